@@ -104,7 +104,7 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
 _NO_MEMBERS_PROGRESS = (
     threads.lock_over_call,
     member_progress.non_voter_blocks_election,
-    member_progress.voter_does_not_stand,
+    member_progress.voter_starts_no_election,
     member_progress.leader_out_of_step,
     member_progress.majority_ignored,
     repairs.lagging_follower,
@@ -123,7 +123,7 @@ WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
     "NoAttemptSucceeded": _NO_MEMBERS_PROGRESS,
     "NoLeader": _NO_MEMBERS_PROGRESS,
 }
-"""These replace the finders that count all servers, or that expect each server to stand and to get heartbeats."""
+"""These replace the finders that count all servers, or that expect each one to campaign and to get heartbeats."""
 
 
 class Harm(Flag):

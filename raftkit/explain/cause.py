@@ -75,6 +75,7 @@ class Cause:
         absences: What the text says did not happen.
         rule: The rule that was broken; None if it is that of the check. Then the check's story is shown, too.
         headline: What went wrong, for the first line, where the check has seen only that nothing happens.
+        wrong_field: If the step is a request with a wrong field: a sentence that says only what the request holds.
         thread: The thread that did it, with its stack.
         is_bare: Whether the text names only the server and the moment of the step.
         step_ns: The time of a wrong step that is no event. Then ``step`` is the event before it.
@@ -93,6 +94,7 @@ class Cause:
     absences: Sequence[Absence] = ()
     rule: PaperRule | None = None
     headline: str = ""
+    wrong_field: str = ""
     thread: str = ""
     is_bare: bool = False
     step_ns: int | None = None
@@ -179,6 +181,15 @@ def with_suspects(
     suspects = sorted(suspects, key=lambda each: each.event.at_ns)
     text = ". ".join([f"{who(step)}: {text}", *(each.text for each in suspects)])
     return Cause(name, (server,), text, advice, step, [*proofs, *(each.event for each in suspects)])
+
+
+def field_text(call: Call, key: object) -> str:
+    """``server 1 sends AppendEntries with PrevLogTerm = -1``. Of a field that is no number, only the name is told."""
+    args = call.request.args
+    sends = f"server {call.source} sends {call.kind.value if call.kind else 'a request'}"
+    if type(key) is not str or type(args) is not dict or key not in args:
+        return f"{sends} with a field that contradicts its own state"
+    return f"{sends} with {key} = {args[key]}" if type(args[key]) is int else f"{sends} with wrong {key}"
 
 
 def listed_servers(servers: Iterable[int]) -> str:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from raftkit.course.forks import fork_of
 from raftkit.course.go.syntax import GoFile
+from raftkit.explain._subject import context_of
 from raftkit.explain.adapter_faults import raising_adapter, silent_adapter
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
@@ -171,12 +172,24 @@ def _with_new_cause(
     return replace(
         failure,
         # Where the check has seen only that nothing happens, the summary begins with what went wrong.
-        summary="; ".join(filter(None, (cause.headline, failure.summary))),
+        summary="; ".join(filter(None, (cause.headline, _summary(failure, history, cause)))),
         advice=cause.advice,
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,
         code=cause.code,
     )
+
+
+def _summary(failure: Failure, history: RunHistory, cause: Cause) -> str:
+    """Return what has failed. A check takes a request at its word, so one wrong field makes its sentence false.
+
+    For example, "server 1 leads term 0" becomes "server 1 sends AppendEntries with Term = 0". The trace keeps the
+    check's own sentence.
+    """
+    if not (cause.wrong_field and cause.step and has_trait(failure.kind, Trait.IN_MESSAGES)):
+        return failure.summary
+    calls = map(history.call_of, context_of(failure, history).ends)
+    return cause.wrong_field if history.call_of(cause.step) in calls else failure.summary
 
 
 def _bare_cause(failure: Failure, cause: Cause) -> BareCause | None:

@@ -42,9 +42,11 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
         moments = [*who_uses_what(history), *_moments(context, cause)]
         keys = key_lines(context, cause, moments)
     duplicates = _duplicates_text(history, cause)
+    # A bare cause has only a server and a time. Before another sentence, it needs what happened then.
+    observed = f": {failure.observed}" if cause.is_bare and duplicates and failure.observed else ""
     return replace(
         cause,
-        text=cause.text + duplicates,
+        text=cause.text + observed + duplicates,
         headline=cause.headline or _hung_call_text(failure),
         is_bare=cause.is_bare and not duplicates,
         moments=moments,

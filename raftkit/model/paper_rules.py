@@ -153,7 +153,7 @@ STEP_DOWN = PaperRule(
 
 ONE_CHANGE = PaperRule(
     "thesis §4.1, §4.3",
-    "Each majority before a change of members must overlap each majority after it. So a leader adds or removes one "
+    "Each majority before a membership change must overlap each majority after it. So a leader adds or removes one "
     "voter, or goes through a joint configuration. It begins no change until the previous one is committed.",
 )
 
@@ -256,6 +256,11 @@ ONE_VOTE = PaperRule(
     "Raft §5.1, §5.2, Figure 2",
     "A server votes for at most one candidate in a term. It keeps this vote until the term changes, even "
     "if it restarts. If a server votes twice, a term can have two leaders.",
+)
+NEW_VOTE = PaperRule(
+    "Raft §5.2, Figure 2 (persistent state)",
+    "voted_for is the vote of the current term only. A server that moves to a later term has not voted in that "
+    "term yet, so it clears voted_for. Otherwise it refuses the new candidates, and none gets a majority.",
 )
 UP_TO_DATE = PaperRule(
     "Raft §5.4.1, Figure 2 (RequestVote, rule 2)",

@@ -148,8 +148,21 @@ def _story(failure: Failure, room: int, width: int | None) -> list[str]:
     if explanation is None:
         return []
     rule = _row("rule", _prose(f"{explanation.source}: {explanation.rule}", room))
-    told = [line for moment in _ends(explanation.moments) for line in _moment_lines(moment, room, width)]
-    return [*(["  what led to it", *told] if told else []), rule]
+    lines = []
+    for title, moments in zip(("what led to it", "what followed"), _around_wrong_step(failure), strict=True):
+        told = [line for moment in _ends(moments) for line in _moment_lines(moment, room, width)]
+        lines += [f"  {title}", *told] if told else []
+    return [*lines, rule]
+
+
+def _around_wrong_step(failure: Failure) -> tuple[Sequence[ExplanationStep], Sequence[ExplanationStep]]:
+    """Split the story at the step whose code is shown. A sentence about the whole run goes with the later events."""
+    assert failure.explanation is not None
+    moments, step_line = failure.explanation.moments, failure.explanation.cause_line
+    if not (failure.code and step_line and any(each.line > step_line for each in moments)):
+        return moments, ()
+    earlier = [each for each in moments if 0 < each.line <= step_line]
+    return earlier, [each for each in moments if each not in earlier]
 
 
 def _ends(moments: Sequence[ExplanationStep]) -> Sequence[ExplanationStep]:

@@ -220,7 +220,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
             return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
         if (exception := failure.findings.exception) and exception.values:
-            return "cause", f"{blamed}, with {exception.values}"
+            return "cause", f"{blamed}: {failure.observed}, with {exception.values}"
         return "cause", f"{blamed}: {failure.observed}"
     if explanation and explanation.call:  # its own row says more than the story's summary of it
         return "seen", "" if failure.code else failure.observed

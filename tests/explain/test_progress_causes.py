@@ -133,7 +133,7 @@ def test_a_short_timeout_is_measured(kind: str) -> None:
     assert (told.cause, told.servers) == ("short_timeout", (0,))
     assert "it began an election in term 2, 10 ms after its last one" in told.broken_by
     assert story.events[told.cause_line - 1].args["term"] == 2
-    assert failure.advice.startswith("restart the election timer when an election begins")
+    assert failure.advice.startswith("let a candidate wait for several hundred ms")
 
 
 def test_a_timeout_is_not_short_if_it_is_usual_or_nobody_hears_the_candidate() -> None:

@@ -78,6 +78,15 @@ def test_a_leader_needs_votes_of_its_own_term(term: int, granted: bool, fact: st
     assert fact in told.broken_by
 
 
+def test_the_story_says_which_votes_had_not_reached_the_leader() -> None:
+    story = Story(5).ask(0, 1, 1, vote_granted=True)
+    story.reply(story.deliver(story.stand(0, 2, 1)), term=1, vote_granted=True)
+    told = story.append(0, 3, 1).cause("ElectedWithoutMajority", term=1, servers=(0,))
+    assert "2 of 5 votes" in told.broken_by
+    votes = [each.text for each in told.moments if "granted the vote" in each.text]
+    assert ["had not arrived" in text for text in votes] == [False, True]
+
+
 # -- Logs
 
 

@@ -47,6 +47,8 @@ HASTY = [*heartbeats(1, 0), stand(2, 430), *heartbeats(3, 1000), stand(4, 1460)]
 def test_who_stands_again_just_after_a_heartbeat_is_remarked_on() -> None:
     (remark,) = judge(*HASTY)
     assert remark.kind == "EarlyElection"
+    assert "restart" not in remark.expected  # messages cannot tell a short timeout from a missing restart
+    assert "too short" in remark.advice
     assert remark.observed == (
         "server 1 became a candidate in term 4 at t=1.460s, 60 ms after a message from its leader, server 0"
     )

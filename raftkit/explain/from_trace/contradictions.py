@@ -9,11 +9,12 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from raftkit.explain._log_texts import log_text
+from raftkit.explain.cause import field_text
 from raftkit.explain.history import RunHistory
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, Started
 from raftkit.trace.calls import Call, Handling
-from raftkit.trace.messages import field
+from raftkit.trace.messages import field, key_of
 from raftkit.trace.servers import KnownEntry, KnownLog
 
 DENY_AN_ENTRY = ("entry_lost", "entries_refused", "voted_for_outdated_log")
@@ -42,6 +43,7 @@ class Contradiction:
         entry: The entry that the step denies; None if the step assumes one that the log lacks.
         indexes: The indexes at which the step can lead to a wrong entry, so that it can explain a failure there.
         advice: What to do if the log was as the server had shown it, so that the step itself is wrong.
+        wrong_field: As in ``Cause``.
     """
 
     name: str
@@ -50,6 +52,7 @@ class Contradiction:
     entry: KnownEntry | None
     indexes: range
     advice: str = ""
+    wrong_field: str = ""
 
 
 class _TermClaim(NamedTuple):
@@ -57,7 +60,7 @@ class _TermClaim(NamedTuple):
 
     log_index: int | None
     term: int | None
-    field_text: str
+    words: str
     advice: str
 
 
@@ -123,26 +126,28 @@ def _in_ballot(call: Call, log: KnownLog, wanted_index: int) -> Contradiction | 
 
 def _in_sent_terms(history: RunHistory, call: Call, log: KnownLog) -> Contradiction | None:
     """A leader's request names another term for an index than its log has, or a term for index 0."""
-    for index, term, field_text, advice in _term_claims(call):
+    for index, term, words, advice in _term_claims(call):
         if index is None or term is None:
             continue
-        text = f"it sent S{call.target} {field_text} {term} for index {index}"
+        text = f"it sent S{call.target} {words} {term} for index {index}"
+        is_prev_term = call.is_append and index == call.prev_index
+        field = field_text(call, key_of(call.request.args, "prev_term")) if is_prev_term else ""
         # A Raft that counts from 0 does have an entry there.
         if index == 0 and term > 0 and not history.has_own_indexes:
             text += ", where no entry is"
-            return Contradiction("wrong_request", call.request, text, None, _ALL_INDEXES, advice)
+            return Contradiction("wrong_request", call.request, text, None, _ALL_INDEXES, advice, field)
         entry = log.entry(index)
         if entry and entry.term != term:
             advice = _unless_only_acknowledged(entry, advice)
-            return Contradiction("wrong_request", call.request, text, entry, _from(index), advice)
+            return Contradiction("wrong_request", call.request, text, entry, _from(index), advice, field)
     return None
 
 
 def _term_claims(call: Call) -> Iterator[_TermClaim]:
     """Yield each index and term that an InstallSnapshot or an AppendEntries states about its sender's log."""
     if call.is_snapshot:
-        field_text = "a snapshot with last_included_term"
-        yield _TermClaim(call.last_index, call.snapshot_term, field_text, _SEND_INCLUDED_TERM)
+        words = "a snapshot with last_included_term"
+        yield _TermClaim(call.last_index, call.snapshot_term, words, _SEND_INCLUDED_TERM)
         return
     yield _TermClaim(call.prev_index, call.prev_term, "prev_log_term", _SEND_PREV_TERM)
     for index, entry in call.entries().items():

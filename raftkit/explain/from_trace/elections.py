@@ -416,7 +416,7 @@ def _split_votes_cause(history: RunHistory, split: list[list[Event]], term_count
         (),
         f"In {len(split)} of {term_count} terms since t={seconds(recent_since(history))}, several servers became "
         f"candidates within {CLOSE_NS // MS} ms, and none of them won",
-        "draw a new random timeout for each election, on each server, from a range of a few hundred ms",
+        "choose a new random timeout for each election, on each server, from a range of a few hundred ms",
         proofs=split[-1],
         rule=ELECTION,
     )

@@ -5,6 +5,7 @@ against it. This file picks the steps to look at, and says how the server may ha
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import pairwise
 
 from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
@@ -50,7 +51,7 @@ def contradicted_entry(context: FailureContext) -> Iterator[Cause]:
             if each and index in each.indexes and not _lacks_only_a_proposal(history, each, log, index):
                 found.append(each)
     for each in sorted(found, key=lambda each: history.line(each.step)):
-        yield _contradiction_cause(history, each)
+        yield replace(_contradiction_cause(history, each), wrong_field=each.wrong_field)
 
 
 def _lacks_only_a_proposal(history: RunHistory, found: Contradiction, log: KnownLog, index: int) -> bool:

@@ -35,7 +35,7 @@ def _last_change(history: RunHistory, server: int) -> MembersRead | None:
 # -- no leader is elected ----------------------------------------------------------
 
 
-def voter_does_not_stand(context: FailureContext) -> Iterator[Cause]:
+def voter_starts_no_election(context: FailureContext) -> Iterator[Cause]:
     """A server is a voter in its own configuration, and its election timer has run for seconds. Yet it is silent."""
     history = context.history
     for server in sorted(history.reached):
@@ -50,7 +50,7 @@ def voter_does_not_stand(context: FailureContext) -> Iterator[Cause]:
         is_overdue = since.at_ns < history.end_ns - LATELY_NS
         has_reported_since = since.at_ns < reports[-1].at_ns  # so it still uses these members
         if is_overdue and has_reported_since:
-            yield _voter_does_not_stand_cause(report, since)
+            yield _voter_starts_no_election_cause(report, since)
 
 
 def _last_timer_restart(history: RunHistory, server: int, report: MembersRead) -> Event:
@@ -68,10 +68,10 @@ def _restarts_timer(handling: Handling) -> bool:
 
 
 def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
-    """There is no leader, and a server that is no voter in its own configuration neither votes nor stands.
+    """There is no leader, and a server that is no voter in its own configuration neither votes nor campaigns.
 
     Its configuration may be ahead of the others' or behind, so that they do need it. Therefore a server votes without
-    looking at its configuration, and stands until its removal is committed (dissertation §4.1 and §4.2.2).
+    looking at its configuration, and starts elections until its removal is committed (dissertation §4.1 and §4.2.2).
     """
     history = context.history
     lately = [call for call in history.calls if call.sent_ns > history.end_ns - LATELY_NS]
@@ -96,7 +96,7 @@ def _needless_refusals(history: RunHistory, lately: list[Call]) -> Iterator[Hand
 def _blocking_non_voter(
     history: RunHistory, refusal: Handling, report: MembersRead, since: Event
 ) -> Iterator[Cause]:
-    """Decide by the logs what a non-voter should have done: grant this vote, or else stand for election itself."""
+    """Decide by the logs what a non-voter should have done: grant this vote, or else start an election itself."""
     candidate_end = refusal.call.candidate_log_end
     if candidate_end is None:
         return
@@ -106,7 +106,7 @@ def _blocking_non_voter(
         yield _non_voter_refuses_cause(history, refusal, report, since)
     elif sent and _end_of(sent[-1]) > candidate_end and _may_be_open(history, report):
         # It has removed itself as the leader, and only it has that entry. So only it can win (Figure 4.6).
-        yield _removed_server_does_not_stand_cause(history, refusal, report, since, sent[-1])
+        yield _removed_server_starts_no_election_cause(history, refusal, report, since, sent[-1])
 
 
 def _appends_from_and_to(history: RunHistory, server: int) -> tuple[list[Call], list[Call]]:
@@ -250,7 +250,7 @@ def _last_request_of_settled_leader(history: RunHistory) -> Call | None:
 # -- wording -----------------------------------------------------------------------
 
 
-def _voter_does_not_stand_cause(report: MembersRead, since: Event) -> Cause:
+def _voter_starts_no_election_cause(report: MembersRead, since: Event) -> Cause:
     """Say since when a voter's timer has run, and claim that it has sent no request since."""
     return Cause(
         "voter_does_not_stand",
@@ -281,7 +281,7 @@ def _non_voter_refuses_cause(
     )
 
 
-def _removed_server_does_not_stand_cause(
+def _removed_server_starts_no_election_cause(
     history: RunHistory, refusal: Handling, report: MembersRead, since: Event, last_sent: Call
 ) -> Cause:
     """Say that a removed server has an entry that the candidate lacks, and claim that it has sent nothing lately."""

@@ -443,9 +443,25 @@ def _read_never_ends_cause(
 ) -> Cause:
     """Say for how long a read has been open, which peers have answered since, and when the term changed."""
     text = f"{who(began)}: a read began, and has not returned after {seconds(history.end_ns - began.at_ns)}. "
-    text += f"{listed_servers(answers) if answers else 'No server'} answered AppendEntries that it sent since"
+    text += _answers_since_text(history, began, answers)
     proofs = list(answers.values())
     if later_term:
         text += f". At {at(later_term.by)}, it was in the later term {later_term.term}"
         proofs.append(later_term.by)
     return Cause("read_never_ends", (began.server,), text, step=began, proofs=proofs)
+
+
+def _answers_since_text(history: RunHistory, began: ReadBegan, answers: dict[int, Event]) -> str:
+    """Say what a server has heard since a read began. A leader needs its followers, and a follower asks its leader."""
+    sent = history.sent_by(began.server, after=began)
+    if any(call.is_append for call in sent):
+        return (
+            f"{listed_servers(answers) if answers else 'No server'} answered AppendEntries that it sent since"
+        )
+    for call in sent:
+        if call.original and call.original.reply is None and not call.is_vote_request:
+            return (
+                f"Its request {call.request.method} reached S{call.target} at {at(call.original.delivery)}, "
+                "and that handler has not returned"
+            )
+    return "It has sent no AppendEntries since"

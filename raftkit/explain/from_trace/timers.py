@@ -304,7 +304,7 @@ def _early_election_cause(interruption: _Interruption, how_often: str = "") -> C
         "early_election",
         (ballot.source, heard.call.source),
         _interruption_text(interruption) + how_often,
-        "restart the election timer at each request from the leader, and let it run for several heartbeats",
+        "after each request from the leader, let the election timer run anew for several heartbeats",
         step=ballot.request,
         proofs=[heard.last_event],
         rule=ELECTION,
@@ -333,7 +333,7 @@ def _short_timeout_cause(example: _NextElection, count: int, limit_ns: float) ->
         (ballot.source,),
         f"{who(ballot.request)}: it began an election in term {ballot.term}, {in_ms(example.waited_ns)} after its "
         f"last one. {count:,} elections began within {in_ms(limit_ns)} of the same server's last one",
-        "restart the election timer when an election begins, and let it run for several hundred ms",
+        "let a candidate wait for several hundred ms before it starts its next election",
         step=ballot.request,
         proofs=[previous.request],
         rule=ELECTION,

@@ -4,12 +4,24 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.explain.cause import Cause, FailureContext, Suspect, at, in_ms, no_request, who, with_suspects
+from raftkit.explain.cause import (
+    Cause,
+    FailureContext,
+    Suspect,
+    at,
+    field_text,
+    in_ms,
+    no_request,
+    who,
+    with_suspects,
+)
 from raftkit.explain.history import RunHistory
 from raftkit.model import CopyReply, Failure
+from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event, Persisted, StateRead
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
+from raftkit.trace.messages import key_of
 
 
 class _Vote(NamedTuple):
@@ -131,8 +143,20 @@ def leader_without_votes(context: FailureContext) -> Iterator[Cause]:
         ballots = [call for call in history.sent_by(server, before=event) if call.is_ballot]
         if any(call.term == term for call in ballots):
             yield from _elected_without_majority(history, claim, ballots)
+        elif (request := history.call_of(event)) and (won := _later_term_won(history, claim, ballots)):
+            yield _old_term_in_request_cause(request, won)
         else:
             yield _acted_as_leader_cause(history, claim)
+
+
+def _later_term_won(history: RunHistory, claim: _Claim, ballots: list[Call]) -> Call | None:
+    """Return a request of the server's last election, if it has won that, and in a later term than it now names."""
+    if not ballots or (ballots[-1].term or 0) <= claim.term:
+        return None
+    last = ballots[-1]
+    voters = {call.target for call in ballots if call.term == last.term and call.is_accepted and call.answer}
+    has_won = history.quorum.is_majority({claim.server, *voters})
+    return last if has_won and not history.restart(claim.server, last.request, claim.event) else None
 
 
 def _elected_without_majority(history: RunHistory, claim: _Claim, ballots: list[Call]) -> Iterator[Cause]:
@@ -204,6 +228,19 @@ def _whom(vote: _Vote) -> str:
 def _claim_text(claim: _Claim) -> str:
     how = "said that it leads" if type(claim.event) is StateRead else "acted as leader of"
     return f"it {how} term {claim.term}"
+
+
+def _old_term_in_request_cause(request: Call, won: Call) -> Cause:
+    """Say that the winner of an election has put another term into a request. Go sends 0 for a field that is unset."""
+    return Cause(
+        "wrong_request",
+        (request.source,),
+        f"{who(request.request)}: it had won term {won.term}, but its AppendEntries has term {request.term}",
+        step=request.request,
+        proofs=[won.request],
+        rule=TERMS,
+        wrong_field=field_text(request, key_of(request.request.args, "term")),
+    )
 
 
 def _acted_as_leader_cause(history: RunHistory, claim: _Claim) -> Cause:

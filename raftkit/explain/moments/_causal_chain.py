@@ -1,11 +1,13 @@
 """Of all that could have influenced a failure, the events that decided it.
 
 These are the fate of one index (who accepted a command there, who acknowledged it and who applied it), the election of
-one term (who stood with which log, who voted and who led), and the crashes of servers that had a part in either.
+one term (who was a candidate with which log, who voted and who led), and the crashes of servers that had a part
+in either.
 """
 
 from raftkit.explain._log_texts import entry_text
 from raftkit.explain.cause import FailureContext, at
+from raftkit.explain.from_trace.votes import first_claims
 from raftkit.explain.moments._servers import step_of
 from raftkit.explain.wording import candidate_log_text, duplicate_text
 from raftkit.model import ExplanationStep
@@ -117,12 +119,12 @@ class _Chain:
             self._see_acknowledgement(handling)
 
     def _see_request_in_term(self, call: Call) -> None:
-        """Tell once for each server that it stood, and that it led, in the term that the story follows."""
+        """Tell once for each server that it was a candidate, and that it led, in the term of the story."""
         if self._term is None or call.term != self._term:
             return
         if call.is_ballot:
             text = f"S{call.source} became a candidate in term {call.term}{candidate_log_text(call)}"
-            self._say(call.request, text, ("stood", call.source))
+            self._say(call.request, text, ("candidate", call.source))
         elif call.is_append:
             self._say(
                 call.request, f"S{call.source} acted as leader of term {call.term}", ("led", call.source)
@@ -145,9 +147,17 @@ class _Chain:
         if call.is_ballot and call.term == self._term:
             way, text = (
                 (call.target, call.source),
-                f"granted the vote, term {call.term}{_copy_text(handling)}",
+                f"granted the vote, term {call.term}{_copy_text(handling)}{self._lateness_text(handling)}",
             )
             self._say(handling.last_event, text, ("voted", *way), way)
+
+    def _lateness_text(self, vote: Handling) -> str:
+        """Say so if a vote cannot have counted, because its candidate led before it had got the reply."""
+        call = vote.call
+        claim = first_claims(self._history, call.term or 0).get(call.source)
+        if claim is None or (call.answer and self._history.is_before(call.answer, claim)):
+            return ""
+        return f"; it had not arrived when S{call.source} began to lead"
 
     def _see_acknowledgement(self, handling: Handling) -> None:
         """Tell for each follower and term the first accepted request with the entry at the index, and its reply."""

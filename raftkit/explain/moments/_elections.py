@@ -1,5 +1,6 @@
 """The last elections before a leader was missed: the candidates, and their votes."""
 
+from raftkit.explain.cause import listed_servers
 from raftkit.explain.from_trace.candidacies import Candidacy, candidacies, recent_candidacies, recent_since
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
@@ -28,8 +29,11 @@ def _terms_text(terms: list[int]) -> str:
 
 
 def _candidacy_step(history: RunHistory, candidacy: Candidacy) -> ExplanationStep:
-    """Tell that a server stood, and who voted for it: itself, and each that granted, even if that reply was lost."""
-    voters = {candidacy.server, *(call.target for call in candidacy.calls if call.is_accepted)}
+    """Tell that a server started an election, whose votes it got, and whose were granted but did not arrive."""
+    granted = [call for call in candidacy.calls if call.is_accepted]
+    voters = {candidacy.server, *(call.target for call in granted if call.answer)}
     votes = ", ".join(f"S{voter}" for voter in sorted(voters))
     text = f"S{candidacy.server} became a candidate in term {candidacy.term}; votes from {votes}"
+    if unheard := {call.target for call in granted} - voters:
+        text += f"; granted by {listed_servers(unheard)}, but not received"
     return step_of(history, candidacy.request, text)

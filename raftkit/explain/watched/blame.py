@@ -6,6 +6,7 @@ from itertools import chain, islice
 
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.caught_errors import find_error_behind
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Place, TraceMark, Write
@@ -18,6 +19,7 @@ from raftkit.explain.watched.rules import (
     WITHOUT_TERM,
     Rule,
 )
+from raftkit.explain.watched.rules.threads import swallowed_errors
 from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
@@ -57,7 +59,7 @@ _OF_ENTRIES = frozenset(
 """These harm only the entries that exist when they are taken. A wrong start of the log shifts later ones, too."""
 _OWN_WORD = ("TermWentBack", "VotedTwice", "AskedAfterVoting")
 """A server has contradicted itself. Another server may have the same bug, and may have shown it earlier."""
-_OF_ELECTIONS = (paper.ONE_VOTE, paper.MAJORITY_OF_VOTES, paper.TERMS)
+_OF_ELECTIONS = (paper.ONE_VOTE, paper.NEW_VOTE, paper.MAJORITY_OF_VOTES, paper.TERMS)
 """A later election undoes the breach of these rules, so one that is long ago explains no standstill."""
 
 
@@ -69,19 +71,46 @@ def wrong_steps(
     It is the first forbidden step that leads to the failure, or else the step whose delays explain it. ``inputs`` are
     the names that a crash depends on.
     """
-    by_rule = [_harmful_findings(history, failure, rule) for rule in _applicable_rules(history, failure)]
-    forbidden = _forbidden_steps(history, failure, chain.from_iterable(by_rule))
+    by_rule = {
+        rule: _harmful_findings(history, failure, rule) for rule in _applicable_rules(history, failure)
+    }
+    errors = by_rule.pop(swallowed_errors)
+    forbidden = _forbidden_steps(history, failure, chain.from_iterable(by_rule.values()))
     since_ns = _lately_ns(history.events)
+    leading = (finding for finding in forbidden if _leads_to(history, finding, failure, inputs, since_ns))
     causes = chain(
-        (finding for finding in forbidden if _leads_to(history, finding, failure, inputs, since_ns)),
-        _stalling_steps(failure, by_rule, since_ns),
+        _convicted_step_first(leading, failure),
+        _stalling_steps(failure, [*by_rule.values()], since_ns),
         (finding for finding in forbidden if _is_at_traces_cause(finding, failure)),
     )
-    cause = next(causes, None)
-    first_of_kind = {finding.breach: finding for finding in reversed(forbidden)}
-    if cause:
+    first_of_kind = {finding.breach: finding for finding in reversed([*forbidden, *errors])}
+    if cause := next(causes, None):
+        first_of_kind.pop(cause.breach, None)
+        cause = find_error_behind(history, cause, errors) or cause
         first_of_kind.pop(cause.breach, None)
     return cause, sorted(first_of_kind.values(), key=lambda finding: finding.at.position)
+
+
+def _convicted_step_first(findings: Iterator[Finding], failure: Failure) -> Iterator[Finding]:
+    """Yield the first of these steps; or, if it is about saving, its repetition that the check has caught.
+
+    A Raft that does not save its vote does so in every term. The lost vote of term 4 is not due to that of term 1.
+    """
+    if (first := next(findings, None)) is None:
+        return
+    is_about_own_state = failure.kind in _OWN_WORD or harm_of(failure) & (Harm.SAVED_TERM | Harm.SAVED_VOTE)
+    if first.breach is not Breach.NOT_RESTORED and not (
+        is_about_own_state and first.breach is Breach.NOT_SAVED
+    ):
+        yield first
+        return
+    own = [
+        each
+        for each in (first, *findings)
+        if each.breach is first.breach and each.at.server in failure.servers[:1]
+    ]
+    in_term = (each for each in own if each.breach is Breach.NOT_SAVED and each.at.state.term == failure.term)
+    yield next(in_term, own[-1 if is_about_own_state else 0] if own else first)
 
 
 def _applicable_rules(history: History, failure: Failure) -> list[Rule]:
@@ -164,13 +193,26 @@ def _leads_to(
     )  # an oracle points at this very event
     if not (finding.has_effect or is_convicted):
         return False
+    if failure.kind == "ElectedWithoutMajority" and finding.at.server not in failure.servers:
+        return False  # the check counts every vote that was granted, however wrongly, so no voter is to blame
     if failure.term is not None and harm_of(failure) is Harm.VOTES:
         return _concerns_term(finding, failure.term)
     if has_trait(failure.kind, Trait.SAFETY):
         return failure.index is None or _concerns_index(
             history, finding, failure.index, is_convicted=is_convicted
         )
+    if has_trait(failure.kind, Trait.PROGRESS) and _is_of_past_election(history, finding):
+        return False
     return finding.at.at_ns >= since_ns or _may_still_hold_up(history, finding)
+
+
+def _is_of_past_election(history: History, finding: Finding) -> bool:
+    """Whether a step has broken a rule of elections, but its server has since joined the term of a later leader."""
+    place = finding.step.place
+    if finding.breach.rule not in _OF_ELECTIONS:
+        return False
+    term, last_term = place.state.term or 0, place.life.state_at(END).term or 0
+    return any(term < (call.term or 0) <= last_term for call in reversed(history.trace.appends))
 
 
 def _reaches_crashed_server(finding: Finding, failure: Failure) -> bool:

@@ -8,7 +8,7 @@ from raftkit.model import paper_rules as paper
 
 LOGS, APPLYING, DELAY = Harm.LOGS, Harm.APPLYING, Harm.PROGRESS
 WASTE = Harm.PROGRESS | Harm.TRAFFIC
-TIMER = "timer|timeout|deadline|elect|heard|heartbeat|reset|postpone|last.*(time|rec|contact)|elapsed"
+TIMER = "timer|timeout|deadline|elect|heard|heartbeat|reset|postpone|last.*(time|rec|contact)|elapsed|ticks"
 """Words of statements that restart an election timer: ``lastHeard = time.Now()``, ``resetTimer()``."""
 SAVES = "persist|save"
 
@@ -55,7 +55,7 @@ class Breach(Enum):
         "change voted_for only when current_term grows, or while it is unset")
     VOTE_NOT_NOTED = SAFETY, paper.ONE_VOTE, _VOTE, "did not note its vote", (
         "set voted_for with each vote, also with that of a candidate for itself")
-    VOTE_NOT_CLEARED = DELAY, paper.ONE_VOTE, _VOTE, "kept its vote in a new term", (
+    VOTE_NOT_CLEARED = DELAY, paper.NEW_VOTE, _VOTE, "kept its vote in a new term", (
         "clear voted_for wherever a higher term is adopted")
     VOTED_FOR_OUTDATED_LOG = LOGS, paper.UP_TO_DATE, ("last_log_index", "last_log_term"), "voted for an outdated log", (
         "compare the terms of the last entries first, and their indexes only if the terms are equal")
@@ -137,3 +137,14 @@ class Breach(Enum):
     NEVER_MADE = APPLYING | LOGS, paper.STATE, (), "uses a list that it has never made", (
         "make the list, with an element for each server, before it is used")
     # fmt: on
+
+
+ADVICE_IF_WRITTEN = {
+    Breach.EARLY_ELECTION: "wait for several heartbeats after every request of the present leader",
+    Breach.NO_ELECTION: "",
+    Breach.REFUSALS_REPEAT: "",
+    Breach.NOT_APPLIED: "",
+    Breach.NOT_SAVED: "",
+}
+"""What is left to say where the code has a statement for the missing step. The usual advice of these kinds asks for
+that statement. The advice of other kinds gives the right value or condition, which the statement may lack."""

@@ -7,12 +7,14 @@
 """
 
 from dataclasses import replace
+from heapq import merge
 
 from raftkit.explain.cause import Cause
+from raftkit.explain.moments._servers import steps_of
 from raftkit.explain.unwritten import unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
-from raftkit.explain.watched.breaches import Inputs
-from raftkit.explain.watched.finding import Finding, Omitted
+from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Inputs
+from raftkit.explain.watched.finding import Finding, Omitted, StepAttempt
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.life import Place, TraceMark
@@ -20,7 +22,7 @@ from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
 from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
-from raftkit.model import Code, CodeBasis, Failure
+from raftkit.model import Code, CodeBasis, ExplanationStep, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 
 MOST_OTHERS = 3
@@ -99,14 +101,40 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
         breach.name.lower(),
         (finding.at.server,),
         finding.text + (origin.remark if origin else ""),
-        breach.advice if finding.advice is None else finding.advice,
+        _advice(finding, origin),
         history.events[min(max(place.line, 1), len(history.events)) - 1],
-        rule=breach.rule,
+        rule=finding.rule or breach.rule,
+        wrong_field=finding.wrong_field,
+        moments=_story(failure, history, finding),
         step_ns=None if isinstance(place, TraceMark) else place.at_ns,
         code=_excerpt(history, finding, origin, uses) if origin else None,
-        key_lines=_with_end(failure, _key_lines(history, place)),
+        key_lines=_with_end(failure, {max(place.line, 1), *_lines_of_call(history, place)}),
     )
     return _with_stub(cause, history, origin)
+
+
+def _advice(finding: Finding, origin: Origin | None) -> str:
+    """Return what to do about a finding; nothing if the code that is shown already does what the advice would ask."""
+    if finding.advice is not None:
+        return finding.advice
+    attempt = origin.step.attempt if origin else StepAttempt.NONE
+    if attempt is StepAttempt.WRITTEN:
+        return ADVICE_IF_WRITTEN.get(finding.breach, finding.breach.advice)
+    return "" if attempt is StepAttempt.HANDED_OVER else finding.breach.advice
+
+
+def _story(failure: Failure, history: History, finding: Finding) -> list[ExplanationStep]:
+    """Add the messages that led to a wrong step to the check's story, which may begin long after that step.
+
+    For a variable that should have changed, such as an old vote, that includes the message which gave it its value.
+    """
+    step, place = finding.step, finding.step.place
+    variables = step.variables if isinstance(step, Omitted) else ()
+    places = [place, *filter(None, (place.life.last_write(each, place.position) for each in variables))]
+    told = failure.explanation.moments if failure.explanation else ()
+    lines = {line for each in places for line in _lines_of_call(history, each)} - {each.line for each in told}
+    events = (history.events[line - 1] for line in lines if 0 < line <= len(history.events))
+    return [*merge(told, steps_of(history.trace, events), key=lambda moment: moment.line)]
 
 
 def _excerpt(history: History, finding: Finding, origin: Origin, uses: tuple[Origin, ...]) -> Code:
@@ -136,9 +164,9 @@ def _with_end(failure: Failure, lines: set[int]) -> list[int]:
     return sorted({*lines, *(failure.explanation.evidence[-1:] if failure.explanation else ())})
 
 
-def _key_lines(history: History, place: Place) -> set[int]:
-    """The lines of the trace for a step, and for the call that its thread was handling."""
+def _lines_of_call(history: History, place: Place) -> set[int]:
+    """Return the lines of the trace, up to a step, for the call that its thread was handling."""
     got = place if place in place.life.received else place.message_at_hand()
     call = got.call if isinstance(got, TraceMark) else None
     messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
-    return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}
+    return {each.line for each in messages if each.at_ns <= place.at_ns}

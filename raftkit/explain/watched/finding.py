@@ -9,6 +9,7 @@ from raftkit.explain.watched.breaches import Breach, Inputs
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import LATE_INDEX_NS, MS
+from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 
 STALL_NS = 450 * MS
@@ -44,6 +45,16 @@ class Flaw(Enum):
     """The statement lies on the way to the step, and no line is proved."""
 
 
+class StepAttempt(Enum):
+    """What the code does about a step that is missing. Advice must not ask for what is there already."""
+
+    NONE = auto()
+    WRITTEN = auto()
+    """It has a statement for the step. A condition has skipped that statement, or it has run in vain."""
+    HANDED_OVER = auto()
+    """It has started a thread for the step, as ``go rf.persist()`` does."""
+
+
 @dataclass(frozen=True, slots=True)
 class Taken:
     """The statement at a place took the step.
@@ -56,6 +67,7 @@ class Taken:
         count: How many servers had voted, or had the entry. A counter with another value is wrong.
         lines: Site and line of each frame of a crash. A statement may have several lines.
         remark: A sentence for the cause, about this place.
+        attempt: For a step that is missing: how far the code at this place goes towards it.
     """
 
     place: Place
@@ -66,6 +78,7 @@ class Taken:
     count: int | None = None
     lines: tuple[tuple[int, int], ...] = ()
     remark: str = ""
+    attempt: StepAttempt = StepAttempt.NONE
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +121,8 @@ class Finding:
         only: What it can break in this run, if that is not what its kind can.
         inputs: What the rule decides by, if that is not as for its kind. The same holds for ``advice``.
         has_effect: False for a wrong request whose receiver did what it would have done for the right one.
+        wrong_field: As in ``Cause``.
+        rule: The rule that is broken, if that is not the one of its kind.
     """
 
     breach: Breach
@@ -118,6 +133,8 @@ class Finding:
     inputs: Inputs | None = None
     advice: str | None = None
     has_effect: bool = True
+    wrong_field: str = ""
+    rule: PaperRule | None = None
 
     @property
     def harm(self) -> Harm:

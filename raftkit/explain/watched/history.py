@@ -15,7 +15,7 @@ from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.replay import find_layout, living, read_lives
 from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Quorum
-from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken
+from raftkit.trace import Event, Persisted, Restored, RpcReplied, ServerCreated, SnapshotTaken
 from raftkit.trace.calls import PaperCall, SentEntry
 from raftkit.trace.messages import MessageKind, number
 
@@ -179,6 +179,11 @@ class History:
         """Return the index of the snapshot that the service of a life has loaded by itself; 0 for none."""
         return self._restored.get((life.server, life.incarnation), 0)
 
+    def lacks_snapshot_at(self, index: int) -> bool:
+        """Whether no service has made a snapshot at an index. The trace of a lab of 2020 shows none, wherever it is."""
+        are_unseen = not self.snapshots and any(save.snapshot_bytes for save in self.trace.all(Persisted))
+        return index not in self.snapshots and not are_unseen
+
     def is_misplaced(self, command: Any, index: int, term: int) -> bool:
         """Whether ``start`` has accepted this command, but another one for this index and term."""
         text = repr(command)
@@ -202,6 +207,12 @@ class History:
         """Whether a server takes itself for the leader; if its role was not found, whether it has won its term."""
         state = state or place.state
         return self.has_won(place, state) if state.role is None else state.role == LEADER
+
+    def names_term_never_led(self, place: Place, term: int) -> bool:
+        """Whether a leader names an earlier term than its own, and one that it has not led. A late request does not."""
+        is_earlier = place.state.term is not None and term < place.state.term
+        states = place.life.states_in(term, place.position)
+        return is_earlier and self.leads(place) and not any(self.has_won(place, each) for each in states)
 
     def holders(self, index: int, term: int, position: int) -> set[int]:
         """Return the servers that have had an entry by a position, in their logs or in a snapshot."""

@@ -213,6 +213,11 @@ class Life:
         earlier = (writes[at] for at in reversed(range(bisect_right(writes, position, key=_POSITION))))
         return next(filter(where, earlier), None)
 
+    def is_unchanged(self, variable: Field, position: int) -> bool:
+        """Whether a variable still has, at a position, the value with which the constructor left it."""
+        write = self.last_write(variable, position)
+        return self.born is not None and (write is None or write.position < self.born.position)
+
     def received_between(self, first_ns: int, last_ns: int) -> list[TraceMark]:
         """Return what the server has got from one time to another."""
         return _between(self.received, first_ns, last_ns)

@@ -1,26 +1,28 @@
 """Finds the step that a failure itself names, for when no rule has found an earlier one.
 
 That step is an exception, a loop, a request too many, or what an oracle has convicted: an election, a commit, a
-change of members, or a read.
+membership change, or a read.
 """
 
 from collections.abc import Callable
 from dataclasses import replace
 from typing import NamedTuple
 
+from raftkit.explain.from_trace.contradictions import find_contradiction
 from raftkit.explain.unwritten import NO_ENTRIES
 from raftkit.explain.watched.finding import Flaw, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place
 from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.rules.requests import ENTRIES
+from raftkit.explain.watched.rules.requests import ENTRIES, PREV_TERM
 from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model.stack_text import stack_frames
 from raftkit.trace import Raised, ReadEnded, RpcSent
+from raftkit.trace.servers import log_before
 
 SHORT_TIMEOUT = "short_timeout"
 DRAWS = "^(uniform|random|randint|randrange|intn|int(31|63)n?|float64)$"
@@ -62,7 +64,7 @@ def own_step(history: History, failure: Failure) -> Taken | None:
 
 
 def _write_convicted_by(failure: Failure) -> _ConvictedWrite | None:
-    """Return which write a failure of this kind is about: an election, a commit, or a change of members."""
+    """Return which write a failure of this kind is about: an election, a commit, or a membership change."""
     if failure.kind == "UnexpectedLeader":
         return _ELECTION
     return _WRITES.get(rule_of(failure.kind)) if has_trait(failure.kind, Trait.SAFETY) else None
@@ -82,8 +84,17 @@ def _step_of_cause(history: History, failure: Failure) -> Taken | None:
         return None
     if failure.kind == "ReadNeverEnds" and (wait := _waiting_read(history, known.servers[0], failure)):
         return wait
+    if known.cause == "wrong_request" and place and _has_wrong_prev_term(history, place):
+        return Taken(place, PREV_TERM)
     # The trace proves that this message is wrong, but no rule says by which value or decision.
     return Taken(place, flaw=Flaw.UNKNOWN) if place else None
+
+
+def _has_wrong_prev_term(history: History, sent: Place) -> bool:
+    """Whether the trace alone proves this field of a request wrong. That helps where the log cannot be read."""
+    request = history.events[sent.line - 1]
+    found = find_contradiction(history.trace, request, log_before(history.trace, sent.server, request))
+    return bool(found and found.wrong_field) and sent.state.log is None
 
 
 def _entries_of_last_request(history: History) -> Taken | None:
@@ -145,7 +156,11 @@ def _crash(history: History, raised: Place, failure: Failure) -> Taken:
     ran = Execution(history.recording, raised.life).recent(raised, None)
     if ran and all(statement.thread != raised.thread for statement in ran):
         raised = replace(raised, thread=ran[0].thread)  # an event loop reports the exception of its task
-    return Taken(raised, flaw=Flaw.CRASH, lines=tuple(_own_frames(history, failure)))
+    frames = _own_frames(history, failure)
+    if frames and frames[0][1] > history.program.sites[frames[0][0]].last_line:
+        # The line is no statement, but the head of an ``except``, say. So the recorded stack begins with its caller.
+        raised = replace(raised, stack=tuple(site for site, _ in frames))
+    return Taken(raised, flaw=Flaw.CRASH, lines=tuple(frames))
 
 
 def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:

@@ -11,7 +11,7 @@ from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.lines import origin_of
 from raftkit.explain.watched.lines.targets import targets_of
 from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Assignment, Ran, Site, SiteKind
+from raftkit.explain.watched.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import Code, CodeBasis
 
@@ -163,12 +163,25 @@ def _uses_fields(history: History, function: str) -> bool:
     sites = [
         program.sites[n] for name in _reachable(program, {function}) for n in program.functions.get(name, ())
     ]
-    return any(
+    return _was_seen_writing(history, function) or any(
         any(_changes(program, site, part) for part in site.assigns)
         or (_is_getter(function) and fields & set(site.reads))
         for site in sites
         if not program.only_prints(site)
     )
+
+
+def _was_seen_writing(history: History, function: str) -> bool:
+    """Whether a field has changed during a function. That needs no assignment: ``Decode(&rf.currentTerm)`` has none."""
+    statements = set(history.program.functions.get(function, ()))
+    known: set[str] = set()  # the first record of a field only tells its first value
+    for record in history.recording.records:
+        if isinstance(record, Changed | EntriesChanged):
+            if statements.isdisjoint(record.stack):
+                known.add(record.path)
+            elif record.path in known:
+                return True
+    return False
 
 
 def _sender(history: History) -> str:

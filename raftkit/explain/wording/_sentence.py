@@ -9,7 +9,6 @@ LONGEST_TEXT = 4000
 _IRREGULAR_PAST = {
     "be": "was",
     "begin": "began",
-    "draw": "drew",
     "find": "found",
     "get": "got",
     "give": "gave",

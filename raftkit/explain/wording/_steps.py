@@ -189,7 +189,7 @@ def _restored(event: Restored) -> Wording:
 
 
 def _timeout_drawn(event: TimeoutDrawn) -> Wording:
-    return _by_server(event, "draw", "a timeout", "draws a timeout")
+    return _by_server(event, "pick", "a random timeout", "picks a timeout")
 
 
 def _logged(event: Logged) -> Wording:
@@ -275,7 +275,7 @@ def _test_began(event: TestBegan) -> Wording:
     weather = f"{event.network} network" + ("" if event.service == "plain" else f", {event.service} service")
     test = f"{rename_tests(event.test)}  part {shown_part(event.part)}"
     brief = f"{test}  seed {event.seed}  {event.servers} servers, {weather}"
-    brief += f"; drawn: {event.drawn}" if event.drawn else ""
+    brief += f"; chosen by the seed: {event.drawn}" if event.drawn else ""
     return _by(
         safe(rename_tests(event.test)), "begin", f"with seed {event.seed} and {event.servers} servers", brief
     )

@@ -5,12 +5,14 @@ is the one in which the step became due, mostly because it got a message.
 """
 
 from collections import Counter
+from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from itertools import islice, pairwise, takewhile
 
-from raftkit.explain.watched.finding import Flaw, Omitted, Taken
+from raftkit.explain.watched.finding import Flaw, Omitted, StepAttempt, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Place, Write
+from raftkit.explain.watched.life import END, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.explain.watched.lines.obstacles import BlockingCondition, find_blocking_condition
 from raftkit.explain.watched.lines.targets import proven_targets, targets_of
@@ -32,14 +34,18 @@ ROUND_NS = LATE_INDEX_NS // 10
 def instead_of(history: History, execution: Execution, step: Omitted) -> Taken:
     """Return the statement to show for a missing step. The first of these explanations that fits is taken."""
     search = _OmissionSearch(history, execution, step)
-    return (
+    taken = (
         cancelling(history, execution, step)
         or search.blocked_in_own_thread()
+        or search.handed_over()
         or search.ran_without_effect()
         or idle_thread(history, execution, step, search.distances)
         or search.blocked_in_other_thread()
         or search.missing_statement()
     )
+    if taken.attempt is StepAttempt.NONE and search.shows_step(taken):
+        return replace(taken, attempt=StepAttempt.WRITTEN)
+    return taken
 
 
 class _OmissionSearch:
@@ -78,6 +84,12 @@ class _OmissionSearch:
             *islice((each for each in due if each.at_ns >= since_ns and each.thread not in handlers), LONGEST)
         ]
 
+    def shows_step(self, taken: Taken) -> bool:
+        """Whether the statements that will be shown take the missing step, or call a function that does."""
+        if taken.flaw is Flaw.VALUE:
+            return False  # it writes the variable, but not what the step needs
+        return any(self.distances.get(number, END) <= 1 for number in (*taken.place.stack[:1], *taken.also))
+
     def blocked_in_own_thread(self) -> Taken | None:
         """Return the condition that has turned the own thread away from a target."""
         blocking = find_blocking_condition(self.program, self.distances, self._remaining_statements())
@@ -104,6 +116,44 @@ class _OmissionSearch:
         writer = {self.program.sites[number].function for number in place.stack[:1]}
         return [each for each in later if each.site.function in writer]
 
+    def handed_over(self) -> Taken | None:
+        """Explain a step that the own thread has left to a new one, which came too late or was turned away."""
+        step, place = self.step, self.step.place
+        is_due_at_once = step.otherwise is place
+        if step.within_ns or (self.target_run and not is_due_at_once):
+            return None  # other threads are searched anyway, or the own thread has tried it
+        for start, statements in self._started_threads():
+            has_target = self.distances.get(start.number, END) <= 1 or any(
+                each.number in self.targets for each in statements
+            )
+            if is_due_at_once and has_target:
+                remark = f". Line {start.site.line} leaves that to a new thread, which had not done it yet"
+                taken = Taken(place, flaw=_flaw_of_write(self.history, place), remark=remark)
+            elif step.variables and (
+                blocking := find_blocking_condition(self.program, self.distances, statements)
+            ):
+                taken = self._blame(blocking, self.are_targets_certain)
+            else:
+                continue
+            return replace(taken, also=(start.number, *taken.also), attempt=StepAttempt.HANDED_OVER)
+        return None
+
+    def _started_threads(self) -> Iterator[tuple[Statement, list[Statement]]]:
+        """Yield each statement by which the own thread has started another, with what that has run soon after.
+
+        A thread that sends a request is left out. It may save or commit, too, but because of the reply.
+        """
+        place, life = self.step.place, self.step.place.life
+        senders = {mark.thread for mark in life.emitted if mark.shows(RpcSent)}
+        for thread, (parent, position) in life.parents.items():
+            if parent != place.thread or position < place.position or thread in senders:
+                continue
+            if start := next((each for each in self.own if each.position > position), None):
+                yield (
+                    start,
+                    [*islice(self.execution.after(position, thread, start.at_ns + REACTION_NS), LONGEST)],
+                )
+
     def ran_without_effect(self) -> Taken | None:
         """Return what to blame if a target has run and the step is missing all the same: mostly the target's value."""
         step, ran = self.step, self.target_run
@@ -117,8 +167,32 @@ class _OmissionSearch:
         place = self.execution.place_of(ran)
         if not step.variables:
             return Taken(place, flaw=Flaw.UNKNOWN)
+        if undoing := self._undoing_write(ran):
+            remark = (
+                f". Line {ran.site.line} had lowered {self.history.name(Field.NEXT)}, but it was raised again"
+            )
+            return Taken(undoing, flaw=Flaw.STEP, also=(ran.number,), remark=remark)
         flaw = Flaw.STEP if Field.LOG in step.variables else Flaw.VALUE
         return Taken(place, flaw=flaw, also=self._last_own_write())
+
+    def _undoing_write(self, ran: Statement) -> Write | None:
+        """Return the write by which the own thread has raised a next index again, just after it had lowered it.
+
+        A leader may rightly do so when it sends the entries at once, so the thread must not send or start a sender.
+        """
+        place, life, end = self.step.place, self.step.place.life, self.own[-1].position
+        call = place.answered if isinstance(place, TraceMark) else None
+        if call is None or self.step.variables != (Field.NEXT,):
+            return None
+        first, last = (life.slot_write(Field.NEXT, call.target, at) for at in (ran.position, end))
+        if first is None or last is None or first.position < place.position or last.thread != place.thread:
+            return None
+        before, lowered, after = (
+            (each or {}).get(call.target, 0) for each in (first.old, first.new, last.new)
+        )
+        acts = [*life.parents.values(), *((mark.thread, mark.position) for mark in life.emitted if mark.sent)]
+        may_send = any(thread == place.thread and position > first.position for thread, position in acts)
+        return last if lowered < before <= after and not may_send else None
 
     def _last_own_write(self) -> tuple[int, ...]:
         """Return the statement by which the own thread has last set a variable of the step, if there is one."""

@@ -4,6 +4,7 @@ Repeating the run with one evaluation inverted (predicate switching) cannot repl
 removes the wrong step, too: of 17 planted bugs, it singled out a condition in six, and the planted one in one.
 """
 
+import re
 from collections.abc import Collection, Iterator, Sequence
 
 from raftkit.explain.watched.lines.flow import CALLERS, Flow, ValueUse, variables_of
@@ -143,10 +144,21 @@ def _present_index(skipped: list[Site], compared: list[tuple[str, int]]) -> int 
 
 def _last_flag(flow: Flow, test: ValueUse) -> ValueUse | None:
     """Return the source of the flag that a test has evaluated last: after it, ``and`` and ``or`` knew their result."""
+    if _needed_all_operands(test):
+        return None
     assigned = {part.name for part in test.site.assigns}
     operands = [text for text, _ in _operands(test) if text.rpartition(".")[2] not in assigned]
     last_operand = operands[-1] if operands else test.text
     return next((source for name, source in _flags(flow, test).items() if name in last_operand), None)
+
+
+def _needed_all_operands(test: ValueUse) -> bool:
+    """Whether no operand has decided a test by itself: ``idle && !killed()`` was true, or ``a || b`` was false."""
+    outcome = test.statement.ran.outcome if test.statement.ran else None
+    operators = set(re.findall(r"&&|\|\||\band\b|\bor\b", test.text))
+    if outcome is None or not operators or re.search(r"(!|\bnot )\(", test.text):
+        return False
+    return operators <= ({"&&", "and"} if outcome else {"||", "or"})
 
 
 def _chooser_of_constant(flow: Flow, test: ValueUse, constant: ValueUse) -> ValueUse | None:

@@ -29,6 +29,11 @@ _PASSED_ON = re.compile(
 )
 """``return self._confirm(round)``, ``index = rf.read()``, ``return index``."""
 
+_CREATES_REQUEST = re.compile(r"(Args?|Request|Req)\{|(\bnew\(|\bvar \w+ )[\w.]*(Args?|Request|Req)\b")
+"""Go's ``AppendEntriesArgs{``, ``new(AppendEntriesArgs)`` and ``var args AppendEntriesArgs``."""
+_COUNTS = re.compile(r"\+\+|--|[-+]= ?1|\brange\(")
+"""The head of a loop that tries one number after the other."""
+
 
 class Trail(NamedTuple):
     """The statements from a step back to the one to blame. If none is proved, the last is only the place to show."""
@@ -113,7 +118,14 @@ def _trail_of_value_or_decision(flow: Flow, step: Taken, inputs: Collection[str]
     if is_computed:  # ``reply.VoteGranted = upToDate && free`` is a test itself
         tests = [source, *tests]
     way = _deciding_test(flow, tests, inputs, step.count)
+    if is_condition and not way:  # a test before a loop has not seen the number that the loop has chosen
+        way = _deciding_test(flow, _inside_loop(flow, tests, source), inputs, step.count)
     return Trail([*path, *way], is_proved=bool(way))
+
+
+def _inside_loop(flow: Flow, tests: list[ValueUse], loop: ValueUse) -> list[ValueUse]:
+    around = flow.program.conditions_of
+    return [test for test in tests if loop.statement.number in dict(around(test.statement.number))]
 
 
 def _deciding_test(
@@ -175,7 +187,10 @@ def _value_expression(flow: Flow, step: Taken, written: str) -> ValueUse | None:
 
 
 def _field_of_message(flow: Flow, pattern: str, *, is_request: bool) -> ValueUse | None:
-    """Return the thread's latest assignment to a field whose name fits a pattern, such as ``PrevLogTerm: term``."""
+    """Return the thread's latest assignment to a field whose name fits a pattern, such as ``PrevLogTerm: term``.
+
+    If a request was created without that field, return its creation: earlier assignments belong to other messages.
+    """
     under_way = [(use.at, use.statement) for use in flow.stack]
     for at, statement in (*under_way, *enumerate(flow.earlier, 1)):
         if is_request and _makes_reply(statement):
@@ -183,6 +198,8 @@ def _field_of_message(flow: Flow, pattern: str, *, is_request: bool) -> ValueUse
         for part in statement.site.assigns:
             if not part.is_local and mentions(pattern, [part.name]):
                 return flow.use(statement, at, part)
+        if is_request and _CREATES_REQUEST.search(flow.program.text(statement.site)):
+            return ValueUse(statement, at, reads=(), text="")
     return None
 
 
@@ -207,6 +224,8 @@ def _copies(flow: Flow, use: ValueUse, written: str, field: str | int) -> Iterat
         if is_in_arithmetic or (source := flow.source(use, names[0])) is None:
             return
         yield source
+        if source.site.kind is SiteKind.CONDITION and _COUNTS.search(source.text):
+            return  # in ``for n := index; n > commit; n--``, a test in the loop chooses n, and ``index`` does not
         use = source
 
 

@@ -9,6 +9,7 @@ from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import SNAPSHOT, History
 from raftkit.explain.watched.life import END, Life, TraceMark, Write, Writes
+from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.program import Program
 from raftkit.explain.watched.variables import Field
 from raftkit.trace import Applied, SnapshotApplied
@@ -111,9 +112,33 @@ def _out_of_order(
             f"Then another thread gave it index {index}"
         )
         yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, Taken(snapshot, flaw=Flaw.EXACT, also=place.stack[:1]))
+    elif 0 < index <= reached and (reading := _read_of_unchanged_count(history, place)):
+        text += f". {history.name(Field.APPLIED)} has been {place.state.applied} since the server started"
+        yield Finding(
+            Breach.WRONG_APPLY, text, reading, advice="raise last_applied for each entry that is applied"
+        )
     yield Finding(
         Breach.WRONG_APPLY, text, Taken(place, "index$", Flaw.DROPPED if index > reached else Flaw.VALUE)
     )
+
+
+def _read_of_unchanged_count(history: History, place: TraceMark) -> Taken | None:
+    """Return where the applying thread has read ``lastApplied``, if earlier entries have left that field unchanged."""
+    life, program, name = place.life, history.program, history.name(Field.APPLIED)
+    if place.state.applied is None or not life.is_unchanged(Field.APPLIED, END):
+        return None
+    earlier = Execution(history.recording, life).recent(place, place.thread)
+    read = next(
+        (each for each in earlier if name in each.site.reads and not program.only_prints(each.site)), None
+    )
+    if read is None:
+        return None
+    has_write = any(
+        program.sets_own(program.sites[each], name) for each in program.functions[read.site.function]
+    )
+    if has_write and any(mark.thread != place.thread for mark, _ in _given_to_service(life)):
+        return None  # two threads apply at once, and the first may not have got to that write yet
+    return Taken(replace(place, stack=(read.number,)), flaw=Flaw.EXACT, also=place.stack[:1])
 
 
 def _has_never_counted(place: TraceMark, index: int) -> bool:
@@ -215,9 +240,30 @@ def _not_applied(history: History, commit: Write, index: int, reached: int) -> F
     text = f"{commit.who} committed index {index} {commit.when}, but its service stays at index {reached}"
     step = Omitted(commit, "^put|applych", function="appl", shown_by=lambda mark: mark.shows(Applied))
     counted = life.last_write(Field.APPLIED, END)
+    if counted and counted.position < commit.position and counted.new >= index and _is_beyond_commit(counted):
+        return _counted_too_far(history, text, counted)
     if counted and counted.position > commit.position and counted.new >= index:
         text += f", although it has set {history.name(Field.APPLIED)} to {counted.new}"
         step = replace(step, place=counted)
     else:
         step = replace(step, within_ns=STALL_NS, idle=(commit.at_ns, life.end_ns))
     return Finding(Breach.NOT_APPLIED, text, step, life.end_ns - commit.at_ns)
+
+
+def _is_beyond_commit(counted: Write) -> bool:
+    """Whether ``lastApplied`` has passed the commit index. One that starts above it stands for the next entry."""
+    first, state = counted.life.first, counted.state
+    if state.commit is None or state.log is None or (first.applied or 0) > (first.commit or 0):
+        return False
+    return bool(counted.new > max(state.commit, state.log.base))
+
+
+def _counted_too_far(history: History, effect: str, counted: Write) -> Finding:
+    """Blame an entry that the service lacks on the write which has counted it as applied before it was committed."""
+    text = (
+        f"{effect}. It had set {history.name(Field.APPLIED)} to {counted.new} {counted.when}, "
+        f"when {history.name(Field.COMMIT)} was only {counted.state.commit}"
+    )
+    advice = "set last_applied to the index of the last entry that was applied"
+    delay_ns = counted.life.end_ns - counted.at_ns
+    return Finding(Breach.NOT_APPLIED, text, Taken(counted, flaw=Flaw.VALUE), delay_ns, advice=advice)

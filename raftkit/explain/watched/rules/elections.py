@@ -8,6 +8,7 @@ from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, overdue_ns, servers_text
 from raftkit.explain.watched.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
+from raftkit.explain.watched.rules.requests import TERM
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcSent, Started, StateRead
@@ -54,6 +55,8 @@ def unelected_leaders(history: History) -> Iterator[Finding]:
         if term is None or (act.life, term) in judged:
             continue
         judged.add((act.life, term))
+        if history.names_term_never_led(act, term):
+            continue  # the server rightly leads, and only the number that it names is wrong
         is_elected = history.quorum.is_majority(history.voters(act.server, term, act.position))
         if not is_elected and (finding := _how_it_came_to_lead(history, act, term)):
             yield finding
@@ -105,7 +108,7 @@ def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> 
     if not act.shows(RpcSent):
         step = Taken(act)
     elif has_led:  # it has tested its role, was deposed, and has then read its new term for the request
-        step = Taken(act, "^term$")
+        step = Taken(act, TERM)
     else:  # a test of the role is missing somewhere
         step = Taken(act, flaw=Flaw.UNKNOWN)
     text = f"{act.who} acted as the leader of term {term} {act.when}, but it is a {role} in that term"

@@ -5,19 +5,22 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftkit.explain.by_kind import SAFETY
+from raftkit.explain.cause import field_text
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import Finding, Taken
 from raftkit.explain.watched.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.log import Entries, Log
+from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules.tester import indexes_in_snapshots
 from raftkit.explain.watched.rules.timers import RACE_NS
-from raftkit.explain.watched.variables import NOBODY, Field, State
+from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, NOBODY, Field, State
 from raftkit.model import LATE_INDEX_NS
+from raftkit.model import paper_rules as paper
 from raftkit.trace.calls import PaperCall
 
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
-TERM = "^term$"
+TERM = "^(leader|candidate|current)?term$"
 """The names that these fields of a request may have."""
 
 
@@ -49,6 +52,8 @@ def wrong_request(history: History) -> Iterator[Finding]:
 def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has_effect: bool) -> Finding:
     """Describe a request with a wrong field. A wrong term can break elections, too; other fields only logs."""
     did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
+    keys = call.request.args if type(call.request.args) is dict else ()
+    key = next((key for key in keys if type(key) is str and mentions(wrong.names, [key])), None)
     return Finding(
         Breach.WRONG_REQUEST,
         f"{did}, but {wrong.text}",
@@ -56,6 +61,8 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
         only=SAFETY if wrong.names == TERM else None,
         advice=wrong.advice,
         has_effect=has_effect,
+        wrong_field=field_text(call, key),
+        rule=paper.TERMS if wrong.names == TERM else None,
     )
 
 
@@ -94,6 +101,11 @@ def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongF
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
         return _term_never_had(history, place, call)
+    if not call.is_vote_request and history.names_term_never_led(place, call.term):
+        return _WrongField(TERM, f"it leads term {place.state.term}", "send current_term in every request")
+    if call.term == 0 and state.role == FOLLOWER and place.state.role == CANDIDATE:
+        # Every server has been in term 0, but never as a candidate. Go sends 0 for a field that is not set.
+        return _term_never_had(history, place, call)
     if state.log is None:
         return None
     if call.is_vote_request:
@@ -119,7 +131,7 @@ def _term_never_had(history: History, place: TraceMark, call: PaperCall) -> _Wro
         return None
     advice = (
         "raise current_term before the election, and send that"
-        if call.is_vote_request
+        if call.is_vote_request and call.term > place.state.term
         else "send current_term"
     )
     return _WrongField(TERM, f"its {history.name(Field.TERM)} is {place.state.term}", advice)
@@ -190,7 +202,7 @@ def _wrong_snapshot_end(history: History, call: PaperCall, log: Log) -> _WrongFi
     """Check that an InstallSnapshot names the last entry of a snapshot which the leader can have."""
     index, index_names = call.named_index, "(includ|snap).*index$"
     advice = "send the index and the term of the last entry that the snapshot contains"
-    if history.layout.counts_commands and index not in history.snapshots:
+    if history.layout.counts_commands and history.lacks_snapshot_at(index):
         return _WrongField(
             index_names, f"it names index {index}, and no service has made a snapshot there", advice
         )
@@ -246,18 +258,23 @@ def not_sent(history: History) -> Iterator[Finding]:
     """Yield the leaders that keep entries, or their commit index, from a follower that accepts their requests.
 
     One short request proves nothing: a leader may limit its batches. So the requests must stay at the same index.
+    Nor does a request fall short of what the follower has accepted before: TinyKV's heartbeats all name index 0.
     """
     places = {place.sent: place for place in history.emitted if place.sent}
     streaks: dict[tuple[Life, int, int, str], list[_Shortfall]] = {}
+    accepted: dict[tuple[Life, int, int, str], int] = {}
     for got, call in history.answers(APPEND, SNAPSHOT):
         if call not in places:
             continue
         for what, request in _reach_of(places[call], call):
-            streak = streaks.setdefault((got.life, call.term, call.target, what), [])
+            key = got.life, call.term, call.target, what
+            streak = streaks.setdefault(key, [])
             if streak and request.sent_index > streak[0].sent_index:
                 streak.clear()  # also by a refused request: its heartbeats may rightly be empty
-            if request.sent_index < request.due_index and call.accepts(call.reply_fields):
-                streak.append(request)
+            if call.accepts(call.reply_fields):
+                accepted[key] = max(request.sent_index, accepted.get(key, request.sent_index))
+                if accepted[key] < request.due_index:
+                    streak.append(request._replace(sent_index=accepted[key]))
     for (_, term, peer, what), streak in streaks.items():
         if streak and (delay_ns := streak[-1].place.at_ns - streak[0].place.at_ns) > LATE_INDEX_NS:
             # The first request may have been built before more was due.

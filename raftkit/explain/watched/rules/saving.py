@@ -8,9 +8,10 @@ from raftkit.explain.by_kind import Harm
 from raftkit.explain.watched.breaches import SAVES, Breach
 from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, TraceMark, Write
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import NOBODY, Field, State
+from raftkit.support.text import listed
 from raftkit.trace import Applied, Persisted, SnapshotApplied
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name
@@ -135,6 +136,10 @@ def _first_difference(history: History, saved: State, now: State) -> tuple[Field
 
 def _log_difference(old: Log, new: Log) -> tuple[Field, str] | None:
     """Return in which part a restored log differs from the saved one, with words for both."""
+    if old.base < new.base <= old.last == new.last:
+        # A Raft may keep entries in memory that its storage has compacted, as TinyKV's do. Only the rest must be back.
+        base_term = None if new.base_term is None else old.term_at(new.base)
+        old = Log(new.base, base_term, tuple(run for run in old.runs if run[0] > new.base))
     if old.base != new.base:
         return Field.BASE, f"a log that begins after index {new.base}, but it began after index {old.base}"
     if old.base > 0 and old.base_term != new.base_term:
@@ -154,7 +159,9 @@ def _statements_saving(history: History, save: TraceMark, variable: Field) -> li
     for _ in range(2):  # ``persist`` calls ``encodeState``, which calls a getter
         savers |= {called for site in sites if site.function in savers for called in site.calls}
     return [
-        number for number, site in enumerate(sites) if site.function in savers and names & set(site.reads)
+        number
+        for number, site in enumerate(sites)
+        if site.function in savers and names & set(site.reads) and not history.program.only_prints(site)
     ]
 
 
@@ -174,7 +181,21 @@ def _step_that_lost(
         if last.position >= restoring[0].position:  # it has restored a wrong value
             field = re.escape(normalize_name(history.name(variable)))
             return Taken(last, f"^{field}$", also=tuple(saving[:2]))
-    return Taken(restoring[-1], flaw=Flaw.EXACT)  # the others are restored here, and this one is left out
+    return _left_unchanged(history, restoring, variable, saving)
+
+
+def _left_unchanged(history: History, restoring: list[Write], variable: Field, saving: list[int]) -> Taken:
+    """Show where other variables are restored; or the assignment there that has left this one at its first value."""
+    program, last, name = history.program, restoring[-1], history.name(variable)
+    for number in program.functions[program.sites[last.stack[0]].function] if last.stack else ():
+        if program.sets_own(program.sites[number], name):
+            assignment = Place(
+                last.life, last.thread, last.position, last.at_ns, last.line, (number, *last.stack[1:])
+            )
+            return Taken(assignment, flaw=Flaw.UNKNOWN, also=tuple(saving[:1]))
+    restored = listed(dict.fromkeys(history.name(write.variable) for write in restoring))
+    lacking = "the log" if variable is Field.LOG else name
+    return Taken(last, flaw=Flaw.EXACT, remark=f". It has restored {restored}, but not {lacking}")
 
 
 def _restoring_writes(history: History, life: Life) -> list[Write]:

@@ -50,6 +50,8 @@ def wrong_answer(history: History) -> Iterator[Finding]:
     for answer in _answers(history):
         states = _recent_states(answer.place)
         if not answer.leads and {state.role for state in states} == {LEADER}:
+            if answer.place.life.is_unchanged(Field.ROLE, answer.place.position):
+                continue  # nobody has elected it, so the answer is right, and the role's first value is not
             # A leader may refuse commands for a while. That is a standstill only if none is ever accepted again.
             if not answer.is_of_start or answer.place.event.at_ns > last_command_ns:
                 yield _denies_leading(answer)

@@ -10,6 +10,7 @@ from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.records import NO_SITE, Caught, HeldLock
 from raftkit.model import seconds
+from raftkit.support.text import pluralize
 
 EXPECTED = frozenset(
     {"Empty", "Full", "QueueEmpty", "QueueFull", "TimeoutError", "CancelledError", "StopIteration"}
@@ -77,16 +78,17 @@ def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Findi
 
 
 def swallowed_errors(history: History) -> Iterator[Finding]:
-    """An exception that is caught again and again hides a step that was never taken."""
+    """Yield the exceptions that were caught. ``caught_errors.py`` decides whether a failure depends on one."""
     caught: dict[tuple[int, str], list[tuple[Place, Caught]]] = {}
     for place, error in history.records_of(None, Caught):
         if error.stack and error.type not in EXPECTED:
             caught.setdefault((error.stack[0], error.type), []).append((place, error))
     for same in caught.values():
         for place, error in same:
+            site = history.program.sites[error.stack[0]]
             text = (
-                f"{place.who} caught {error.type} {place.when}, raised by one line {len(same)} times in this "
-                f"run: {error.text}"
+                f"{place.who} caught {error.type} {place.when}, raised by {site.file}:{site.line} "
+                f"{pluralize(len(same), 'time')} in this run: {error.text}"
             )
             yield Finding(
                 Breach.SWALLOWED_ERROR,

@@ -2,13 +2,17 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
-from itertools import pairwise
+from dataclasses import replace
+from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from raftkit.explain.watched.breaches import TIMER, Breach
 from raftkit.explain.watched.finding import SENDS, STALL_NS, Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import APPEND, VOTE, History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
+from raftkit.explain.watched.lines.execution import Execution
+from raftkit.explain.watched.lines.targets import targets_of
+from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
@@ -158,37 +162,44 @@ def early_election(history: History) -> Iterator[Finding]:
             begins_election = change.after.role == CANDIDATE and change.after.term != change.before.term
             if not begins_election:
                 continue
-            stood = change.write_of(Field.TERM)
-            request = _recent_request_of_leader(stood, change.before.term)
-            if request and not _may_be_told_to_stand(stood):
-                waited_ms = (stood.at_ns - request.at_ns) // MS
-                text = f"{stood.who} began an election {stood.when}, only {waited_ms} ms after a request of its leader"
-                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=stood), STALL_NS)
+            election = change.write_of(Field.TERM)
+            request = _recent_request_of_leader(election, change.before.term)
+            if request and not _may_be_told_to_campaign(election):
+                waited_ms = (election.at_ns - request.at_ns) // MS
+                text = (
+                    f"{election.who} began an election {election.when}, "
+                    f"only {waited_ms} ms after a request of its leader"
+                )
+                yield Finding(
+                    Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=election), STALL_NS
+                )
 
 
-def _recent_request_of_leader(stood: Write, term: int | None) -> TraceMark | None:
+def _recent_request_of_leader(election: Write, term: int | None) -> TraceMark | None:
     """Return the last request of a term's leader that has arrived within the shortest timeout before an election."""
-    since_ns = stood.at_ns - SHORTEST_TIMEOUT_NS
-    replies = stood.life.emitted_between(since_ns, stood.at_ns - RACE_NS)
+    since_ns = election.at_ns - SHORTEST_TIMEOUT_NS
+    replies = election.life.emitted_between(since_ns, election.at_ns - RACE_NS)
     request = next((reply.request for reply in reversed(replies) if _answers_leader(reply, term)), None)
     return request if request and request.at_ns > since_ns else None
 
 
-def _may_be_told_to_stand(stood: Write) -> bool:
+def _may_be_told_to_campaign(election: Write) -> bool:
     """Whether a request that is not the paper's has just arrived. It may be a TimeoutNow (dissertation §3.10)."""
-    recent = stood.life.received_between(stood.at_ns - SHORTEST_TIMEOUT_NS, stood.at_ns)
+    recent = election.life.received_between(election.at_ns - SHORTEST_TIMEOUT_NS, election.at_ns)
     return any(got.shows(RpcDelivered) and got.call is None for got in recent)
 
 
 def no_election(history: History) -> Iterator[Finding]:
     """Yield the servers that have had no reason to wait for seconds at the end, and have begun no election."""
     for life in _lives_with_true_clocks(history):
-        if life.state_at(END).role in (None, LEADER) or (reset := _last_timer_reset(life)) is None:
+        role = life.state_at(END).role
+        was_elected = role == LEADER and (history.quorum.size == 1 or not life.is_unchanged(Field.ROLE, END))
+        if role is None or was_elected or (reset := _last_timer_reset(life)) is None:
             continue
         since = life.emitted_between(reset.at_ns, life.end_ns)
         may_try_pre_vote = any(mark.shows(RpcSent) and not mark.call for mark in since)
         if life.end_ns - reset.at_ns > LONGEST_TIMEOUT_NS and not may_try_pre_vote:
-            yield _no_election(reset)
+            yield _no_election(history, reset)
 
 
 def _last_timer_reset(life: Life) -> Place | None:
@@ -209,26 +220,54 @@ def _may_reset_timer(place: TraceMark, term: int | None) -> bool:
     return call.accepts(event.reply) is not False if call.is_vote_request else call.term == term
 
 
-def _no_election(reset: Place) -> Finding:
+def _no_election(history: History, reset: Place) -> Finding:
     """Describe a server that has begun no election from its last reason to wait up to its end."""
-    end_ns = reset.life.end_ns
+    end_ns, role = reset.life.end_ns, reset.life.state_at(END).role
     text = (
         f"{reset.who} has heard no leader since t={seconds(reset.at_ns)}, "
         f"and began no election for {seconds(end_ns - reset.at_ns)}"
     )
-    advice = None
-    if _keeps_hearing_old_terms(reset):
-        text += ", while requests of an old term kept coming"
-        advice = "compare the terms first: a request of an old term must not restart the election timer"
     step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
-    return Finding(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns, advice=advice)
+    finding = Finding(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
+    if role == LEADER:
+        text += f". Its {history.name(Field.ROLE)} has been leader since it started"
+        return replace(finding, text=text, advice="start every server as a follower")
+    if (reply := _last_of_steady_old_requests(reset)) and (restart := _timer_restart(history, reply)):
+        text += f". Requests of an old term kept restarting its timer, the last one {restart.place.when}"
+        advice = "do not restart the election timer for a request of an old term"
+        return replace(finding, text=text, step=restart, advice=advice)
+    if reply:
+        return replace(finding, text=f"{text}, while requests of an old term kept coming")
+    if role == CANDIDATE:
+        return replace(finding, advice="let a candidate start a new election, too, when its timeout ends")
+    return finding
 
 
-def _keeps_hearing_old_terms(since: Place) -> bool:
-    """Whether a server has answered requests of older terms so often that these could have held its timer back."""
+def _last_of_steady_old_requests(since: Place) -> TraceMark | None:
+    """Return a server's last reply to a request of an older term, if these came often enough to hold its timer back."""
     life = since.life
     term = life.state_at(END).term or 0
     marks = life.emitted_between(since.at_ns, life.end_ns)
-    old_ns = [mark.at_ns for mark in marks if mark.replied and mark.replied.term < term]
-    gaps_ns = (later - earlier for earlier, later in pairwise([since.at_ns, *old_ns, life.end_ns]))
-    return max(gaps_ns) < LONGEST_TIMEOUT_NS
+    old = [mark for mark in marks if mark.replied and mark.replied.term < term]
+    times_ns = [since.at_ns, *(mark.at_ns for mark in old), life.end_ns]
+    is_steady = all(later - earlier < LONGEST_TIMEOUT_NS for earlier, later in pairwise(times_ns))
+    return old[-1] if old and is_steady else None
+
+
+def _timer_restart(history: History, reply: TraceMark) -> Taken | None:
+    """Return the statement by which the handler of a reply has restarted the election timer, if it has."""
+    if (request := reply.request) is None:
+        return None
+    execution, restarts = (
+        Execution(history.recording, reply.life),
+        targets_of(history, Omitted(request, TIMER)),
+    )
+    later = execution.after(request.position, request.thread, reply.at_ns)
+    handler = takewhile(lambda each: each.position < reply.position, later)
+    if (restart := next((each for each in handler if each.number in restarts), None)) is None:
+        return None
+    place = replace(execution.place_of(restart), line=request.line)
+    # A helper such as ``resetTimer`` is right for its other callers, so its call is the wrong step.
+    if len(place.stack) > 1 and mentions("time|reset|postpone|deadline", [restart.site.function]):
+        return Taken(replace(place, stack=place.stack[1:]), flaw=Flaw.EXACT, also=(restart.number,))
+    return Taken(place, flaw=Flaw.EXACT)

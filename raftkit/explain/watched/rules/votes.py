@@ -56,7 +56,7 @@ def wrong_votes(history: History) -> Iterator[Finding]:
 
 
 def _asks_as_candidate(place: TraceMark, term: int) -> bool:
-    """Whether a server sends a request here for a term in which it has stood. A follower that asks has cast no vote."""
+    """Whether a server sends a request here as that term's candidate. A follower that asks has cast no vote."""
     states = place.life.states_in(term, place.position)
     return place.sent is not None and any(state.role == CANDIDATE for state in states)
 
@@ -201,7 +201,7 @@ def _wrongly_refused(history: History, reply: Reply) -> Finding | None:
         life.last_write(Field.VOTE, place.position),
     )
     is_vote_of_earlier_term = vote_write is not None and vote_write.state.term != state.term
-    # A candidate that stands again writes the same vote, and the recorder sees no change. So only followers count.
+    # A candidate writes the same vote in each election, and the recorder sees no change. So only followers count.
     if term_write and is_vote_of_earlier_term and state.role == FOLLOWER:
         text = f"{did}: {history.name(Field.VOTE)} is still {state.vote + life.first_id} from an earlier term"
         return Finding(Breach.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS)
