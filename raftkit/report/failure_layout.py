@@ -53,7 +53,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
         ("note", _prose(failure.watch_note or source_note(failure), room)),
         ("where", _places(where_text(failure.where), width)),
-        ("drawn", _prose(result.drawn, room)),
+        ("setup", _prose(result.drawn, room)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
         *(("also seen", _prose(text, room)) for text in also_seen),
@@ -109,7 +109,7 @@ def blame_text(record: ReportedResult) -> str:
     blame = record.result.failure.blame if record.result.failure else None
     if blame is None or blame.is_final or blame.layer is not Layer.UNDECIDED:
         return blame.text if blame else ""
-    return f"{blame.text}. `raftkit why {record.result.id}` makes more runs"
+    return f"{blame.text}. `raftkit why {record.result.id}` tries more seeds to decide this"
 
 
 def assumptions(failure: Failure) -> str:
@@ -117,8 +117,9 @@ def assumptions(failure: Failure) -> str:
     if not failure.learned:
         return ""
     return (
-        "raftkit has learned these meanings from a trial run. If one is wrong, this failure may be wrong, too: "
-        f"declare the right one (raftkit docs contract). Learned: {'; '.join(failure.learned)}"
+        "raftkit has guessed from a trial run what the fields of your RPCs mean. If a guess is wrong, "
+        "this failure may be a false alarm, and you should declare the right meaning (raftkit docs "
+        f"contract). Learned: {'; '.join(failure.learned)}"
     )
 
 

@@ -34,7 +34,7 @@ NARROWEST = 40
 LABEL_WIDTH = 7
 DEFERRED = "not explained yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
-NOT_IN_COURSE = "the course's tester lacks this check, but its tests may fail, too:"
+NOT_IN_COURSE = "only raftkit checks this. To see if the course's tests fail, too:"
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
 
 
@@ -74,7 +74,7 @@ def short_report(
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
         *(line for text in warnings for line in _row("warning", text, room, min(detail.prose, 3))),
-        *_row("drawn", record.result.drawn, room, detail.prose),
+        *_row("setup", record.result.drawn, room, detail.prose),
         *_row("assumes", ASSUMES if failure.learned else "", room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.gotest else []),
