@@ -8,6 +8,7 @@ from typing import Annotated
 
 import typer
 
+from raftkit.commands.tutorial import write_tutorial_lab
 from raftkit.report.terminal import print_text
 
 _GO_SERVICE = (
@@ -37,10 +38,18 @@ def new(
             "Raft.",
         ),
     ] = False,
+    tutorial: Annotated[
+        bool,
+        typer.Option(
+            "--tutorial", help="Make the lab for the tutorial: a complete Go lab with a flaky test."
+        ),
+    ] = False,
 ) -> None:
     """Make a folder with an unfinished Raft, for you to complete, or with an adapter for your own Raft."""
     if kv and (go or adapter):
         raise typer.BadParameter(_GO_SERVICE if go else _SERVICE_ON_ADAPTER, param_hint="--kv")
+    if tutorial and (kv or adapter):
+        raise typer.BadParameter("it cannot be combined with --kv or --adapter", param_hint="--tutorial")
     target = folder / "kv.py" if kv else folder
     if os.path.lexists(target) and (not target.is_dir() or any(target.iterdir())):
         raise typer.BadParameter(
@@ -49,6 +58,8 @@ def new(
     try:
         if kv:
             _copy_service(target)
+        elif tutorial:
+            write_tutorial_lab(folder)
         elif adapter:
             _copy_skeleton("skeleton_adapter_go" if go else "skeleton_adapter", folder)
         elif go:
@@ -57,6 +68,16 @@ def new(
             _copy_skeleton("skeleton", folder)
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error.strerror}", param_hint="DIR") from None
+    if tutorial:
+        print_text(f"made {folder}/, a Go lab with one bug")
+        print_text("next:")
+        print_text(f"  cd {shlex.quote(str(folder))}")
+        print_text("  raftkit docs tutorial")
+    else:
+        _print_next_steps(folder, target, go=go, adapter=adapter, kv=kv)
+
+
+def _print_next_steps(folder: Path, target: Path, *, go: bool, adapter: bool, kv: bool) -> None:
     if kv:
         print_text(f"made {target}")
         print_text("next:")
