@@ -15,18 +15,8 @@ PAGE = Path(__file__).parents[2] / "docs" / "commands.md"
 _HEAD = """\
 # Commands
 
-Every command and option. `raftkit COMMAND --help` shows the same, without a few rare options. This page is made from
-the code.
-
-| word | meaning |
-| --- | --- |
-| the lab | MIT's Raft lab (6.824 or 6.5840), with the parts 2A to 2D |
-| the reference | the correct Raft that comes with raftkit |
-| suite | a YAML file with tests |
-| seed | a number that determines all random choices |
-| run | what one command did. `raftkit runs` lists the ids of all runs, and `last` means the newest run. \
-One test with one seed is also called a run |
-| trace | a file with every event of a test |
+Look up any command or option here. In the terminal, `raftkit test --help` shows the same for one command, without a few
+rare options. The [glossary](glossary.md) explains the words. This page is made from the code.
 """
 
 

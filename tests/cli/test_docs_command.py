@@ -22,7 +22,7 @@ def shown(capsys: pytest.CaptureFixture[str], *arguments: str) -> str:
 
 def test_the_list_of_pages_fits_on_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
     lines = shown(capsys).splitlines()
-    assert [line.split()[0] for line in lines[:-2]] == [
+    assert [line.split()[0] for line in lines[:-1]] == [
         "readme",
         *sorted(p.stem for p in ROOT.glob("docs/*.md")),
     ]
@@ -98,3 +98,7 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
     assert {"go", "go#editions", "contract"} <= named
     for name in named:
         read_page(name)
+
+
+def test_a_renamed_section_opens_by_its_old_name() -> None:
+    assert read_page("results#watched-runs") == read_page("results#instrumented-runs")

@@ -21,7 +21,7 @@ def load_changes(run: SavedRun) -> FieldChanges:
             "again with instrumented code. That works for a Raft in Python or Go, in virtual time, if the "
             "second run repeats the first. For a stored failure, the code must be unchanged, and the "
             "run's folder must not have been moved",
-            advice="run the test again; `raftkit docs results#watched-runs` says which failures get an "
+            advice="run the test again; `raftkit docs results#instrumented-runs` says which failures get an "
             "instrumented run",
         )
     stored = read_changes(trace)

@@ -15,7 +15,7 @@ LIGHTER = (
     (r"chaos -n 200", "chaos --seeds 1 --nemesis lossy"),
     (r"chaos --until-fail --servers 5", "chaos --seeds 1 --servers 5"),
     (r"test chaos", "test TestFigure7Chaos"),
-    (r"(stress|bisect .*\.py) (2C TestBackup2B|2[ABC]|TestPersist12C)", r"\1 TestBasicAgree2B"),
+    (r"(stress|bisect .*\.py) (2C TestBackup2B|TestBackup2B|2[ABC]|TestPersist12C)", r"\1 TestBasicAgree2B"),
     (r"stress -n", "stress TestBasicAgree2B -n"),
     (r"-n \d+", "-n 2"),
     (r"1\.\.20", "1..2"),

@@ -22,7 +22,7 @@ PAGES = {
     for page in [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
     if page.name not in GENERATED
 }
-RUN_HERE = ("debugging.md", "go.md", "isolation.md", "race.md", "suites.md")
+RUN_HERE = ("debugging.md", "go.md", "isolation.md", "race.md", "results.md", "suites.md")
 """Pages whose commands run below."""
 READ_BY = {
     "CONTRIBUTING.md": "end_to_end/wheel/test_wheel.py",
@@ -37,6 +37,7 @@ READ_BY = {
     "protocol.md": "worlds/program/test_program_labs.py",
     "seeds.md": "commands/stress/test_seeds_page.py",
     "suites.md": "suite/test_suite_schema.py",
+    "tutorial.md": "end_to_end/docs/test_tutorial.py",
 }
 """Tests that run the other examples of a page, or those that name a lab of its reader's."""
 ONLY_DIAGRAMS = ("design.md",)
@@ -45,10 +46,8 @@ LIGHTER = (
     ("(test|stress) 3[ABC]", r"\1 TestBasicAgree3B"),
     ("-n [12]00$", "-n 2"),
     ("^raftkit test$", "raftkit test TestBasicAgree3B"),
-    ("^raftkit (why|logs|timeline)$", r"raftkit \1 ../failed"),  # in the Go lab's folder
-    ("why --field", "why failed --field"),
+    ("^raftkit (why|timeline|debug|replay)", r"raftkit \1 FAILED"),
     ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
-    ("replay last", "replay failed"),
     ("show TestCutLeader", "show my.yaml"),
     ("stress 2A 2B (.*) -n 50", r"stress TestBasicAgree2B \1 -n 2"),
     ("test 2[AB]", "test TestBasicAgree2B"),
@@ -119,6 +118,7 @@ def test_the_command_runs(folder: Path, page: str, command: str) -> None:
     """With less to do, and on the failure of before."""
     for pattern, text in LIGHTER:
         command = re.sub(pattern, text, command)
+    command = command.replace("FAILED", str(folder / "failed"))
     done = run(folder / "go" if page == "go.md" else folder, command)
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
 

@@ -16,7 +16,7 @@ ROOT = Path(__file__).parents[3]
 PAGES = sorted([
     *ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"), *(ROOT / "impls").glob("*/*.md"), *(ROOT / "tests").glob("**/README.md")
 ])  # fmt: skip
-AFTER_A_FAILURE = ("logs", "timeline", "export", "runs", "replay", "shrink", "why")
+AFTER_A_FAILURE = ("logs", "timeline", "export", "runs", "replay", "debug", "why")
 
 
 def blocks(page: Path, language: str) -> list[str]:
@@ -40,7 +40,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def run(folder: Path, command: str, expected: int) -> str:
     arguments = shlex.split(command)[1:]
-    done = run_raftkit(*arguments, cwd=folder, input="c\n" if "--break" in command else "")
+    done = run_raftkit(*arguments, cwd=folder, input="c\n" if "debug" in command else "")
     assert done.returncode == expected, f"{command}\n{done.stdout}{done.stderr}"
     return done.stdout
 
@@ -48,16 +48,12 @@ def run(folder: Path, command: str, expected: int) -> str:
 def lighter(command: str) -> str:
     """The same command with less to do."""
     command = command.replace("stress 2C -n 1000", "stress TestPersist32C -n 4")
-    command = command.replace("raftkit shrink", "raftkit shrink --for 1s")
     return "raftkit test 2A" if command == "raftkit test" else command
 
 
 @pytest.mark.parametrize("command", [line for line in readme_commands() if " new " not in line])
 def test_the_readmes_commands_run(folder, command):
     """All pass but those on the skeleton, which fail tests and nothing else."""
-    if command.split()[1] == "gotest":  # it needs a Go lab, in which test_examples.py runs that page
-        assert command in blocks(ROOT / "docs/go.md", "sh")[1]
-        return
     if command.split()[1] in AFTER_A_FAILURE:
         run(folder, "raftkit test TestReElection2A --impl mylab", 1)
     run(folder, lighter(command), 1 if "mylab" in command else 0)
