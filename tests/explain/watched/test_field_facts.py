@@ -69,6 +69,18 @@ def test_the_term_of_a_request_is_never_set(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+def test_a_term_that_only_heartbeats_lack_is_not_called_never_set(tmp_path: Path) -> None:
+    sent = "\t\t\tsent = now\n"
+    heartbeat = """go func() {
+        args := AppendEntriesArgs{LeaderId: rf.me}
+        rf.peers[(rf.me+1)%3].Call("Raft.AppendEntries", &args, &AppendEntriesReply{})
+    }()
+    """
+    facts = facts_of(go_lab(tmp_path, (sent, sent + heartbeat)), ELECTION, tmp_path)
+    assert facts["AppendEntries.Term"] == ("0, not set here", "args := AppendEntriesArgs{LeaderId: rf.me}")
+
+
+@pytest.mark.slow
 def test_a_term_that_is_set_to_zero_later_is_not_called_unset(tmp_path: Path) -> None:
     call = 'isAnswered := rf.peers[peer].Call("Raft.AppendEntries"'
     lab = go_lab(tmp_path, ("Term:         rf.currentTerm,\n", ""), (call, f"args.Term = 0\n{call}"))

@@ -45,8 +45,9 @@ _LAGGING = {
 """By cause: the variable that a missing statement should have written or tested. No shown line need read it."""
 
 
-def lagging_paths(history: History, cause: str) -> list[str]:
+def lagging_paths(history: History, failure: Failure) -> list[str]:
     """Return the field that a cause misses a write or a test of, if there is one."""
+    cause = failure.explanation.cause if failure.explanation else ""
     return [history.layout.likely_path(_LAGGING[cause])] if cause in _LAGGING else []
 
 

@@ -18,13 +18,13 @@ from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.variables import LEADER, Field
-from raftkit.model import MOST_FIELD_FACTS, Code, Failure, FieldFact
+from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 
 MOST_READ = 2
 """Fields of the shown lines that come before those of the check."""
 _LATE_TIMER = ("no_election", "timer_restarted_by_old_leader")
-_EARLY_TIMER = ("early_election", "short_timeout")
+_EARLY_TIMER = ("early_election", "short_timeout", "split_votes")
 _ROUTINE = "dead|kill|stop|shutdown|running"
 """Each loop of a Raft reads such a flag."""
 
@@ -33,6 +33,8 @@ def field_facts(history: History, failure: Failure, step: Place | None) -> tuple
     """Return the facts for a failure that has been explained. ``step`` is where the lines of its excerpt ran."""
     if step is None and not history.recording.is_complete:
         return ()  # the fields at the time of the failure are not known
+    if step is None and failure.code and failure.code.basis is CodeBasis.UNWRITTEN:
+        return ()  # the next step is to write that function, whatever the fields are
     changes = _last_changes(RecordedFields(history), failure, step)
     unset = [*islice(unset_request_fields(history), 1)]
     # A PrevLogIndex that is never set is a bug, too, but hardly the one that has spoiled an election.
@@ -68,6 +70,15 @@ def _fields_in_order(fields: RecordedFields, failure: Failure, step: Place | Non
         yield from timer_fields(fields, life, END, read)
     if step is None:
         yield from stalled
+    yield from _fields_at_step(fields, failure, step, (life, position), read)
+    yield from stalled
+
+
+def _fields_at_step(
+    fields: RecordedFields, failure: Failure, step: Place | None, moment: tuple[Life, int], read: list[str]
+) -> Iterator[FieldAt]:
+    """Yield the field that the cause misses, two that the shown lines read, those of the check, and then the rest."""
+    history, (life, position) = fields.history, moment
 
     def at_step(paths: list[str]) -> list[FieldAt]:
         found = (FieldAt(life, path, position, _slot_at_hand(history, path, step)) for path in paths)
@@ -75,9 +86,10 @@ def _fields_in_order(fields: RecordedFields, failure: Failure, step: Place | Non
 
     of_lines, of_check = at_step(read), at_step(checked_paths(history, failure))
     of_lines.sort(key=lambda field: field not in of_check)
-    yield from chain(
-        at_step(lagging_paths(history, cause)), of_lines[:MOST_READ], of_check, of_lines, stalled
-    )
+    # Almost each handler tests the term and the role. They come early only if the check is about them.
+    usual = {history.layout.likely_path(Field.TERM), history.layout.likely_path(Field.ROLE)}
+    early = [field for field in of_lines if field in of_check or field.path not in usual][:MOST_READ]
+    yield from chain(at_step(lagging_paths(history, failure)), early, of_check, of_lines)
 
 
 def _end_of_turn(step: Place) -> int:

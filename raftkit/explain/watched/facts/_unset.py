@@ -70,9 +70,11 @@ def _find_unset(history: History, sent: TraceMark, method: str, zeros: list[str]
     ]
     if not unset:
         return None
+    requests = (each.args for each in history.trace.all(RpcSent) if each.method == method)
+    is_set_elsewhere = any(isinstance(args, dict) and args.get(unset[0]) for args in requests)
     return FieldFact(
         name=f"{method}.{unset[0]}",
-        text="0, never set",
+        text="0, not set here" if is_set_elsewhere else "0, never set",
         file=builder.file,
         line=builder.line,
         function=builder.function,
