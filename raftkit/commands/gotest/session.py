@@ -110,7 +110,12 @@ def watch_gotest(options: GoTestOptions) -> int:
         interrupt_on_signals(),
         closing(SavedFiles(WatchedFiles((str(package.root),), (*BUILT, "go.mod"), ignored=()))) as saves,
     ):
-        importlib.import_module("raftkit.commands.gotest.tracing.tracer")  # once, and not after each save
+        for module in (
+            "commands.gotest.tracing.tracer",
+            "explain.watched.conclusion",
+            "explain.watched.facts",
+        ):
+            importlib.import_module(f"raftkit.{module}")  # once, and not after each save
         saves.wait()
         Watch(session, saves).run()
     return Exit.INTERRUPTED
