@@ -74,7 +74,9 @@ def explain(
             states = states_of(watched)
         history = watched.trace if watched else RunHistory(events)
         result = _explained(FailedRun(result, result.failure, history, watched, go_package, variations))
-        if watched and result.failure and not result.failure.code:
+        if (
+            watched and result.failure and not result.failure.code and result.failure.kind != "DataRace"
+        ):  # a race has its lines
             result = replace(result, failure=replace(result.failure, watch_note=_unseen(watched)))
     if go_package:
         result = result_in_go(result, fork_of(go_package[0].path.parent))
@@ -82,12 +84,12 @@ def explain(
 
 
 def _unseen(watched: "History") -> str:
-    """Say what a watched run that has found no line could not see; nothing if it has seen all."""
+    """Say why a watched run has found no line."""
     if not watched.recording.is_complete:
         return "the recording reached its size limit before the failure, so later statements are unknown"
     if watched.trace.starts and not watched.layout.reads_log:
         return "raftkit could not read the log from the servers' fields, which it needs to find most lines"
-    return ""
+    return "no source is shown: raftkit could not tie this to one statement"
 
 
 def _explained(run: FailedRun) -> Result:

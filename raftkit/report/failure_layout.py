@@ -25,6 +25,7 @@ PROSE_WIDTH = 96
 """Characters of a line of prose, at most; commands and paths stay on one line, to be copied."""
 NARROWEST = 40
 """A terminal with less room than this breaks lines itself."""
+NOT_IN_COURSE = "only raftkit checks this. To see if the course's tests fail, too:"
 TIME_WIDTH = 13
 TRACE_FILE = "trace.jsonl"
 """The trace in a failure's own folder."""
@@ -60,6 +61,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         *(("warning", _prose(text, room)) for text in result.warnings),
         ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
+        ("course", record.gotest and f"{NOT_IN_COURSE}\n{record.gotest}"),
         ("smaller", _shrinking(record)),
         ("trace", _places(_with_picture(record.trace), width)),
         *record.files,

@@ -18,7 +18,7 @@ _WHAT_IS_RECORDED = (
     "not commands, locks or channels"
 )
 _NONE = "The value none stands for None or nil, and also for a value that raftkit does not record."
-_WIDEST_ALIGNED = 44
+_WIDEST_ALIGNED = 64
 """One long value must not push the source lines of all other changes off the screen."""
 
 

@@ -11,6 +11,7 @@ from raftkit.model import MOST_FIELD_FACTS, Clock, CodeBasis, Failure, Verdict, 
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.stack_text import StackFrame, stack_frames
 from raftkit.report.failure_layout import (
+    NOT_IN_COURSE,
     blame_text,
     code_lines,
     deferred_watch,
@@ -34,7 +35,6 @@ NARROWEST = 40
 LABEL_WIDTH = 7
 DEFERRED = "not explained yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
-NOT_IN_COURSE = "only raftkit checks this. To see if the course's tests fail, too:"
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
 
 

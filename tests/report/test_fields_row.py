@@ -56,3 +56,8 @@ def test_every_report_has_the_row_even_without_a_cause() -> None:
     ):
         assert ["fields", *fact_lines([FACT])] in [line.split(maxsplit=1) for line in lines]
     assert read_failure(json_test(RECORD)["failure"]) == FAILURE
+
+
+def test_the_full_report_names_the_tests_of_the_course() -> None:
+    assert "raftkit gotest -n 100" in failure_text(replace(RECORD, gotest="raftkit gotest -n 100"))
+    assert "course" not in failure_text(RECORD)

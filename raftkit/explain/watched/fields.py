@@ -268,7 +268,7 @@ class FieldReading:
         """
         if not self.begins_at_zero:
             return True
-        return self._new_values().get(self.paths.get(Field.COMMIT, ""), -1) == -1
+        return bool(self._new_values().get(self.paths.get(Field.COMMIT, ""), -1) == -1)
 
     def _new_values(self) -> Mapping[str, Any]:
         """Return the fields of the first server when it was created."""

@@ -52,6 +52,16 @@ class Raft:
     assert facts["term"] == ("0, unchanged since __init__ on every server", "")
 
 
+def test_a_cut_is_not_hidden_by_the_append_that_follows(tmp_path: Path) -> None:
+    append = "self.entries += entries"
+    raft = edited(
+        tmp_path, (append, "kept = self.entries; self.entries = []; self.entries = [*kept, *entries]")
+    )
+    history = watch(raft, AGREEMENT, tmp_path).history()
+    [fact] = field_facts(history, Failure(kind="LogMatchingViolated", summary=""), None)
+    assert fact.text.startswith("length 2 → 0 → 3 at")
+
+
 def test_without_a_cause_the_facts_follow_the_commands(tmp_path: Path) -> None:
     history = watch(edited(tmp_path), AGREEMENT, tmp_path).history()
     failure = Failure(kind="AgreementFailed", summary="")

@@ -18,7 +18,7 @@ from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.variables import LEADER, Field
-from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, Failure, FieldFact
+from raftkit.model import MOST_FIELD_FACTS, Code, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 
 MOST_READ = 2
@@ -33,8 +33,6 @@ def field_facts(history: History, failure: Failure, step: Place | None) -> tuple
     """Return the facts for a failure that has been explained. ``step`` is where the lines of its excerpt ran."""
     if step is None and not history.recording.is_complete:
         return ()  # the fields at the time of the failure are not known
-    if step is None and failure.code and failure.code.basis is CodeBasis.UNWRITTEN:
-        return ()  # the next step is to write that function, whatever the fields are
     changes = _last_changes(RecordedFields(history), failure, step)
     unset = [*islice(unset_request_fields(history), 1)]
     # A PrevLogIndex that is never set is a bug, too, but hardly the one that has spoiled an election.
@@ -86,8 +84,10 @@ def _fields_at_step(
 
     of_lines, of_check = at_step(read), at_step(checked_paths(history, failure))
     of_lines.sort(key=lambda field: field not in of_check)
-    # Almost each handler tests the term and the role. They come early only if the check is about them.
+    # Almost each handler tests the term and the role, or the timer. These come early only if the check is about them.
     usual = {history.layout.likely_path(Field.TERM), history.layout.likely_path(Field.ROLE)}
+    if not is_overdue(failure.kind):
+        usual |= {path for path in read if is_time(path, fields.of(life)[path][-1])}
     early = [field for field in of_lines if field in of_check or field.path not in usual][:MOST_READ]
     yield from chain(at_step(lagging_paths(history, failure)), early, of_check, of_lines)
 
@@ -145,6 +145,8 @@ def _before_mark(fields: RecordedFields, field: FieldAt, code: Code | None) -> F
     writes = fields.writes_until(field)
     if code is None or len(writes) < 2 or not writes[-1].stack or is_of_constructor(field.life, writes[-2]):
         return field
+    if writes[-2].turn is writes[-1].turn:
+        return field  # both changes are one step, and are told together
     site = fields.history.program.sites[writes[-1].stack[0]]
     is_marked = (site.file, site.line) == (code.file, code.line)
     return field._replace(position=writes[-2].position) if is_marked else field

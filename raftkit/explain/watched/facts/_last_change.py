@@ -2,17 +2,18 @@
 
 from bisect import bisect_right
 from collections import defaultdict
+from itertools import takewhile
 from typing import NamedTuple
 
 from raftkit.explain.watched.field_values import FieldWrite, field_text, field_writes, line_of_write
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life
 from raftkit.explain.watched.log import Entries
-from raftkit.explain.watched.records import Site, SiteKind
+from raftkit.explain.watched.records import Site
 from raftkit.explain.watched.variables import Field
 from raftkit.model import FieldFact, seconds
 
-LONGEST_SETTER = 3
+LONGEST_SETTER = 4
 """Statements of a function that only does what its caller says, such as ``resetTimer``; locks and prints aside."""
 _LOCKING = frozenset({"Lock", "Unlock", "RLock", "RUnlock", "acquire", "release"})
 
@@ -78,7 +79,7 @@ class RecordedFields:
         is_needed_whole = field.path == self.history.layout.likely_path(Field.MATCH)  # to count a majority
         if before and not is_needed_whole and (slot := _only_changed_slot(before, last)) is not None:
             return self.find_fact(field._replace(slot=slot))
-        return self._change(field, last, _change_text(before, last))
+        return self._change(field, last, _back_and_forth(writes) or _change_text(before, last))
 
     def _change(self, field: FieldAt, write: FieldWrite, text: str) -> FieldFact:
         site = self._deciding_site(write)
@@ -127,15 +128,13 @@ class RecordedFields:
     def _deciding_site(self, write: FieldWrite) -> Site | None:
         """Return the statement of a write; for a small setter, its call, which says more than ``rf.term = term``."""
         sites = [self.history.program.sites[number] for number in write.stack]
-        return next(
-            (site for site in sites if not self._is_setter(site.function)), sites[-1] if sites else None
-        )
+        return next((site for site in sites if not self._is_in_setter(site)), sites[-1] if sites else None)
 
-    def _is_setter(self, function: str) -> bool:
+    def _is_in_setter(self, write: Site) -> bool:
         program = self.history.program
-        sites = [program.sites[number] for number in program.functions[function]]
+        sites = [program.sites[number] for number in program.functions[write.function]]
         own = [site for site in sites if _LOCKING.isdisjoint(site.calls) and not program.only_prints(site)]
-        return len(own) <= LONGEST_SETTER and all(site.kind is not SiteKind.CONDITION for site in own)
+        return len(own) <= LONGEST_SETTER and not program.is_decided(write)
 
 
 def is_of_constructor(life: Life, write: FieldWrite) -> bool:
@@ -158,6 +157,28 @@ def _only_changed_slot(before: FieldWrite, write: FieldWrite) -> int | None:
         return None
     changed = [slot for slot in new if old[slot] != new[slot]]
     return changed[0] if len(changed) == 1 else None
+
+
+def _back_and_forth(writes: list[FieldWrite]) -> str:
+    """Return ``length 7 → 2 → 3`` if the last step has moved a number both ways. ``2 → 3`` would hide the cut."""
+    last = writes[-1].turn
+    step = [
+        *takewhile(
+            lambda write: (write.turn.thread, write.turn.at_ns) == (last.thread, last.at_ns), reversed(writes)
+        )
+    ]
+    values = [write.value for write in writes[-len(step) - 1 :]]
+    numbers = [
+        len(each) if isinstance(each, Entries) else each
+        for each in values
+        if isinstance(each, Entries) or type(each) is int
+    ]
+    if len(numbers) < len(values):
+        return ""
+    ends = numbers[0], numbers[-1]
+    turning_point = next((each for each in (min(numbers), max(numbers)) if each not in ends), None)
+    unit = "length " if isinstance(values[-1], Entries) else ""
+    return "" if turning_point is None else f"{unit}{ends[0]} → {turning_point} → {ends[1]}"
 
 
 def _change_text(before: FieldWrite | None, write: FieldWrite) -> str:
