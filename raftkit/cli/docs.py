@@ -40,7 +40,7 @@ def docs(
         for name, file in pages().items():
             title = file.read_text("utf-8").partition("\n")[0].removeprefix("# ")
             print_text(f"{name:<17}{title}")
-        print_text("raftkit docs PAGE shows a page. If you are new, begin with: raftkit docs tutorial")
+        print_text("raftkit docs PAGE shows a page. To get started: raftkit docs tutorial")
         return
     file, text = read_page(page)
     if size := terminal_size(sys.stdout):
