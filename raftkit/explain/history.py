@@ -149,6 +149,10 @@ class RunHistory(TraceHistory):
         """Whether the trace says for which call of a clerk a leader has accepted a command."""
         return any(each.operation is not None for each in self.starts)
 
+    def first_start_line(self, index: int) -> int:
+        """Return the line at which a leader first accepted a command for an index; 0 if none has."""
+        return next((self.line(each) for each in self.starts if each.index == index), 0)
+
     def group_of(self, server: int) -> str:
         """Return the name of a server's Raft group; empty unless the trace has named groups."""
         for name, size in getattr(self.events[0], "groups", ()):

@@ -35,7 +35,7 @@ _COMPLAINTS = (
     re.compile(rb"\x0f +" + _LOGGED),
     re.compile(rb"\n    +" + _LOGGED),
 )
-_TWO_VALUES = re.compile(rb"(?:expected|wanted):\n *(.*)\n[ ,]*(?:received:|got)\n *(.*)")
+_TWO_VALUES = re.compile(rb"(?:expected|wanted):\n *+(.*+)\n[ ,]*+(?:received:|got)\n *(.*)")
 """How the testers of the services print a wrong value."""
 BEFORE_DIFFERENCE, AFTER_DIFFERENCE = 10, 20
 _HEADING = re.compile(r"^Test(?P<part> \(\w+\))?: (?P<title>.{1,300}?) ?\.\.\.", re.MULTILINE)

@@ -94,7 +94,7 @@ class ClerkOperation:
         called = self.called
         arguments = (
             called.key,
-            called.value and value_text(called.value),
+            value_text(called.value) if called.kind in ("put", "append") else "",
             called.expected and f"version {called.expected}",
         )
         return f"{called.kind}({', '.join(filter(None, arguments))})"

@@ -58,7 +58,7 @@ def _in_handler(
     text += f". {_fate_text(operation, start)}"
     if (applied := _applied_at_leader(history, start)) is None:
         return Cause("handler_waits", (server,), text, proofs=[start])
-    own = [each for each in threads if each.machine == server]
+    own = [each for each in threads if each.machine == server or each.operation == operation.called.operation]
     is_above_raft = bool(own) and not any(map(waits_inside_raft, own))
     if applied.command != start.command:
         kind = "index_lost"

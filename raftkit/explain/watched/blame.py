@@ -151,6 +151,10 @@ def _forbidden_steps(history: History, failure: Failure, findings: Iterable[Find
     forbidden.sort(key=lambda finding: finding.at.position)
     if failure.kind in _OWN_WORD:  # the steps of the convicted server come first
         forbidden.sort(key=lambda finding: finding.at.server not in failure.servers[:1])
+    if failure.blame and failure.index:
+        # A service's test is long, and has many harmless breaches before the entry at that index is even made.
+        made = history.trace.first_start_line(failure.index)
+        forbidden.sort(key=lambda finding: finding.at.line < made)
     return forbidden
 
 

@@ -171,7 +171,7 @@ def test_the_last_screen_begins_with_the_call_and_fits(lab):
     assert sum(-(-len(line) // 80) for line in screen[screen.rindex("1 defect") :].splitlines()) <= 24
 
 
-def test_each_group_has_its_own_servers_where_handlers_are_bound(lab, sharded):
+def test_each_group_has_its_own_servers_where_handlers_are_bound(sharded):
     """Both groups have a server with each ``me``. One group's handlers must not count as the other's."""
     events = list(read_trace(sharded["TestOtherGroupStops"]["trace_file"]))
     sent, delivered = (

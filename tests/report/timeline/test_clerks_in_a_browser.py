@@ -4,7 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.model import USUAL_MODE, Limits
+from raftkit import trace as events
+from raftkit.explain.failure import from_trace
+from raftkit.model import SECOND, USUAL_MODE, Basis, Blame, Failure, Layer, Limits, Result, Verdict
+from raftkit.model.evidence import Evidence
 from raftkit.report.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
@@ -12,6 +15,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import RpcDelivered, read_trace
+from raftkit.trace.messages import SERVICE_PREFIX
 
 MARKED = """() => {
   const { model, filter, view } = timeline;
@@ -66,3 +70,37 @@ def test_a_late_request_is_drawn_to_its_server_and_not_as_lost(tmp_path: Path, o
     assert late
     assert late <= {each["arrives"] for each in arrows if not each["isLost"]}
     assert not any(each["isLost"] or each["isDuplicate"] for each in arrows)
+
+
+@pytest.mark.slow
+def test_among_groups_the_lanes_of_the_failed_call_come_first(tmp_path: Path, open_page) -> None:
+    """Group a has stopped, group b runs, and clerk 1 waits for group c."""
+    groups = ("a", 2), ("b", 2), ("c", 2)
+    request = 1, 7, 5, f"{SERVICE_PREFIX}Get"
+    run = [
+        events.TestBegan(
+            0, events.SCHEMA_VERSION, "T", "", 1, 6, "reliable", "plain", clerks=2, groups=groups
+        ),
+        *(events.ServerCreated(0, server, 1, 0, 0) for server in range(6)),
+        *(events.ServerCrashed(1, server, 1) for server in range(2)),
+        events.OperationCalled(2, 1, 0, "get", "k", "", ""),
+        events.RpcSent(2, *request, 1, {"Key": "k"}),
+        events.RpcDelivered(3, *request, False),
+        events.TestEnded(3 * SECOND, "failed", ""),
+    ]
+    trace = events.Trace(tmp_path / "trace.jsonl")
+    for event in run:
+        trace.emit(event)
+    trace.close()
+    blame, evidence = Blame(Layer.UNDECIDED, Basis.NONE, ""), Evidence(operations=(0,))
+    failure = from_trace(Failure(kind="CallNeverReturned", summary="", blame=blame, evidence=evidence), run)
+    result = Result(id="T", part="", title="", seed=1, verdict=Verdict.FAILED, failure=failure)
+    write_report(
+        tmp_path / "trace.jsonl",
+        json_test(ReportedResult(result=result, repeat="")),
+        tmp_path / "report.html",
+    )
+    page = open_page(tmp_path / "report.html")
+    assert page.evaluate("() => [...timeline.scene().layout.laneY.keys()]") == [7, 4, 5, 2, 3, 6, 0, 1]
+    assert "C1's get(k) has not returned" in page.inner_text("#answer-body")
+    assert page.locator(".told .wrong").count() == 0

@@ -21,7 +21,7 @@ from raftkit.explain.standstill import who_stood_still
 from raftkit.explain.watched.recorded_changes import changes_of
 from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.states import write_states
-from raftkit.model import Failure, Result, seconds
+from raftkit.model import Basis, Blame, Failure, Layer, Result, seconds
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.report.short_failure import cause_of
 from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
@@ -47,6 +47,8 @@ def explained_in_raft(
     at_index = None if index is None else written.wrong_indexes.get(index, written.objection)
     for check in [at_index] if at_index else _checks(failure, written, events):
         own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
+        if at_index:  # some rules do not hold below a service
+            own = replace(own, blame=Blame(Layer.RAFT, Basis.RULE, ""))
         seen = [*events[: check.line], TestEnded(check.at_ns, "failed", f"{own.kind}: {own.summary}")]
         recording = recording_until(check.line)
         if recording is None:
@@ -62,6 +64,8 @@ def explained_in_raft(
         tries, key=lambda each: (bool(each[0].code), cause_of(each[0])[0] == "cause")
     )
     write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
+    if index is not None:
+        found = _if_after(found, RunHistory(events).first_start_line(index))
     assert found.explanation is not None
     label, text = cause_of(found)
     observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
@@ -90,6 +94,18 @@ def explained_in_raft(
         learned=written.learned if written.objection else (),
     )
     return replace(result, failure=failure)
+
+
+def _if_after(found: Failure, line: int) -> Failure:
+    """Move a wrong step to ``also`` if it precedes the failed call's entry: nothing shows that it has harmed that."""
+    told = found.explanation
+    if told is None or not 0 < told.cause_line < line:
+        return found
+    told = replace(
+        told, broken_by="", cause="", cause_line=0, cause_ns=None, also_seen=(told.broken_by, *told.also_seen)
+    )
+    note = "no source is shown: raftkit found no wrong step after that entry was made"
+    return replace(found, explanation=told, code=None, fields=(), advice="", watch_note=note)
 
 
 def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) -> list[Objection]:

@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
 from raftkit.commands.gotest.traceable import early_stops
+from raftkit.commands.gotest.tracing.answers import wrong_history
 from raftkit.commands.gotest.tracing.broken_rules import touched_index, unrelated_rule
 from raftkit.commands.gotest.tracing.causes import CRASHES
 from raftkit.commands.gotest.tracing.complaints import OWN_CHECK, service_kind_meant
@@ -15,23 +15,12 @@ from raftkit.explain.go_words import go_text
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service import (
     BEYOND_RAFT,
-    KEY_CALLS,
     ClerkOperation,
     describe_call,
     operations_of,
     pace,
     threads_of_call,
     wrong_answer,
-)
-from raftkit.linearizability import (
-    Action,
-    Kind,
-    Operation,
-    Outcome,
-    Register,
-    VersionedResult,
-    check,
-    check_versions,
 )
 from raftkit.model import (
     MS,
@@ -151,10 +140,9 @@ def _with_last_line(
     told, line = failure.explanation or OWN_CHECK, source_at(last)
     if not (operation and operation.current_tries[1:]):  # only retries say more than the line does
         told = replace(OWN_CHECK, call=told.call, moments=told.moments, key_lines=told.key_lines)
+    owner = "" if last.machine is None else f", on {last.owner}"
     layer, place = (Layer.RAFT, "of") if last.is_inside_raft else (Layer.SERVICE, "above")
-    blame = Blame(
-        layer, Basis.LINE, f"the failure shows in a line {place} Raft, on {last.owner}", is_final=True
-    )
+    blame = Blame(layer, Basis.LINE, f"the failure shows in a line {place} Raft{owner}", is_final=True)
     return replace(failure, code=line, blame=blame, explanation=told)
 
 
@@ -188,7 +176,8 @@ def _check_meant(
     if sizes and _is_about(result, "ServiceStateTooLarge"):
         largest = max(sizes, key=sizes.__getitem__)
         return Failure(kind="ServiceStateTooLarge", summary="", servers=(largest,))
-    return None if _is_about(result, "TooSlow") else _wrong_history(history, operations)
+    is_about_time = _is_about(result, "TooSlow") or _is_overdue(result, history)
+    return None if is_about_time else wrong_history(history, operations)
 
 
 def _never_returned(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -> Failure:
@@ -234,44 +223,6 @@ def _without_stuck_call(history: RunHistory, operations: Operations, stacks: Fin
             told, waits=waits, cause=cause.name, broken_by=f"no call of a clerk is stuck: {cause.text}"
         )
     return replace(told, waits=threads_of_call(stacks.threads, None, None, None))
-
-
-def _wrong_history(history: RunHistory, operations: Operations) -> Failure | None:
-    """Check the Gets, Puts and Appends as ``raftkit test kv`` does. Lines stand for times, which may be equal.
-
-    Beside Raft groups, a server without one is the controller's store. Some of its calls are parts of other calls.
-    """
-    checked = {
-        number: _checked(each)
-        for number, each in operations.items()
-        if each.called.kind in KEY_CALLS
-        and not (history.group_of(0) and each.requests and not history.group_of(each.requests[0].server))
-    }
-    calls = list(checked.values())
-    has_versions = any(each.action.expected for each in calls)
-    found = check_versions(calls) if has_versions else check(calls, Register()).counterexample
-    if found is None:
-        return None
-    by_line = {each.called_ns: number for number, each in checked.items()}
-    shown = dict.fromkeys(by_line[each.called_ns] for each in (found.blocked, *found.operations))
-    return Failure(kind="NotLinearizable", summary="", evidence=Evidence(operations=tuple(shown)))
-
-
-def _checked(operation: ClerkOperation) -> Operation:
-    called, returned, line = operation.called, operation.returned, operation.history.line
-    result: Any = returned and returned.result
-    if isinstance(result, list):
-        result = VersionedResult(result[2], result[0], int(result[1]))
-    elif called.kind != "get":  # the Append of kvsrv returns the value before it, which the register lacks
-        result = VersionedResult(result) if called.expected and returned else None
-    return Operation(
-        client=called.client,
-        action=Action(Kind(called.kind), called.key, called.value, called.expected),
-        called_ns=line(called),
-        returned_ns=line(returned) if returned else None,
-        outcome=Outcome(returned.outcome) if returned else Outcome.INFO,
-        result=result,
-    )
 
 
 def _last_calls(history: RunHistory, operations: Operations) -> Explanation:

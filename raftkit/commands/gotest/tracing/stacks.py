@@ -76,7 +76,7 @@ class _PlaceReader:
         # Thousands of goroutines may have the same stack.
         self._read_stacks, self._statement_at = cache(read_stacks), cache(statement_at)
 
-    def place(self, tap: taps.Goroutine) -> ThreadPlace | None:
+    def place(self, tap: taps.FinalStack) -> ThreadPlace | None:
         stacks = self._read_stacks(tap.stack.decode("utf-8", "replace"), self._root)
         if not stacks or not (frames := stacks[0].students):
             return None
@@ -98,8 +98,10 @@ class _PlaceReader:
             is_rafts=all(each.parent == self._raft for each in files),
         )
 
-    def _machine(self, tap: taps.Goroutine) -> int | None:
+    def _machine(self, tap: taps.FinalStack) -> int | None:
         """A server without a Raft has no number in the taps, but its handlers are known by their requests."""
         if tap.request in self._targets:
             return self._targets[tap.request]
+        if tap.is_test:  # after a panic, its context is that of the last server that its cleanup has stopped
+            return self._clerks.get(tap.operation)
         return self._servers.get(tap.server, self._clerks.get(tap.operation))

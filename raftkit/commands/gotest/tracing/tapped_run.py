@@ -69,9 +69,9 @@ class TappedRun:
         return next((tap for tap in reversed(self._run) if type(tap) is taps.Reached), None)
 
     @property
-    def goroutines(self) -> list[taps.Goroutine]:
+    def goroutines(self) -> list[taps.FinalStack]:
         """The goroutines at the end of a service's test."""
-        return [tap for tap in self._run if type(tap) is taps.Goroutine]
+        return [tap for tap in self._run if type(tap) is taps.FinalStack]
 
     @cached_property
     def _commands(self) -> set[str] | None:

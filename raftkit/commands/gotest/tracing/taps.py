@@ -180,7 +180,7 @@ class Records(Tap):
     is_complete: bool
 
 
-class Goroutine(Tap):
+class FinalStack(Tap):
     """A goroutine at the end of a service's test. The first is the one that has ended the test.
 
     Attributes:
@@ -204,7 +204,7 @@ class Ended(Tap):
 _Any = (
     Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
     | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
-    | Answered | Records | Goroutine | Ended
+    | Answered | Records | FinalStack | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

@@ -24,7 +24,7 @@ func writeStacks() {
 		if c.handler.goroutine == goroutine {
 			request = c.handler.call
 		}
-		write("Goroutine", c.server.numberOrNone(), c.operation, request, goroutine == test.goroutine, stackText(state, pcs))
+		write("FinalStack", c.server.numberOrNone(), c.operation, request, goroutine == test.goroutine, stackText(state, pcs))
 	})
 }
 
