@@ -45,9 +45,10 @@ _STEPS = (
     (Detail(has_extras=False, source=6, fields=2), 4),
     (Detail(has_extras=False, source=5, fields=2), 4),
     (Detail(has_extras=False, source=4, prose=4, fields=2), 4),
-    (Detail(has_extras=False, source=3, prose=3, fields=2), 3),
-    (Detail(has_extras=False, source=2, prose=3, fields=2), 3),
-    (Detail(has_extras=False, source=1, prose=3, fields=2), 3),
+    (Detail(has_extras=False, source=4, prose=4, fields=1), 3),
+    (Detail(has_extras=False, source=3, prose=3, fields=1), 3),
+    (Detail(has_extras=False, source=2, prose=3, fields=1), 3),
+    (Detail(has_extras=False, source=1, prose=3, fields=1), 3),
     (Detail(has_extras=False, source=1, prose=2, fields=1), 3),
     (Detail(has_extras=False, source=1, prose=1, fields=1), 2),
 )

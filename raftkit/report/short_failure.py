@@ -169,17 +169,18 @@ def cause_and_code(
     failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
 ) -> list[str]:
     """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was watched."""
-    if failure and failure.is_watch_deferred and not failure.explanation:
-        return _cut(f"{'':{margin}}{'note':<9}", DEFERRED, _room(width), LONGEST_HEAD)
-    if failure is None or not (
-        failure.code or failure.fields or failure.blame or failure.watch_note or _line_of_test(failure)
-    ):
+    if failure is None:
+        return []
+    note = DEFERRED if failure.is_watch_deferred else failure.watch_note
+    if failure.is_watch_deferred and not failure.explanation:
+        return _cut(f"{'':{margin}}{'note':<9}", note, _room(width), LONGEST_HEAD)
+    if not (failure.code or failure.fields or failure.blame or note or _line_of_test(failure)):
         return []
     rows = [
         *call_rows(failure),
         cause_of(failure),
         ("blame", failure.blame.text if failure.blame else ""),
-        ("note", failure.watch_note or source_note(failure)),
+        ("note", note or source_note(failure)),
     ]
     cause = [
         line

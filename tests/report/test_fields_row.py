@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from raftkit.model import Failure, FieldFact, Result, Verdict
+from raftkit.model import Explanation, Failure, FieldFact, Result, Verdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.json_report import json_test
@@ -61,3 +61,9 @@ def test_every_report_has_the_row_even_without_a_cause() -> None:
 def test_the_full_report_names_the_tests_of_the_course() -> None:
     assert "raftkit gotest -n 100" in failure_text(replace(RECORD, gotest="raftkit gotest -n 100"))
     assert "course" not in failure_text(RECORD)
+
+
+def test_a_batch_says_that_a_long_run_has_not_been_searched_for_its_line() -> None:
+    failure = replace(FAILURE, fields=(), explanation=Explanation(source="", rule=""))
+    assert cause_and_code(failure, "", 4, 80) == []
+    assert "`raftkit why`" in " ".join(cause_and_code(replace(failure, is_watch_deferred=True), "", 4, 80))

@@ -212,7 +212,7 @@ def _defect_lines(
 ) -> list[str]:
     group = found.merged(defect)
     kept = next((entry for entry in group.kept if entry.folder == defect.shown.folder), None)
-    first = kept if kept and defect.shown.failure.code else group.first[0]
+    first = kept if kept and (defect.shown.failure.code or defect.shown.failure.fields) else group.first[0]
     title = f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}"
     rows = [("in", tests_of(group))] if detail.has_extras else []
     likely = dict.fromkeys(each.result.id for each in defect.likely)

@@ -145,8 +145,8 @@ def _before_mark(fields: RecordedFields, field: FieldAt, code: Code | None) -> F
     writes = fields.writes_until(field)
     if code is None or len(writes) < 2 or not writes[-1].stack or is_of_constructor(field.life, writes[-2]):
         return field
-    if writes[-2].turn is writes[-1].turn:
-        return field  # both changes are one step, and are told together
+    if writes[-2].turn is writes[-1].turn or writes[-2].stack[:1] == writes[-1].stack[:1]:
+        return field  # the change before it is of the same step or the same line, and leads nowhere else
     site = fields.history.program.sites[writes[-1].stack[0]]
     is_marked = (site.file, site.line) == (code.file, code.line)
     return field._replace(position=writes[-2].position) if is_marked else field
