@@ -33,7 +33,7 @@ PLAIN_WIDTH = 100
 """Characters of a line where there is no terminal."""
 NARROWEST = 40
 LABEL_WIDTH = 7
-DEFERRED = "not explained yet, to save time: `raftkit why` runs this seed again"
+DEFERRED = "no source yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
 

@@ -100,7 +100,7 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert line_at(lab, failure["code"]["file"], failure["code"]["line"]) == KEEPS
     assert line_at(lab, failure["where"]["suite"], failure["where"]["line"]).startswith("cfg.agree(104")
     assert done.stdout.count("apply error") == 1
-    assert re.findall(r"(?m)^  (\w+)  ", done.stdout)[:4] == ["cause", "code", "try", "test"]
+    assert re.findall(r"(?m)^  (\w+)  ", done.stdout)[:5] == ["cause", "code", "fields", "try", "test"]
     place = f"replication.go:{failure['code']['line']}"
     assert place in said(lab, "why")[1]
     assert re.search(r"S1  0 → 1 +raft/\w+.go:\d+ in ", said(lab, "why", "--field", "commitIndex")[1])
@@ -131,7 +131,7 @@ def test_of_many_seeds_one_is_explained_and_the_others_on_request(lab, monkeypat
     monkeypatch.setenv("BUG", "votes")
     summary = gotest(lab, TEST, *ONCE, "-n", "3", "-o", "many").stdout
     assert "election.go:" in summary
-    assert re.findall(r"(?m)^ {9}(\w+)  ", summary)[:4] == ["cause", "code", "try", "test"]
+    assert re.findall(r"(?m)^ {9}(\w+)  ", summary)[:5] == ["cause", "code", "fields", "try", "test"]
     first, second, third = (lab / "many" / f"{TEST}-{seed}" for seed in (1, 2, 3))
     assert [*lab.glob("many/*/trace.jsonl")] == [first / "trace.jsonl"]
     assert "election.go:" in said(lab, "why", second)[1]
@@ -175,6 +175,7 @@ def test_a_second_run_that_differs_is_not_used(lab, monkeypatch):
     test = results(lab, TEST, *ONCE)[TEST]
     assert (test["verdict"], test["trace_file"], test["failure"]["explanation"]) == ("failed", "", None)
     assert "printed other lines" in test["warnings"][0]
+    assert "no source is shown" in test["failure"]["watch_note"]
     assert "printed other lines" in said(lab, "timeline")[1]
     assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed other lines") == 1
 

@@ -163,8 +163,8 @@ def test_a_field_is_followed(constructs: Watched, path: str, values: list[object
 
 def test_times_are_fields_but_bytes_locks_and_cycles_are_not(constructs: Watched) -> None:
     names = {name for each in constructs.all(Changed) for name in each.path.split(".")}
-    assert {"currentTerm", "timeout", "since", "deadline"} <= names
-    assert not names & {"owner", "data", "mu", "wake", "peers", "persister"}
+    assert {"currentTerm", "timeout", "deadline"} <= names
+    assert not names & {"owner", "data", "since", "mu", "wake", "peers", "persister"}
 
 
 def test_a_change_has_the_statement_that_made_it(constructs: Watched) -> None:

@@ -120,7 +120,8 @@ class Tracer:
                 f"raftkit could not read its second run ({type(error).__name__}: {shorten(str(error), 100)})"
             )
         _remove_trace(folder)
-        failure = result.failure and replace(result.failure, watch_note=f"no source is shown: {why}")
+        note = "no source is shown, because this seed could not be recorded; the warning says why"
+        failure = result.failure and replace(result.failure, watch_note=note)
         return replace(
             result,
             failure=failure,
