@@ -52,7 +52,10 @@ def test_what_was_seen_gets_its_moment_once(kind: str, seen: str) -> None:
     ("values", "cause"),
     [
         ("", "S1 at t=1.301s: IndexError in thread T"),
-        ("0 items in self._entries, index = 3", "S1 at t=1.301s, with 0 items in self._entries, index = 3"),
+        (
+            "0 items in log",
+            "S1 at t=1.301s: IndexError in thread T, with 0 items in log",
+        ),
     ],
 )
 def test_an_exception_says_its_message_once_and_who_called_the_function_that_raised_it(

@@ -7,22 +7,21 @@
 """
 
 from dataclasses import replace
-from heapq import merge
 
 from raftkit.explain.cause import Cause
-from raftkit.explain.moments._servers import steps_of
 from raftkit.explain.unwritten import unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
 from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Inputs
 from raftkit.explain.watched.finding import Finding, Omitted, StepAttempt
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.inputs import wrong_input
-from raftkit.explain.watched.life import Place, TraceMark
+from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
+from raftkit.explain.watched.step_story import marks_of_call, story_of_step
 from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
-from raftkit.model import Code, CodeBasis, ExplanationStep, Failure
+from raftkit.model import Code, CodeBasis, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 
 MOST_OTHERS = 3
@@ -105,10 +104,12 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
         history.events[min(max(place.line, 1), len(history.events)) - 1],
         rule=finding.rule or breach.rule,
         wrong_field=finding.wrong_field,
-        moments=_story(failure, history, finding),
+        moments=story_of_step(failure, history, finding.step),
         step_ns=None if isinstance(place, TraceMark) else place.at_ns,
         code=_excerpt(history, finding, origin, uses) if origin else None,
-        key_lines=_with_end(failure, {max(place.line, 1), *_lines_of_call(history, place)}),
+        key_lines=_with_end(
+            failure, {max(place.line, 1), *(mark.line for mark in marks_of_call(history, place))}
+        ),
     )
     return _with_stub(cause, history, origin)
 
@@ -121,20 +122,6 @@ def _advice(finding: Finding, origin: Origin | None) -> str:
     if attempt is StepAttempt.WRITTEN:
         return ADVICE_IF_WRITTEN.get(finding.breach, finding.breach.advice)
     return "" if attempt is StepAttempt.HANDED_OVER else finding.breach.advice
-
-
-def _story(failure: Failure, history: History, finding: Finding) -> list[ExplanationStep]:
-    """Add the messages that led to a wrong step to the check's story, which may begin long after that step.
-
-    For a variable that should have changed, such as an old vote, that includes the message which gave it its value.
-    """
-    step, place = finding.step, finding.step.place
-    variables = step.variables if isinstance(step, Omitted) else ()
-    places = [place, *filter(None, (place.life.last_write(each, place.position) for each in variables))]
-    told = failure.explanation.moments if failure.explanation else ()
-    lines = {line for each in places for line in _lines_of_call(history, each)} - {each.line for each in told}
-    events = (history.events[line - 1] for line in lines if 0 < line <= len(history.events))
-    return [*merge(told, steps_of(history.trace, events), key=lambda moment: moment.line)]
 
 
 def _excerpt(history: History, finding: Finding, origin: Origin, uses: tuple[Origin, ...]) -> Code:
@@ -162,11 +149,3 @@ def _inputs(finding: Finding) -> Inputs:
 def _with_end(failure: Failure, lines: set[int]) -> list[int]:
     """Return these lines of the trace in order, together with the one at which the failure has shown."""
     return sorted({*lines, *(failure.explanation.evidence[-1:] if failure.explanation else ())})
-
-
-def _lines_of_call(history: History, place: Place) -> set[int]:
-    """Return the lines of the trace, up to a step, for the call that its thread was handling."""
-    got = place if place in place.life.received else place.message_at_hand()
-    call = got.call if isinstance(got, TraceMark) else None
-    messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
-    return {each.line for each in messages if each.at_ns <= place.at_ns}

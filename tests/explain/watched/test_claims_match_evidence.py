@@ -259,4 +259,5 @@ def test_a_vote_that_is_kept_is_told_with_its_own_rule_and_with_earlier_events(t
     before, after = text.partition("what led to it")[2].split("what followed")
     step_s = failure.explanation.cause_ns / SECOND
     assert max(map(float, re.findall(r"(?m)^ +t=([\d.]+)s", before))) <= round(step_s, 6)
+    assert "term 1, granted" in before  # the vote that was kept
     assert "refused" in after

@@ -19,8 +19,8 @@ def test_requests_of_a_deposed_leader_are_named(tmp_path: Path) -> None:
     run = watch(edited(tmp_path, RESTARTS_ITS_TIMER), f"{tmp_path}/sooner::TestDeposedLeaderChaos", tmp_path)
     failure = run.blamed()
     assert failure.explanation.cause == "no_election"
-    assert "requests of an old term" in failure.explanation.broken_by
-    assert "must not restart the election timer" in failure.advice
+    assert "Requests of an old term" in failure.explanation.broken_by
+    assert "do not restart the election timer" in failure.advice
 
 
 def test_a_server_that_gets_none_is_not_told_of_them(tmp_path: Path) -> None:

@@ -70,7 +70,8 @@ def explained_in_raft(
     label, text = cause_of(found)
     observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
     if check in (at_index, written.objection, written.wrong_apply):
-        observed, cause = f"{_told(check)}: {short_server_names(found.observed)}", cause or found.kind
+        told = _told(replace(check, failure=found))  # the explainer may have corrected the check's sentence
+        observed, cause = f"{told}: {short_server_names(found.observed)}", cause or found.kind
         text = text or observed
     elif is_overdue(found.kind):
         observed = who_stood_still(RunHistory(events))
