@@ -16,8 +16,7 @@ from raftkit.support.text import sanitize_line, shorten
 
 NO_SOURCE = "no source is shown: raftkit does not record a service's statements"
 LONGEST_STATE = 30
-LONGEST_STATEMENT = 66
-"""So that it fits below its place on 80 columns."""
+COLUMNS = 80
 
 
 def call_rows(failure: Failure) -> list[tuple[str, str]]:
@@ -45,7 +44,7 @@ def wait_lines(failure: Failure, label: str, most: int | None = None) -> list[st
     for thread in threads:
         lines.append(_place_text(thread))
         if spare > 0 and thread.text not in ("", "select {"):
-            lines.append(f"  {shorten(sanitize_line(thread.text), LONGEST_STATEMENT)}")
+            lines.append(f"  {shorten(sanitize_line(thread.text), COLUMNS - len(label) - 2)}")
             spare -= 1
     return [(" " * len(label) if row else label) + line for row, line in enumerate(lines)]
 

@@ -88,6 +88,9 @@ def test_a_wrong_service_is_blamed_and_its_call_is_followed(
     assert not any("AppendEntries" in moment.text for moment in failure.explanation.moments)
     if failure.findings.operations:
         assert " was sent " in failure.explanation.moments[0].text
+        assert failure.explanation.call is not None
+    if failure.kind == "CallNeverReturned":  # also where the service has several files
+        assert failure.explanation.waits[0].is_handler
 
 
 @pytest.mark.parametrize("name", RAFTS)

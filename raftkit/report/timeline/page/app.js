@@ -36,7 +36,7 @@ export class App {
     this.verdict = verdictOf(model, result);
     this.flags = flagsOf(model, result);
     this.failure = this.flags.find((flag) => flag.what === "failure");
-    this.filter = new Filter(model, new Set(result.operations), result.failure?.explanation?.call?.server ?? -1);
+    this.filter = new Filter(model, new Set(result.operations));
     this.past = new Past(model, past);
     this.search = new Search(model);
     this.view = new View(model.end);

@@ -11,16 +11,12 @@ import { laneOrder } from "./lane_order.js";
 /** @typedef {"families" | "topics" | "servers" | "methods"} Criterion */
 
 export class Filter {
-  /**
-   * @param {Model} model
-   * @param {Set<number>} marked  The operations of the failure.
-   * @param {number} asked  The server of the call that failed, or -1.
-   */
-  constructor(model, marked, asked = -1) {
+  /** @param {Model} model @param {Set<number>} marked  The operations of the failure. */
+  constructor(model, marked) {
     this.model = model;
     this.marked = marked;
     /** @private */
-    this.order = laneOrder(model, marked, asked);
+    this.order = laneOrder(model, marked);
     /** @type {number[]} Servers and clerks that have a lane, from the top. */
     this.lanes = [];
     /** @type {number[]} Clerks that have a lane, by the numbers of their machines; those of the failure first. */

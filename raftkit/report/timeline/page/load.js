@@ -22,7 +22,6 @@
  * @property {number} [cause_line]
  * @property {number | null} [cause_ns]  The time of a wrong step that is no event; ``cause_line`` is the event before it.
  * @property {number[]} [servers]
- * @property {{server: number | null} | null} [call]  Above Raft, the call that failed.
  * @property {string[]} [also_seen]
  * @property {number[]} [key_lines]
  * @property {CopyReply | null} [copy_reply]  The wrong step, where only a copy took it.
