@@ -15,7 +15,7 @@ from raftkit.model import SLOW_CALLS, Failure, Layer, ThreadPlace
 from raftkit.support.text import sanitize_line, shorten
 
 NO_SOURCE = "no source is shown: raftkit does not record a service's statements"
-LONGEST_STATE = 30
+LONGEST_STATE = 60
 COLUMNS = 80
 
 
