@@ -275,9 +275,10 @@ def other_line_in_stack(failure: Failure) -> str:
 def own_frames(failure: Failure) -> list[StackFrame]:
     """Return the implementation's own frames in the first stack that the failure shows, the innermost first."""
     found: list[StackFrame] = []
-    is_of_tester = failure.kind == "TestFailed" or (failure.blame and failure.kind == "TestLimitExceeded")
-    if is_of_tester and _line_of_test(failure):
+    if failure.kind == "TestFailed" and _line_of_test(failure):
         return found  # the stack is that of a lab's own tester
+    if failure.blame and failure.kind == "TestLimitExceeded":
+        return found  # the first stack is that of any thread
     for frame in stack_frames(failure.details, failure.thread_lines):
         if frame.thread > 1 or not frame.is_caller:
             break
