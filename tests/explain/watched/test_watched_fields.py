@@ -264,7 +264,8 @@ def test_without_a_term_nothing_is_blamed(tmp_path: Path) -> None:
         edited(tmp_path, NO_TERM, with_statement("self.term = 99"), MINORITY_WINS), "TestOldLeader", tmp_path
     )
     assert Field.TERM not in run.history().layout.paths
-    assert run.blamed() == run.result.failure
+    failure = run.blamed()
+    assert (failure.explanation, failure.code) == (run.result.failure.explanation, None)
 
 
 @pytest.mark.slow
