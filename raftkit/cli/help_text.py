@@ -24,7 +24,7 @@ OTHER_COMMANDS = {
     "Teach": ("grade", "grade init-gradescope", "zoo"),
     "More": ("bisect", "chaos show", "diff", "export", "linearizable", "runs", "suites"),
 }
-FULL_HELP_ROWS = 44
+FULL_HELP_ROWS = 45
 """A terminal with fewer rows gets the short list of commands, so that the first ones stay on the screen."""
 
 OPTION_GROUPS = {
@@ -65,7 +65,6 @@ class HelpGroup(PassesPlainValues, TyperGroup):
 
     def _format_short(self, formatter: Any) -> None:
         """Fit into 24 rows: only the student's commands have their summaries."""
-        formatter.write_paragraph()
         width = max(len(each) for names in STUDENTS_COMMANDS.values() for each in names)
         for heading, names in STUDENTS_COMMANDS.items():
             formatter.write_heading(heading)

@@ -107,9 +107,9 @@ def test_the_zoo_counts_seeds_with_n(options: list[str], seeds: int, monkeypatch
 def test_the_options_that_need_python_say_so() -> None:
     """In every command that has them; no other option does."""
     commands: Any = get_command(app)
-    needs_python = {"--preempt", "-s", "--break-at", "--break-on", "--break-before-failure", "--when-decided"}
+    needs_python = {"--preempt", "-s", "--when-decided"}
     for name, command in commands.commands.items():
         for option in options(command):
             longest = max(option.opts, key=len)
-            is_python = longest in needs_python or (name, longest) == ("replay", "--server")
+            is_python = longest in needs_python
             assert (option.help or "").startswith("Python only. ") is is_python, (name, option.opts)

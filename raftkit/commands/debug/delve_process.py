@@ -14,6 +14,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.debug.dry_run import DryRun
+from raftkit.commands.debug.probe_files import run_folder
 from raftkit.errors import RaftkitError
 from raftkit.report.terminal import print_text
 from raftkit.support.text import sanitize_line
@@ -81,7 +82,7 @@ def _started(
 ) -> Iterator[subprocess.Popen[bytes]]:
     recorded = f"{run.program}.{run.plan.dry_run}"
     command = [
-        *(delve.path, "exec", str(run.program), *options, f"--wd={run.folder}"),
+        *(delve.path, "exec", str(run.program), *options),
         "--check-go-version=false",  # find_delve has checked it
         f"--log-dest={os.devnull}"
         if stdout is None
@@ -89,9 +90,8 @@ def _started(
         *(f"--redirect=stdin:{recorded}.input", f"--redirect=stdout:{os.devnull}", "--"),
         *msgspec.json.decode(Path(f"{recorded}.arguments").read_bytes(), type=list[str]),
     ]
-    environment = (
-        os.environ | run.settings | {"GOTRACEBACK": "none"}
-    )  # Delve stops at a panic, and has `stack`
+    environment = os.environ | run.settings | {"TMPDIR": str(run_folder(run.program))}
+    environment["GOTRACEBACK"] = "none"  # Delve stops at a panic, and has `stack`
     if not sys.stdout.isatty() or os.environ.get("NO_COLOR"):
         environment["TERM"] = "dumb"  # Delve's only switch for colours
     sys.stdout.flush()

@@ -9,17 +9,17 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.debug.probe_files import ProbePlan, dry_run_progress
+from raftkit.commands.debug.probe_files import ProbePlan, dry_run_progress, run_folder
 from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.gotest.go_test_output import readable_output
 from raftkit.commands.gotest.labs import raft_beside
 from raftkit.commands.gotest.notes import SHARED_FILE
 from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.replay import read_saved_output
 from raftkit.commands.gotest.tracing.layout import RunLayout, title_of
 from raftkit.commands.gotest.tracing.taps import read_taps
 from raftkit.commands.gotest.tracing.tracer import COMPARED_BYTES, outline
 from raftkit.contract import has_make
-from raftkit.course.go.text import read_text
 from raftkit.model import SECOND, US, Clock, Limits, Verdict, seconds
 from raftkit.report.trace_diff import describe_difference
 from raftkit.runner.child.client import RunnerClient
@@ -37,6 +37,7 @@ from raftkit.worlds.go import (
     put_taps,
     runtime_settings,
 )
+from raftkit.worlds.go.race_report import KIND as DATA_RACE
 
 SLOWDOWN = 10
 """Code with probes and without optimization may take so many times as long."""
@@ -48,8 +49,7 @@ class DryRun:
 
     Attributes:
         root: The lab's module.
-        folder: The program's working folder.
-        settings: Its environment variables, besides the user's.
+        settings: The program's environment variables, besides the user's.
         difference: How this run differs from the recorded one; empty if it does not.
     """
 
@@ -57,7 +57,6 @@ class DryRun:
     root: Path
     sites: Sequence[ProbeSite]
     plan: ProbePlan
-    folder: Path
     settings: dict[str, str]
     difference: str
 
@@ -82,13 +81,13 @@ def dry_run_of_suite(replay: ReplayPlan, plan: ProbePlan, stored: Path, scratch:
     difference = ""
     if parting := first_difference(stored / TRACE_FILE, replay.kept.trace_digest, result):
         told = describe_difference(parting)
-        difference = f"at {seconds(told.at_ns)} {told.sentence}"
+        if not (_is_race(replay) and told.at_ns + US >= replay.kept.lab_seconds * SECOND):
+            difference = f"at {seconds(told.at_ns)} {told.sentence}"
     return DryRun(
         program=program,
         root=location.roots[0],
         sites=sites,
         plan=plan,
-        folder=scratch,
         settings=runtime_settings(Clock.VIRTUAL, request.limits),
         difference=difference,
     )
@@ -108,7 +107,7 @@ def dry_run_of_gotest(
         plan = replace(plan, numbers=_server_numbers(RunLayout(read_taps(tapped / SHARED_FILE)), titles))
         forget_recorded_processes(path)
     plan.write(path, sites)
-    ended = program.run_test(kept.id, seed, scratch)
+    ended = program.run_test(kept.id, seed, run_folder(path))
     for each in dry_run_progress(path):
         Path(f"{path}.{each.process}.input").write_bytes(sha256(f"{seed}/{kept.id}".encode()).digest())
         Path(f"{path}.{each.process}.arguments").write_bytes(
@@ -119,15 +118,16 @@ def dry_run_of_gotest(
         difference = f"it was stopped at a limit ({ended.strike})" * (kept.verdict == Verdict.FAILED)
     elif abs(ended.lab_ns - recorded_ns) > US:
         difference = f"it ends at {seconds(ended.lab_ns)} instead of {seconds(recorded_ns)}"
-    elif outline(readable_output(ended.output, COMPARED_BYTES)) != outline(read_text(stored / OUTPUT_FILE)):
+    elif not _is_race(replay) and outline(readable_output(ended.output, COMPARED_BYTES)) != outline(
+        read_saved_output(stored / OUTPUT_FILE)
+    ):
         difference = "it prints other lines"
     return DryRun(
         program=path,
         root=package.root,
         sites=sites,
         plan=plan,
-        folder=scratch / "src" / "package",
-        settings=runtime_settings(Clock.VIRTUAL, program.limits) | {"TZ": "UTC", "TMPDIR": str(scratch)},
+        settings=runtime_settings(Clock.VIRTUAL, program.limits) | {"TZ": "UTC"},
         difference=difference,
     )
 
@@ -142,6 +142,11 @@ def _build_tests(replay: ReplayPlan, package: Package, scratch: Path) -> tuple[P
 
     (folder := scratch / "build").mkdir()
     return build_tests(package, replay.request.mode, folder, instrument, for_debugger=True), sites
+
+
+def _is_race(replay: ReplayPlan) -> bool:
+    """This build has no race detector, so it neither reports the race nor ends there."""
+    return (replay.kept.failure or {}).get("kind") == DATA_RACE
 
 
 def _limits(replay: ReplayPlan) -> Limits:

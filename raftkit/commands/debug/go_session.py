@@ -78,7 +78,8 @@ def _choose_stop(
     for number, search in enumerate(run.plan.searches):
         if found := [(each, each.found[number]) for each in processes if each.found[number].step]:
             nearest = min(found, key=lambda pair: (abs(pair[1].at_ns - search.at_ns), pair[1].server))
-            return *nearest, search.reason
+            is_inside = search.line and search.line != run.sites[nearest[1].site].line
+            return *nearest, search.reason + (f" Line {search.line} is a part of it." if is_inside else "")
     if matches := [(each, each.first_match) for each in processes if each.first_match.step]:
         return *min(matches, key=lambda pair: (pair[1].at_ns, pair[1].server)), ""
     if options.on:

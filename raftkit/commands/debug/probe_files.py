@@ -46,6 +46,12 @@ class ProbePlan:
         Path(f"{program}.plan").write_bytes(msgspec.msgpack.encode(plan))
 
 
+def run_folder(program: Path) -> Path:
+    """Make the folder for a program's temporary files. Under Delve, the program renews it at each start."""
+    (folder := Path(f"{program}.run")).mkdir(exist_ok=True)
+    return folder
+
+
 def _search(search: StopSearch, sites: Sequence[ProbeSite]) -> dict[str, object]:
     if search.file:
         statement = statement_at(search.file, search.line, sites)

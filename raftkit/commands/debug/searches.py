@@ -4,12 +4,13 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 
-from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlace
+from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlace, Verdict
 from raftkit.model.stack_text import stack_frames
 from raftkit.runner.debugger import Breakpoints, Condition
 from raftkit.runner.recipe import SavedFailure
 from raftkit.support.stored_texts import read_failure
 from raftkit.trace import read_trace
+from raftkit.worlds.go.race_report import KIND as DATA_RACE
 
 BEFORE_FAILURE_NS = 200 * MS
 """How long before the failure --break-before-failure stops: a heartbeat or two, what the timeline shows first."""
@@ -66,6 +67,8 @@ def searches_for(kept: SavedFailure, trace: Path, options: DebugOptions) -> list
         return [] if at_ns is None else _around(at_ns, options.server, "")
     failure = read_failure(kept.failure)
     marked = _reported_places(failure, trace) if failure else []
+    if kept.verdict == Verdict.BUSY:  # a loop that never waits has no time to report when it began
+        marked = [replace(each, at_ns=END_OF_RUN) for each in marked]
     if marked and options.server is not None:
         marked = _on_server(marked, options.server)
     why = "The reported line has not run" if marked else "The report marks no line"
@@ -100,21 +103,26 @@ def _around(at_ns: int, server: int | None, reason: str) -> list[StopSearch]:
 
 
 def _reported_places(failure: Failure, trace: Path) -> list[StopSearch]:
-    last_run = StopSearch(at_ns=END_OF_RUN, server=_suspect(failure), looks_back=True)
+    # Without the race detector, the run goes on after its failure.
+    end_ns = failure.where.at_ns if failure.where and failure.kind == DATA_RACE else END_OF_RUN
+    last_run = StopSearch(at_ns=end_ns, server=_suspect(failure), looks_back=True)
     if code := failure.code:
         marked = replace(
             last_run, file=code.file, line=code.line, reason="This is the statement that the report marks."
         )
         if moment := code.moment:
-            return [replace(marked, at_ns=moment.at_ns, server=moment.server, visit=moment.visit)]
-        if code.basis in (CodeBasis.CRASH, CodeBasis.WAIT):
-            return [marked, replace(marked, server=None)]  # a clerk is no server
+            marked = replace(marked, at_ns=moment.at_ns, server=moment.server, visit=moment.visit)
+            return [marked, replace(marked, looks_back=False)]
+        if code.basis is CodeBasis.CRASH:  # whoever ran the line last has crashed; it may be a clerk
+            return [replace(marked, server=None)]
+        if code.basis is CodeBasis.WAIT:
+            return [marked]
         at_ns = _time_of_cause(failure, trace)
         return [replace(marked, at_ns=at_ns), replace(marked, at_ns=at_ns, looks_back=False)]
     if failure.explanation and (call := failure.explanation.call) and call.method:
         return _places_of_call(call, failure.explanation.waits)
     frames = (each for each in stack_frames(failure.details) if each.file.endswith(".go"))
-    reason = "This is the last time that this line of the report's stack runs."
+    reason = "This line is in the report's stack. It runs for the last time before the end."
     return [
         replace(last_run, file=each.file, line=int(each.line), reason=reason) for each in islice(frames, 3)
     ]

@@ -104,7 +104,10 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
             done = compared(plan, result, folder / TRACE_FILE)
             say(replay_lines(done, is_brief=done.passes_now and open_screen().width is not None))
             return Exit.PASSED if done.is_repeated else Exit.FAILED
-        before, now = _read(folder / OUTPUT_FILE), _read(scratch.path / AGAIN / OUTPUT_FILE)
+        before, now = (
+            read_saved_output(folder / OUTPUT_FILE),
+            read_saved_output(scratch.path / AGAIN / OUTPUT_FILE),
+        )
     say([(sanitize_line(f"raftkit: {named}   {kept.id}, seed {kept.seed}"), "bold")])
     say((f"note: {sanitize_line(change)}", "") for change in changes)
     difference = _first_difference(before, now)
@@ -211,9 +214,10 @@ def _first_event(folder: Path) -> TestBegan | None:
     return None
 
 
-def _read(file: Path) -> str:
+def read_saved_output(file: Path) -> str:
+    """Return what a test has printed, with its own line ends."""
     try:
-        return file.read_text("utf-8", "replace")
+        return file.read_bytes().decode("utf-8", "replace")
     except OSError as error:
         raise NoSuchRun(f"{file} cannot be read: {error.strerror}") from None
 

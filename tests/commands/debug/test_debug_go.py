@@ -158,6 +158,32 @@ def test_of_servers_in_processes_of_their_own_one_is_debugged(lab):
     assert "\nREPEATED" in last
 
 
+def test_a_lab_that_prints_much_and_leaves_files_repeats_at_each_start(tmp_path):
+    """A file of an earlier start would change the random numbers, or end the run. Its panic is the reported line."""
+    begins = "func (rf *Raft) ticker() {"
+    habits = """os.CreateTemp("", "page"); os.Stdout.WriteString(strings.Repeat("a line\\r\\n", 50000))
+        if os.Mkdir(string(rune('a'+rf.me)), 0o700) != nil { os.Exit(1) }"""
+    changes = {
+        "package raft": 'package raft; import ("os"; "strings")',
+        begins: begins + habits,
+        "return rf.log.last(),": "return rf.nextIndex[9],",
+    }
+    failure = fail(changed_lab(tmp_path, "raft/raft.go", changes), "gotest", "TestBasicAgree2B")
+    first, _, again, panic, last = session(failure, "restart; continue; continue")
+    assert all(re.search(r"=>.*nextIndex\[9\]", each) for each in (first, again))
+    assert "index out of range" in panic or "boundsError" in panic
+    assert "\nREPEATED" in last
+
+
+@pytest.mark.skipif(not shutil.which("cc"), reason="Go's race detector needs a C compiler")
+def test_a_race_is_debugged_at_its_time_without_the_detector(tmp_path):
+    unlocked = {"rf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn rf.currentTerm": "return rf.currentTerm"}
+    failure = fail(changed_lab(tmp_path, "raft/raft.go", unlocked), "test", "TestReElection2A", "--race")
+    first, now, _ = session(failure, "p runtime.faketime - raftkit.Start")
+    assert "race detector is off" in first
+    assert 0 < int(now) <= json.loads((failure / "result.json").read_text())["failure"]["where"]["at_ns"]
+
+
 def start(failure: Path, *options: str, until: str) -> tuple[subprocess.Popen[str], str]:
     command = [sys.executable, "-m", "raftkit", "debug", str(failure), *options]
     process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

@@ -8,12 +8,6 @@ import (
 	raftkit "RAFTKIT_PROBES"
 )
 
-// With these names, Delve's `step` passes over the calls in the lab's functions.
-//
-//go:linkname Make runtime.raftkitTapMake
-//go:linkname Raft runtime.raftkitTapRaft
-//go:linkname Clerk runtime.raftkitTapClerk
-
 func init() {
 	raftkit.Owner = func() (int64, *bool) {
 		if s := here().server; s != nil {

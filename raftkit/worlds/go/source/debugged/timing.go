@@ -1,10 +1,8 @@
-// Added to ../timing in the build for a debugger. With these names, Delve's `step` passes over the calls in loops.
+// Added to ../timing in the build for a debugger.
 
 package raftkit_timing
 
 import _ "unsafe"
 
-//go:linkname Jump runtime.raftkitGoto
-
-//go:linkname Turn runtime.raftkitTurn
+// Turn stands in for the method, which _probes.py could not hide from Delve's `step`.
 func Turn(l *Loop, place string) { l.Turn(place) }

@@ -61,6 +61,20 @@ func readPlan() {
 	progress, dryRun = mapProgress("debugged"), mapProgress(given["dry_run"].(string)+".progress")
 	progress.steps, progress.hash, progress.leftAtNs = 0, 0, -1
 	dieWithDelve()
+	renewFolder(os.Args[0] + ".run")
+}
+
+// renewFolder gives each start an empty TMPDIR and working folder. A seed gives a temporary file the same name again,
+// and if that exists, os.CreateTemp draws another random number.
+func renewFolder(folder string) {
+	const working, testData = "/src/package", "/src/package/testdata"
+	old := folder + strconv.Itoa(os.Getpid())
+	must(syscall.Rename(folder, old))
+	for _, each := range []string{"", "/src", working} {
+		must(syscall.Mkdir(folder+each, 0o700))
+	}
+	syscall.Rename(old+testData, folder+testData) // most packages have none
+	must(syscall.Chdir(folder + working))
 }
 
 func mapProgress(name string) *progressFile {
