@@ -1,6 +1,5 @@
 """``raftkit why --field``: from a recording to the stored changes, and from those to the listing."""
 
-import gzip
 from pathlib import Path
 
 import pytest
@@ -138,16 +137,6 @@ def trace(tmp_path: Path) -> Path:
 def test_the_file_keeps_states_and_changes(trace: Path, changes: FieldChanges | None) -> None:
     write_states(trace, [ServerState(0, 1, 2, term=3)], changes)
     assert (read_states(trace), read_changes(trace)) == ([ServerState(0, 1, 2, term=3)], changes)
-
-
-def test_the_file_is_also_read_without_compression_and_survives_damage(trace: Path) -> None:
-    write_states(trace, states := [ServerState(0, 1, 2, term=3)], stored(sets(0)))
-    packed = (file := trace.with_suffix(".states")).read_bytes()
-    file.write_bytes(gzip.decompress(packed))
-    assert read_states(trace) == states
-    for damaged in (packed[:20], packed[:12] + bytes(99)):
-        file.write_bytes(damaged)
-        assert (read_states(trace), read_changes(trace)) == ([], None)
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,5 @@
 """The servers' own fields through a watched run, and the file beside the trace that keeps them."""
 
-import gzip
-import zlib
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -9,10 +7,6 @@ import msgspec
 
 from raftkit.explain.watched.field_changes import FieldChanges
 from raftkit.support.paths import states_file
-
-MOST_STATES_BYTES = 256_000_000
-"""Of the unpacked file, which may come from another person. No recording is long enough for so many states."""
-_GZIP_MAGIC = b"\x1f\x8b"
 
 
 class ServerState(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -51,17 +45,16 @@ def cut_off(states: list[ServerState]) -> list[ServerState]:
 def write_states(
     trace_file: str | Path, states: Iterable[ServerState], changes: FieldChanges | None = None
 ) -> None:
-    """Write gzipped JSON beside a trace: a line with the changes of all fields, then a line for each state."""
+    """Write a file beside a trace: a line with the changes of all fields, then a line of JSON for each state."""
     lines = [*([changes] if changes else []), *states]
-    content = msgspec.json.Encoder().encode_lines(lines)
-    states_file(trace_file).write_bytes(gzip.compress(content, compresslevel=1, mtime=0))
+    states_file(trace_file).write_bytes(msgspec.json.Encoder().encode_lines(lines))
 
 
 def read_states(trace_file: str | Path) -> list[ServerState]:
     """Return the states in the order of their lines; none if the file is missing or damaged."""
     try:
         return msgspec.json.Decoder(ServerState).decode_lines(_read_parts(trace_file)[1])
-    except (OSError, zlib.error, msgspec.DecodeError):
+    except (OSError, msgspec.DecodeError):
         return []
 
 
@@ -69,14 +62,12 @@ def read_changes(trace_file: str | Path) -> FieldChanges | None:
     """Return the changes of all fields; None if the file is missing or damaged, or from a release without them."""
     try:
         return msgspec.json.decode(_read_parts(trace_file)[0], type=FieldChanges)
-    except (OSError, zlib.error, msgspec.DecodeError, UnicodeDecodeError):
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
         return None
 
 
 def _read_parts(trace_file: str | Path) -> tuple[bytes, bytes]:
     """Return the line with the changes, which a file of release 1.0.0 lacks, and the lines with the states."""
     content = states_file(trace_file).read_bytes()
-    if content.startswith(_GZIP_MAGIC):  # release 1.0.0 did not compress it
-        content = zlib.decompressobj(wbits=zlib.MAX_WBITS | 16).decompress(content, MOST_STATES_BYTES)
     first, _, rest = content.partition(b"\n")
     return (first, rest) if first.startswith(b'{"histories":') else (b"", content)
