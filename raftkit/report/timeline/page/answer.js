@@ -27,8 +27,12 @@ export function setUpAnswer(app) {
   if (!failure || !app.failure) return;
   const rows = keyEvents(app);
   byId("answer-head").replaceChildren(el("b", {}, visible(app.result.blame?.title ?? failure.kind)), " ", visible(failure.summary));
-  byId("answer-body").replaceChildren(reason(app), ...source(app.result), ...(rows.length ? [diagram(app, rows)] : []));
-  byId("answer").classList.toggle("has-source", Boolean(app.result.answer?.source?.length));
+  const listing = source(app.result);
+  byId("answer-body").replaceChildren(reason(app), ...listing);
+  // The answer has room for two columns. A third part would push the lanes off the first screen, so it goes below them.
+  if (rows.length && listing.length && app.logs) document.querySelector("main")?.after(diagram(app, rows));
+  else if (rows.length) byId("answer-body").append(diagram(app, rows));
+  byId("answer").classList.toggle("has-source", listing.length > 0);
   byId("answer").hidden = false;
 }
 
@@ -59,7 +63,7 @@ function source(result) {
   const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
     ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
     : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
-  return [el("div", { class: "reason listing" },
+  return [el("div", { class: "reason" },
     el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows),
     ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))),
     ...fields(result))];
@@ -161,7 +165,7 @@ function wrongHere() {
   return el("strong", {}, "← it went wrong here");
 }
 
-/** Goes to an event in the logs and the timeline, which stand below the answer. @param {App} app @param {number} event @param {Arrow | undefined} arrow */
+/** Goes to an event in the logs and the timeline. @param {App} app @param {number} event @param {Arrow | undefined} arrow */
 function show(app, event, arrow) {
   app.look(event, AROUND_NS + (arrow ? arrow.arrives - arrow.leaves : 0));
   (app.logs ? byId("logs") : app.canvas).scrollIntoView({ block: "nearest" });

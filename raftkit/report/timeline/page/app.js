@@ -62,7 +62,7 @@ export class App {
     this.scale = 1;
     const sizes = new ResizeObserver(() => this.resize());
     sizes.observe(byId("stage"));
-    sizes.observe(byId("field-note")); // it takes its room from the lanes
+    for (const id of ["field-note", "legend"]) sizes.observe(byId(id)); // they take their room from the lanes
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.retheme());
   }
 
