@@ -52,16 +52,18 @@ def command_until(args):
 
 	until 2.4s
 	until 850ms S1
+	until
 
 Stops before the first statement of your code from that time on; with S1, before the first one of that server. For an
-earlier time, the seed runs again from its beginning. Breakpoints are kept, but do not stop the run on the way."""
+earlier time, the seed runs again from its beginning. Breakpoints are kept, but do not stop the run on the way.
+Without a time, it runs to the next statement of your code, for example after Ctrl-C or from inside labrpc."""
     words = args.split()
-    ns = parse_time(words[0]) if len(words) in (1, 2) else None
+    ns = parse_time(words[0]) if words else 0
     server = parse_server(words[1]) if len(words) == 2 else -1
-    if ns == None or server == None:
+    if ns == None or server == None or len(words) > 2:
         print("Write a time, and perhaps a server: until 2.4s, or until 850ms S1")
         return
-    if has_exited() or ns <= now_ns():
+    if has_exited() or (words and ns <= now_ns()):
         dlv_command("restart")
     for name, new in [("ns", ns), ("server", server), ("isSet", "true")]:
         set_expr(None, "raftkit.until." + name, str(new))

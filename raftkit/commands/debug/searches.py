@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 
-from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlace, Verdict
+from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlace
 from raftkit.model.stack_text import stack_frames
 from raftkit.runner.debugger import Breakpoints, Condition
 from raftkit.runner.recipe import SavedFailure
@@ -67,11 +67,9 @@ def searches_for(kept: SavedFailure, trace: Path, options: DebugOptions) -> list
         return [] if at_ns is None else _around(at_ns, options.server, "")
     failure = read_failure(kept.failure)
     marked = _reported_places(failure, trace) if failure else []
-    if kept.verdict == Verdict.BUSY:  # a loop that never waits has no time to report when it began
-        marked = [replace(each, at_ns=END_OF_RUN) for each in marked]
     if marked and options.server is not None:
         marked = _on_server(marked, options.server)
-    why = "The reported line has not run" if marked else "The report marks no line"
+    why = "The reported step was not found" if marked else "The report marks no line"
     reason = (
         f"{why}, so this is shortly before the failure." if failure else "This is shortly before the end."
     )

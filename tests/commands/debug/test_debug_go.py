@@ -122,6 +122,13 @@ def test_step_stays_in_the_users_code(own_failure):
     assert not any("raftkit" in each for each in answers[1:])
 
 
+def test_until_without_a_time_leads_back_to_the_users_code(own_failure):
+    _, outside, back, _ = session(own_failure, "stepout; until")
+    assert "> reflect." in outside
+    assert "/src/raft/" in back
+    assert "restarted" not in back
+
+
 def test_a_changed_variable_is_noticed(failure):
     *_, stop, last = session(
         failure, "set rf.currentTerm = 99; continue", "--break-at", "1s", "--server", "2", code=1

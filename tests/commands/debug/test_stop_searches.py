@@ -16,6 +16,7 @@ from raftkit.model import (
     US,
     Clock,
     Code,
+    CodeBasis,
     CodeMoment,
     Explanation,
     FailedCall,
@@ -32,9 +33,9 @@ from raftkit.worlds.go import ProbeSite
 CAUSE = Explanation(source="", rule="", servers=(2,), cause_ns=5)
 
 
-def best_search(server: int | None = None, verdict: str = "failed", **fields) -> tuple:
+def best_search(server: int | None = None, **fields) -> tuple:
     failure = msgspec.json.decode(msgspec.json.encode(Failure(kind="TestFailed", summary="", **fields)))
-    kept = SavedFailure(id="Test", verdict=verdict, seed=1, lab_seconds=1.0, failure=failure)
+    kept = SavedFailure(id="Test", verdict="failed", seed=1, lab_seconds=1.0, failure=failure)
     search = searches_for(kept, Path("no trace"), DebugOptions(server=server))[0]
     return search.function or search.line, search.server, search.at_ns
 
@@ -77,8 +78,8 @@ def test_above_raft_it_stops_in_the_handler_of_the_failed_call():
 
 
 def test_an_endless_loop_is_the_last_execution_of_its_line():
-    code = Code(file="raft.go", line=7, function="f", moment=CodeMoment(1, 3))
-    assert best_search(verdict="busy", code=code) == (7, 1, END_OF_RUN)
+    code = Code(file="raft.go", line=7, function="f", basis=CodeBasis.CRASH)
+    assert best_search(code=code) == (7, None, END_OF_RUN)
 
 
 def test_without_a_line_it_stops_shortly_before_the_failure():

@@ -93,8 +93,10 @@ class Execution:
         stack = tuple(each.number for each in (statement, *self.callers_of(statement)))
         return Place(self.life, statement.thread, statement.position - 1, statement.at_ns, 0, stack)
 
-    def moment_of(self, statement: Statement, place: Place) -> CodeMoment:
+    def moment_of(self, statement: Statement, place: Place) -> CodeMoment | None:
         """Return when a statement ran. One that has never ended, such as a panic, was under way at the place."""
+        if place.thread < 0:  # only a stack is known, as for an endless loop, and the server is a guess
+            return None
         if statement.ran is None:
             return CodeMoment(self.life.server, place.at_ns)
         turns, at_ns = self.life.turns, statement.at_ns
