@@ -6,6 +6,7 @@ from pathlib import Path
 from raftkit.commands.debug.first_screen import PDB_COMMANDS, show_failure, show_notes, show_stop
 from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_for
 from raftkit.errors import RaftkitError
+from raftkit.model import Verdict
 from raftkit.model.exit_codes import Exit
 from raftkit.runner.debugger import Breakpoints, TimeDebugger
 from raftkit.runner.line_visits import LineStop, Visit
@@ -40,11 +41,13 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
 
 def _reported_stop(replay: ReplayPlan, searches: list[StopSearch]) -> Breakpoints:
     """Make the dry run, and say where the next run will stop."""
-    if not replay.kept.trace_digest:  # a watchdog has ended the recorded run, and this process has none
+    if replay.kept.verdict == Verdict.BUSY or not replay.kept.trace_digest:
+        # A dry run might never end: this process has no watchdog.
+        before = next(each for each in searches if not each.file)
         show_stop(
             "This is shortly before the run hung or died.", PDB_COMMANDS, is_reported_run=not replay.changes
         )
-        return Breakpoints(at_ns=searches[-1].at_ns, server=searches[-1].server)
+        return Breakpoints(at_ns=before.at_ns, server=before.server)
     line = LineStop(searches[0].file, searches[0].line) if searches[0].file else None
     counter = TimeDebugger(Breakpoints(line=line), is_dry_run=True)
     result = counter.run(lambda: run_test(replay.request, debugger=counter))
