@@ -24,7 +24,8 @@ def docs(
         typer.Argument(
             metavar="PAGE",
             autocompletion=complete_pages,
-            help="A page, such as go, or a section, such as go#editions. Default: list the pages.",
+            help="A page such as go, a section such as go#editions, or a file such as examples/test.yml. "
+            "Default: list the pages.",
         ),
     ] = "",
 ) -> None:
@@ -34,8 +35,11 @@ def docs(
     page as Markdown.
     """
     from raftkit.report.pager import paged
-    from raftkit.support.manual import pages, read_page
+    from raftkit.support.manual import examples, pages, read_page
 
+    if example := examples().get(page.removeprefix("docs/")):
+        sys.stdout.write(example.read_text("utf-8"))
+        return
     if not page:
         for name, file in pages().items():
             title = file.read_text("utf-8").partition("\n")[0].removeprefix("# ")

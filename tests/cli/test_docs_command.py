@@ -102,3 +102,8 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
 
 def test_a_renamed_section_opens_by_its_old_name() -> None:
     assert read_page("results#watched-runs") == read_page("results#instrumented-runs")
+
+
+def test_an_example_is_printed_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:
+    assert shown(capsys, "examples/test.yml") == (ROOT / "docs/examples/test.yml").read_text()
+    assert run(["docs", "examples/../../LICENSE"]) == 4
