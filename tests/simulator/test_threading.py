@@ -274,16 +274,16 @@ PROGRAMS = {
     """,
     # -- Thread
     "thread-life": """
-        gate = Event()
+        gate, others = Event(), active_count()  # earlier tests may have left real threads
         def body(a, b=0): gate.wait(); print("ran", a, b)
         thread = Thread(target=body, args=(1,), kwargs={"b": 2}, name="worker")
         print(thread.name, thread.is_alive(), thread.ident, thread.daemon, repr(thread))
         thread.start()
-        print(thread.is_alive(), thread.ident == thread.ident, thread in threading.enumerate(), active_count())
+        print(thread.is_alive(), thread.ident == thread.ident, thread in threading.enumerate(), active_count() - others)
         print(thread.join(0.0001), thread.is_alive())
         gate.set()
         thread.join(); thread.join(); thread.join(0)
-        print(thread.is_alive(), thread in threading.enumerate(), active_count())
+        print(thread.is_alive(), thread in threading.enumerate(), active_count() - others)
     """,
     "thread-errors": """
         thread = Thread(target=time.sleep, args=(0.005,))
