@@ -9,7 +9,7 @@ from itertools import accumulate, pairwise
 from pathlib import Path
 
 from raftkit.explain.watched.states import ServerState, read_states
-from raftkit.model import Failure, seconds
+from raftkit.model import CodeBasis, Failure, seconds
 from raftkit.report.failure_layout import LABEL_WIDTH, PROSE_WIDTH
 from raftkit.support.text import sanitize_line, shorten
 from raftkit.trace import Event, ServerCrashed, ServerCreated, TraceError, read_trace
@@ -57,7 +57,9 @@ def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
     except TraceError:
         return []
     wrong = failure.explanation.cause_line if failure.explanation else 0
-    is_known = 0 < wrong <= len(events)
+    # A crash ends the run. The last event before it may be much earlier than the writes that led to it.
+    is_crash = failure.code is not None and failure.code.basis is CodeBasis.CRASH
+    is_known = 0 < wrong <= len(events) and not is_crash
     step_ns = failure.explanation.cause_ns if failure.explanation and is_known else None
     if step_ns is not None and any(event.at_ns < step_ns for event in events[wrong : wrong + 1]):
         wrong = sum(

@@ -18,13 +18,13 @@ pytestmark = pytest.mark.slow
 SERVICES = {
     "compacts_only_after_writes": ("TestRefusedCallsStormKV", "state_too_large", "snapshot()"),
     "executes_duplicates": ("TestLostRepliesStormKV", "executed_again", "more than once"),
-    "forgets_its_clerks": ("TestRestartAfterSnapshotStormKV", "executed_again", "loaded a snapshot"),
+    "forgets_its_clerks": ("TestRestartAfterSnapshotStormKV", "executed_again", "given a snapshot"),
     "keeps_its_lock": ("TestLostRepliesStormKV", "handler_", "has not returned"),
     "reads_without_the_log": ("TestCutOffLeaderStormKV", "stale_read", "only up to index"),
     "registers_after_start": ("TestConcurrent3A", "handler_not_woken", "got that command"),
     "remembers_only_the_newest": ("TestLateRequestsStormKV", "executed_again", "next write"),
     "renumbers_after_a_refusal": ("TestLostRepliesStormKV", "executed_again", "commands differ"),
-    "restores_an_old_snapshot": ("TestLateSnapshotsStormKV", "write_missing", "loaded a snapshot"),
+    "restores_an_old_snapshot": ("TestLateSnapshotsStormKV", "write_missing", "given a snapshot"),
     "trusts_the_index": ("TestCutOffLeaderStormKV", "never_committed", "never delivered"),
     "waits_for_ever": ("TestCutOffLeaderStormKV", "index_lost", "another command"),
 }

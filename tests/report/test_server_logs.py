@@ -6,7 +6,7 @@ from random import Random
 import msgspec
 
 from raftkit.explain.watched.states import ServerState, cut_off, write_states
-from raftkit.model import MS, Explanation, Failure
+from raftkit.model import MS, Code, CodeBasis, Explanation, Failure
 from raftkit.report.server_logs import server_logs, with_crashes
 from raftkit.trace import Connected, ServerCrashed, ServerCreated, TestBegan
 
@@ -115,3 +115,12 @@ def test_the_time_of_a_step_overrules_a_line_that_is_too_early(tmp_path: Path) -
     explanation = Explanation(source="", rule="", cause_line=1, cause_ns=2 * MS)
     lines = server_logs(tmp_path / "trace.jsonl", Failure(kind="K", summary="", explanation=explanation), 80)
     assert ["S1", "follower", "9", "none"] in [line.split() for line in lines]
+
+
+def test_a_crash_shows_the_state_in_which_the_run_ended(tmp_path: Path) -> None:
+    at_the_end = shown(tmp_path, STATES, cause_line=0)
+    code = Code(file="raft.go", line=1, function="f", basis=CodeBasis.CRASH)
+    crash = Failure(
+        kind="K", summary="", explanation=Explanation(source="", rule="", cause_line=2), code=code
+    )
+    assert server_logs(next(tmp_path.glob("*.jsonl")), crash, 80) == at_the_end

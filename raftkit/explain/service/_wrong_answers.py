@@ -170,7 +170,7 @@ def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence
         text += f". Only index {indexes[0]} has it"
         # The snapshot may have had the write already, and the service then got its entry, too.
         if answer and (load := _last_load(history, answer.target, write.commits[indexes[0]], answer)):
-            text += f". S{answer.target} loaded a snapshot at {at(load)}"
+            text += f". S{answer.target} was given a snapshot at {at(load)}"
             proofs = [load]
     return Cause("executed_again", (), text, proofs=proofs), write
 
@@ -193,9 +193,9 @@ def _executed_at_each_index(
     loads: list[SnapshotApplied | Restored] = [*history.all(SnapshotApplied), *history.all(Restored)]
     between = [each for each in loads if indexes[0] <= each.index < indexes[-1]]
     if between:
-        text += f". S{between[0].server} loaded a snapshot that ends between them"
+        text += f". S{between[0].server} was given a snapshot that ends between them"
     elif answer and (load := _last_load(history, answer.target, write.deliveries[0], answer)):
-        text += f". After the first of them, S{answer.target} loaded a snapshot at {at(load)}"
+        text += f". After the first of them, S{answer.target} was given a snapshot at {at(load)}"
     step = (
         write.commits[indexes[-1]] if len(indexes) == 2 else None
     )  # of more, any may be the one that counted
@@ -258,7 +258,7 @@ def _missing(
         for put in (each for each in puts if index < max(each.commits, default=0)):
             text += f". The answer has the value of {put}, which is at {indexes_text(list(put.commits))}"
         if load := _last_load(history, server, None, answer):
-            text += f". It had loaded a snapshot at {at(load)}"
+            text += f". It had been given a snapshot at {at(load)}"
         yield Cause("write_missing", (server,), text, "", answer, [load] if load else []), write
 
 

@@ -125,7 +125,7 @@ class Breach(Enum):
     NOT_SAVED = SAFETY, paper.PERSISTENCE, (), "sent a message before it saved", (
         "save after this change, before the lock is released")
     NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, (), "lost state at a restart", (
-        "save and read back the same fields in the same order, and set first values before reading")
+        "save and read back the same fields in the same order, and set initial values before reading")
     SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, (), "saved a log without its snapshot", (
         "save the shortened log and its snapshot in one call, and keep that snapshot in later saves")
     LOCK_NOT_RELEASED = Harm.THREADS | DELAY, paper.LOCKS, (), "did not release a lock", (

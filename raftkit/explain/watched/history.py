@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 from itertools import chain
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
@@ -143,6 +144,22 @@ class History:
         if self.has_won(write, change.after) and change.after.commit is not None:
             for index in range(len(self._committed) + 1, min(change.after.commit, log.last) + 1):
                 self._committed[index] = log.term_at(index), change.position
+
+    @cached_property
+    def vote_index_shift(self) -> int:
+        """What to add to the index in a RequestVote, to get an index of the log.
+
+        A Raft without a dummy entry may send ``len(log) - 1``, and compare that with its own ``len(log) - 1``. That is
+        correct. It shows in that each request names one less than the log's end, or still less if it left late, and
+        that a voter with such a log says yes.
+        """
+        requests = ((place.sent, place.state.log) for place in self.emitted)
+        shifts = [
+            log.last - call.named_index for call, log in requests if call and call.is_vote_request and log
+        ]
+        granted = ((reply.call, reply.request.state.log) for reply in self.replies(VOTE) if reply.is_yes)
+        is_accepted = any(log and log.last == call.named_index + 1 for call, log in granted)
+        return 1 if is_accepted and min(shifts, default=0) == 1 else 0
 
     def slot_name(self, variable: Field, peer: int | None) -> str:
         """Return what the source calls a peer's slot in a list, such as ``nextIndex[2]``; with no peer, the field."""

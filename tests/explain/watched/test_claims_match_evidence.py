@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 from watching import accusations, edited, go_lab, marked, watch
 
-from raftkit.explain.watched.log import Log
+from raftkit.explain.watched.history import VOTE
+from raftkit.explain.watched.log import Entries, Log
+from raftkit.explain.watched.numbering import LogPositions
 from raftkit.explain.watched.rules.saving import _log_difference
 from raftkit.explain.watched.variables import Field
 from raftkit.model import SECOND, CodeBasis, Failure
@@ -261,3 +263,29 @@ def test_a_vote_that_is_kept_is_told_with_its_own_rule_and_with_earlier_events(t
     assert max(map(float, re.findall(r"(?m)^ +t=([\d.]+)s", before))) <= round(step_s, 6)
     assert "term 1, granted" in before  # the vote that was kept
     assert "refused" in after
+
+
+# -- another way of counting is no bug ----------------------------------------------
+
+
+@slow
+def test_votes_that_count_positions_from_zero_are_not_for_outdated_logs(tmp_path: Path) -> None:
+    lab = go_lab(
+        tmp_path, ("LastLogIndex: last,", "LastLogIndex: last - 1,"), ("index >= last", "index >= last-1")
+    )
+    history = watch(lab, "2B::TestRejoin2B", tmp_path).history()
+    assert any(reply.is_yes and reply.call.named_term for reply in history.replies(VOTE))
+    assert accusations(history) == []
+
+
+@pytest.mark.parametrize(("own_index", "last"), [(9, 9), (10, 10), (None, 10)])
+def test_an_entry_with_the_snapshots_index_is_the_dummy(own_index: int | None, last: int) -> None:
+    loses_its_dummy = LogPositions("log", "base", 0, has_dummy=True, later_shift=1, keeps_dummy=False)
+    log = loses_its_dummy.read({"base": 9, "log": Entries(((0, 1),), own_index)})
+    assert (log.base, log.last) == (9, last)
+
+
+@slow
+def test_a_request_that_alone_counts_from_zero_is_wrong(tmp_path: Path) -> None:
+    failure = in_go(tmp_path, "TestAgree", ("LastLogIndex: last,", "LastLogIndex: last - 1,"))
+    assert failure.explanation.cause == "wrong_request"

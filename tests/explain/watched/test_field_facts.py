@@ -172,3 +172,9 @@ def test_go_timers_change_by_statements_and_not_by_firing(tmp_path: Path) -> Non
         "share": ["0", "0.25", "1.0"],
     }
     assert {name: [field_text(write.value) for write in writes[name, 0]] for name in expected} == expected
+
+
+def test_a_tests_own_check_gets_facts_without_a_cause(tmp_path: Path) -> None:
+    history = watch(edited(tmp_path), AGREEMENT, tmp_path).history()
+    facts = field_facts(history, Failure(kind="CheckFailed", summary="got index 2 but expected 1"), None)
+    assert [fact.name for fact in facts] == ["log.entries", "commit_index", "current_term"]

@@ -85,7 +85,8 @@ def explained_in_raft(
             without_suite(found.explanation), broken_by=text, cause=cause, bare_cause=None, also_seen=others
         ),
         observed="" if observed == text else observed,
-        advice=found.advice or failure.advice,
+        # The advice for a panic only says how to find its line in the stack.
+        advice=found.advice or ("" if found.code and failure.kind in CRASHES else failure.advice),
         code=found.code,
         fields=found.fields,
         watch_note="" if found.code else found.watch_note,

@@ -54,7 +54,10 @@ def lagging_paths(history: History, failure: Failure) -> list[str]:
 def checked_paths(history: History, failure: Failure) -> list[str]:
     """Return the fields that the rule of the cause is about, and then those of the check's rule."""
     rules = (failure.explanation.rule if failure.explanation else "", rule_of(failure.kind).text)
-    paths = (history.layout.likely_path(variable) for rule in rules for variable in _VARIABLES.get(rule, ()))
+    variables = [variable for rule in rules for variable in _VARIABLES.get(rule, ())]
+    if not variables and failure.code is None:  # a test's own check, such as "got index 2 but expected 1"
+        variables = [Field.LOG, Field.COMMIT, Field.TERM]
+    paths = map(history.layout.likely_path, variables)
     return [*dict.fromkeys(filter(None, paths))]
 
 

@@ -110,9 +110,11 @@ def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongF
         return None
     if call.is_vote_request:
         # A candidate that has won, or now follows, may have a longer log than when it built the request.
-        wrong = _wrong_log_end(call, state.log)
+        wrong = _wrong_log_end(history, call, state.log)
         return (
-            wrong if wrong and all(each.log and _wrong_log_end(call, each.log) for each in states) else None
+            wrong
+            if wrong and all(each.log and _wrong_log_end(history, call, each.log) for each in states)
+            else None
         )
     if not history.leads(place, state):
         return None  # a former leader's log may have changed; one that never led is left to ``unelected_leaders``
@@ -144,10 +146,10 @@ def _wrong_entry_term(names: str, call: PaperCall, log: Log, advice: str) -> _Wr
     return _WrongField(names, text, advice)
 
 
-def _wrong_log_end(call: PaperCall, log: Log) -> _WrongField | None:
+def _wrong_log_end(history: History, call: PaperCall, log: Log) -> _WrongField | None:
     """Check that a RequestVote names the index and the term of the candidate's last entry."""
     advice = "send the index and the term of the last entry of the log"
-    if call.named_index != log.last:
+    if call.named_index + history.vote_index_shift != log.last:
         text = f"it names {call.named_index} as its last index, and its log ends at index {log.last}"
         return _WrongField("^last.*index$", text, advice)
     has_term_for_empty_log = log.is_before_first(log.last) and call.named_term > 0

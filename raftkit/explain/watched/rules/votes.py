@@ -80,18 +80,19 @@ def _own_log_ends(reply: Reply) -> list[tuple[int, int]]:
     return ends
 
 
-def _up_to_date_outcomes(reply: Reply) -> set[bool]:
+def _up_to_date_outcomes(history: History, reply: Reply) -> set[bool]:
     """Return the results that the check of Raft §5.4.1 can have had while the handler ran; both if that is unknown."""
     call = reply.call
-    candidates_end = max(call.named_term, 0), max(call.named_index, 0)  # some Rafts send -1 for an empty log
+    index = call.named_index + history.vote_index_shift
+    candidates_end = max(call.named_term, 0), max(index, 0)  # some Rafts send -1 for an empty log
     return {candidates_end >= end for end in _own_log_ends(reply)} or {True, False}
 
 
-def _logs_text(reply: Reply) -> str:
+def _logs_text(history: History, reply: Reply) -> str:
     (term, index), call = _own_log_ends(reply)[0], reply.call
     return (
         f"its own log ends at index {index} with term {term}, "
-        f"and the candidate's at index {call.named_index} with term {call.named_term}"
+        f"and the candidate's at index {call.named_index + history.vote_index_shift} with term {call.named_term}"
     )
 
 
@@ -107,8 +108,8 @@ def _wrongly_granted(history: History, reply: Reply, other_vote: _Vote | None) -
         if place.state.term == call.term:
             return None  # it has lowered its term for this request, and that is the wrong step
         return Finding(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
-    if True not in _up_to_date_outcomes(reply):
-        return Finding(Breach.VOTED_FOR_OUTDATED_LOG, f"{did}, but {_logs_text(reply)}", decision)
+    if True not in _up_to_date_outcomes(history, reply):
+        return Finding(Breach.VOTED_FOR_OUTDATED_LOG, f"{did}, but {_logs_text(history, reply)}", decision)
     # A first vote from before a restart is a matter for the rules on saving.
     if other_vote and other_vote.place.life is place.life and before.vote is not None:
         return _voted_twice(history, reply, other_vote)
@@ -184,7 +185,7 @@ def _term_meant(write: Write) -> int | None:
 
 def _wrongly_refused(history: History, reply: Reply) -> Finding | None:
     """Say why a server has refused a vote that it owed: it ignored the term, kept an old vote, or had no reason."""
-    if not _owes_vote(reply):
+    if not _owes_vote(history, reply):
         return None
     place, call, state, life = reply.place, reply.call, reply.place.state, reply.place.life
     assert state.term is not None
@@ -194,7 +195,9 @@ def _wrongly_refused(history: History, reply: Reply) -> Finding | None:
         text = f"{did}, and stayed in term {state.term}"
         return Finding(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
     if state.vote in (NOBODY, call.source):
-        text = f"{did}, although it had not voted for another server in that term; {_logs_text(reply)}"
+        text = (
+            f"{did}, although it had not voted for another server in that term; {_logs_text(history, reply)}"
+        )
         return Finding(Breach.VOTE_REFUSED, text, Taken(place, GRANTED, Flaw.REFUSAL), ONCE_NS)
     term_write, vote_write = (
         life.last_write(Field.TERM, place.position),
@@ -208,12 +211,12 @@ def _wrongly_refused(history: History, reply: Reply) -> Finding | None:
     return None
 
 
-def _owes_vote(reply: Reply) -> bool:
+def _owes_vote(history: History, reply: Reply) -> bool:
     """Whether a server that has not voted in the candidate's term surely has to grant this request."""
     state = reply.place.state
     if state.term is None or state.vote is None:
         return False
-    if state.term > reply.call.term or False in _up_to_date_outcomes(reply):
+    if state.term > reply.call.term or False in _up_to_date_outcomes(history, reply):
         return False
     # A server that believes in a leader may ignore a candidate altogether, term and all (dissertation §4.2.3).
     has_kept_term = state.term == reply.request.state.term
