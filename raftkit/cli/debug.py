@@ -14,7 +14,7 @@ from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
-from raftkit.model import Limits, RunMode, Verdict
+from raftkit.model import Limits, RunMode
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
@@ -149,15 +149,13 @@ def debug_options(
 def open_debugger(run: str, options: DebugOptions) -> Exit:
     """Debug the failure of this name."""
     from raftkit.commands.debug.session import debug_failure
-    from raftkit.runner.recipe import load_failure
     from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_failure
 
     answer_about_run(run)
     trace_if_needed(run)
     failure = find_failure(run)
-    # An endless loop has its line in its stack, and would take minutes in an instrumented run.
-    if not options.names_a_stop and load_failure(failure.path / failure.case).verdict != Verdict.BUSY:
+    if not options.names_a_stop:
         find_line_if_needed(failure)
     with interrupt_on_signals():
         return debug_failure(failure, options, restart_like_runner_child)

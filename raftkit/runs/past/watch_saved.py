@@ -64,6 +64,8 @@ def find_unwatched(run: SavedRun) -> SavedWatch | None:
     except (NoSuchRun, msgspec.ValidationError):
         return None
     assert recipe is not None
+    if verdict is Verdict.BUSY:
+        return None  # an endless loop has its line in its stack, and would take minutes in a watched run
     is_in_place = os.path.isabs(kept.trace_file) and Path(kept.trace_file).is_relative_to(folder)
     if not is_in_place or states_file(trace).exists() or not os.access(folder, os.W_OK):
         return None

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -65,3 +66,16 @@ def test_wrong_options_are_refused(failure, option, said):
     done = run_raftkit("debug", failure, option)
     assert done.returncode == 4
     assert said in done.stderr
+
+
+@pytest.mark.slow
+def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> None:
+    shutil.copy(Path(__file__).parents[3] / "impls/reference/raft.py", tmp_path / "reference.py")
+    loop = "    def start(self, command):\n        while True: pass\n"
+    (tmp_path / "mine.py").write_text(f"from reference import Raft as R\nclass Raft(R):\n{loop}")
+    assert (
+        run_raftkit("test", "TestBasicAgree2B", "--impl", "mine.py", "--seed", "1", cwd=tmp_path).returncode
+        == 1
+    )
+    assert "mine.py:4" in run_raftkit("why", cwd=tmp_path, timeout=30).stdout
+    assert "(raftkit t=" in run_raftkit("debug", cwd=tmp_path, input="exit\n", timeout=30).stdout
