@@ -26,12 +26,11 @@ def service_threads(
 
 
 def _source(place: ThreadPlace, service: Service) -> str:
-    """Quote only the user's files: neither raftkit's own Raft, nor what a link leads to."""
+    """Quote only the user's source files: neither raftkit's own Raft, nor what a link leads to."""
     file, folders = Path(place.file).resolve(), [service.code.path.parent]
     folders += [] if service.on_reference else [service.raft.path.parent]
-    return (
-        statement_at(file, place.line) if any(file.is_relative_to(each.resolve()) for each in folders) else ""
-    )
+    is_own = file.suffix in (".py", ".go") and any(file.is_relative_to(each.resolve()) for each in folders)
+    return statement_at(file, place.line) if is_own else ""
 
 
 def _place(thread: StuckThread, service: Service, servers: int) -> ThreadPlace | None:

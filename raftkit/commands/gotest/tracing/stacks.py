@@ -31,9 +31,15 @@ class FinalStacks:
     tests: ThreadPlace | None = None
 
 
-def final_stacks(run: TappedRun, history: RunHistory, root: Path, raft: Path) -> FinalStacks:
-    """Read the stacks of a run whose whole trace is ``history``. ``raft`` is the folder of the module's Raft."""
-    reader = _PlaceReader(run, history, root, raft)
+def final_stacks(
+    run: TappedRun, history: RunHistory, root: Path, raft: Path, *, shows_source: bool
+) -> FinalStacks:
+    """Read the stacks of a run whose whole trace is ``history``. ``raft`` is the folder of the module's Raft.
+
+    Without ``shows_source``, as in a grading, no line is quoted. A lab can forge its stacks, and so name a line of a
+    hidden test or of its data.
+    """
+    reader = _PlaceReader(run, history, root, raft, shows_source)
     places = [(tap, reader.place(tap)) for tap in run.goroutines]
     return FinalStacks(
         threads=[place for _, place in places if place],
@@ -44,7 +50,7 @@ def final_stacks(run: TappedRun, history: RunHistory, root: Path, raft: Path) ->
 
 def source_at(thread: ThreadPlace) -> Code:
     """Return the line at which a goroutine has ended the process, below the lines that mostly have the condition."""
-    texts = read_text(Path(thread.file)).split("\n")[: thread.line]
+    texts = read_text(Path(thread.file)).split("\n")[: thread.line] if thread.text else []
     lines: list[SourceLine] = []
     for number, text in reversed([*enumerate(texts, 1)][-SHOWN_LINES:]):
         lines.insert(
@@ -65,7 +71,10 @@ def source_at(thread: ThreadPlace) -> Code:
 
 
 class _PlaceReader:
-    def __init__(self, run: TappedRun, history: RunHistory, root: Path, raft: Path) -> None:
+    def __init__(
+        self, run: TappedRun, history: RunHistory, root: Path, raft: Path, shows_source: bool
+    ) -> None:
+        self._shows_source = shows_source
         self._root, self._raft, self._size = root, raft, history.size
         names = run.layout.servers
         self._servers = {number: names.index(each.name) for number, each in run.layout.instances.items()}
@@ -91,7 +100,7 @@ class _PlaceReader:
             file=str(files[0]),
             line=line,
             function=frames[0].function,
-            text=self._statement_at(files[0], line),
+            text=self._statement_at(files[0], line) if self._shows_source else "",
             operation=tap.operation - 1,
             is_handler=tap.request > 0,
             is_inside_raft=files[0].parent == self._raft,

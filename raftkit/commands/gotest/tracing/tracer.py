@@ -174,7 +174,13 @@ class Tracer:
         return any(f"{self._raft.path.parent}/" in line for line in stack.split("\n")[:2])
 
     def _above_raft(self, result: Result, run: _SecondRun) -> Failure:
-        stacks = final_stacks(run.tapped, run.history, self._package.root, self._raft.path.parent)
+        stacks = final_stacks(
+            run.tapped,
+            run.history,
+            self._package.root,
+            self._raft.path.parent,
+            shows_source=self._shows_source,
+        )
         failure = explained_in_service(
             self._with_place(result, run),
             run.written,
