@@ -129,7 +129,12 @@ def test_the_commands_of_a_failure_run_without_raftkit_on_path_and_with_spaces_i
     printed = run_raftkit("stress", "TestInitialElection2A", *options, cwd=tmp_path).stdout
     printed += run_raftkit("why", "my results", cwd=tmp_path).stdout
     rows = dict(re.findall(r"  (repeat|look|smaller|picture):? +(.*raftkit.*)", printed))
-    assert {"repeat", "look", "smaller"} <= rows.keys()
+    # A crowded screen leaves out the row `look`, and names `why` in a sentence.
+    rows |= {
+        "more": command for command in re.findall(r"`([^`]*raftkit why[^`]*)`", " ".join(printed.split()))
+    }
+    assert {"repeat", "smaller"} <= rows.keys()
+    assert {"look", "more"} & rows.keys()
     for label, command in rows.items():
         done = paste(command, tmp_path, BROWSER="true")
         assert done.returncode == (1 if label == "repeat" else 0), command + done.stderr

@@ -212,7 +212,7 @@ def test_tests_without_a_part_are_named_after_the_lab_and_an_endless_run_says_so
     make_package(tmp_path, PLAIN)
     once, endless = (gotest(tmp_path, *way).stdout for way in (ONCE, ("-x", "-j", "1")))
     assert "Test (raft): TestPlain" in once
-    assert ["runs until a test fails" in text for text in (once, endless)] == [False, True]
+    assert ["seeds until a test fails" in text for text in (once, endless)] == [False, True]
 
 
 def test_watch_runs_the_failed_test_first_after_a_save(tmp_path):
