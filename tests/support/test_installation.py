@@ -130,9 +130,8 @@ def test_the_commands_of_a_failure_run_without_raftkit_on_path_and_with_spaces_i
     printed += run_raftkit("why", "my results", cwd=tmp_path).stdout
     rows = dict(re.findall(r"  (repeat|look|smaller|picture):? +(.*raftkit.*)", printed))
     # A crowded screen leaves out the row `look`, and names `why` in a sentence.
-    rows |= {
-        "more": command for command in re.findall(r"`([^`]*raftkit why[^`]*)`", " ".join(printed.split()))
-    }
+    if why := re.search(r"`([^`]*raftkit why[^`]*)`", " ".join(printed.split())):
+        rows["more"] = why[1]
     assert {"repeat", "smaller"} <= rows.keys()
     assert {"look", "more"} & rows.keys()
     for label, command in rows.items():
