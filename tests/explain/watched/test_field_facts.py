@@ -91,9 +91,10 @@ def test_a_term_that_only_heartbeats_lack_is_not_called_never_set(tmp_path: Path
 
 
 @pytest.mark.slow
-def test_a_term_that_is_set_to_zero_later_is_not_called_unset(tmp_path: Path) -> None:
+@pytest.mark.parametrize("write", ["args.Term = 0", "func(term *int) { *term = 0 }(&args.Term)"])
+def test_a_term_that_is_set_to_zero_later_is_not_called_unset(tmp_path: Path, write: str) -> None:
     call = 'isAnswered := rf.peers[peer].Call("Raft.AppendEntries"'
-    lab = go_lab(tmp_path, ("Term:         rf.currentTerm,\n", ""), (call, f"args.Term = 0\n{call}"))
+    lab = go_lab(tmp_path, ("Term:         rf.currentTerm,\n", ""), (call, f"{write}\n{call}"))
     assert "AppendEntries.Term" not in facts_of(lab, ELECTION, tmp_path)
 
 

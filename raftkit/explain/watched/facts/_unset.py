@@ -19,12 +19,12 @@ MOST_SENDERS = 20
 """Statements that send requests. A Raft has about five."""
 LOG_WORDS = "log|index|commit|prev|includ"
 
+_SentRequest = tuple[TraceMark, dict[str, object]]
+
 
 def unset_request_fields(history: History) -> Iterator[FieldFact]:
     """Yield a fact for each statement that builds a request, and leaves a number at 0 which the receiver reads."""
-    by_sender: dict[tuple[str, tuple[int, ...]], list[tuple[TraceMark, dict[str, object]]]] = defaultdict(
-        list
-    )
+    by_sender: dict[tuple[str, tuple[int, ...]], list[_SentRequest]] = defaultdict(list)
     for mark in history.emitted:
         if type(mark.event) is RpcSent and mark.call and isinstance(mark.event.args, dict):
             by_sender[mark.event.method, mark.stack].append((mark, mark.event.args))
@@ -91,6 +91,8 @@ def _request_type(program: Program, method: str) -> str:
 
 
 def _sets(program: Program, site: Site, name: str) -> bool:
-    """Whether a statement may be ``args.Term = ...``. A literal of another type, as of an entry, is not."""
-    targets = program.text(site).partition("=")[0]
-    return any(part.name == name for part in site.assigns) and name in targets
+    """Whether a statement may be ``args.Term = ...`` or ``fill(&args.Term)``. A literal, as of an entry, is not."""
+    text = program.text(site)
+    if re.search(rf"(?<!&)&[\w.\[\]]+\.{re.escape(name)}\b", text):
+        return True
+    return any(part.name == name for part in site.assigns) and name in text.partition("=")[0]
