@@ -18,7 +18,7 @@ from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
-from raftkit.model import BareCause, Explanation, Failure, Result, Verdict
+from raftkit.model import NO_STATEMENT, BareCause, Explanation, Failure, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import Event
 
@@ -74,9 +74,8 @@ def explain(
             states = states_of(watched)
         history = watched.trace if watched else RunHistory(events)
         result = _explained(FailedRun(result, result.failure, history, watched, go_package, variations))
-        if (
-            watched and result.failure and not result.failure.code and result.failure.kind != "DataRace"
-        ):  # a race has its lines
+        # The report of a race has its own lines.
+        if watched and result.failure and not result.failure.code and result.failure.kind != "DataRace":
             result = replace(result, failure=replace(result.failure, watch_note=_unseen(watched)))
     if go_package:
         result = result_in_go(result, fork_of(go_package[0].path.parent))
@@ -89,7 +88,7 @@ def _unseen(watched: "History") -> str:
         return "the recording reached its size limit before the failure, so later statements are unknown"
     if watched.trace.starts and not watched.layout.reads_log:
         return "raftkit could not read the log from the servers' fields, which it needs to find most lines"
-    return "no source is shown: raftkit could not tie this to one statement"
+    return NO_STATEMENT
 
 
 def _explained(run: FailedRun) -> Result:

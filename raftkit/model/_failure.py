@@ -6,6 +6,8 @@ from raftkit.model._explanation import Blame, Code, Explanation, FieldFact
 from raftkit.model._time import seconds
 from raftkit.model.evidence import NO_EVIDENCE, Evidence
 
+NO_STATEMENT = "no source is shown: raftkit could not tie this to one statement"
+"""The ``watch_note`` if there is no more specific reason."""
 MACHINE_FAULT = "MachineFault"
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""

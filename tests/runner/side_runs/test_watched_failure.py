@@ -15,7 +15,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.commands.grade.execution.watched_failures import keep_watched
 from raftkit.explain.watched.states import read_changes, read_states
-from raftkit.model import USUAL_MODE, Clock, Failure, Limits, Result, Verdict
+from raftkit.model import NO_STATEMENT, USUAL_MODE, Clock, Explanation, Failure, Limits, Result, Verdict
 from raftkit.report.json_report import encode_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
@@ -167,6 +167,8 @@ def test_a_failure_that_cannot_be_watched_says_why(tmp_path: Path) -> None:
         return with_reason_for_no_line(replace(request_for(tmp_path), **changes), result).failure.watch_note
 
     assert note(failed()) == ""
+    final = Explanation(source="", rule="", cause="adapter_sends_nothing", is_final=True)
+    assert note(replace(failed(), failure=replace(failed().failure, explanation=final))) == NO_STATEMENT
     assert "from outside" in note(replace(failed(), trace_digest=""))
     assert "real time" in note(failed(), mode=replace(USUAL_MODE, clock=Clock.REAL))
     assert "only for Go and Python" in note(
