@@ -23,6 +23,7 @@ from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
 from raftkit.support.text import sanitize_line, sanitize_lines
+from raftkit.support.workflow_commands import escape_commands
 from raftkit.worlds.go.race_report import KIND
 
 WRITE_SECONDS = 1.0
@@ -206,7 +207,8 @@ class JunitFile:
             return None
         if entry.verdict in (Verdict.NOT_RUN, Verdict.NOT_APPLICABLE):
             return JunitOutcome("skipped", entry.result.reason)
-        text = failure_text(_record(self._progress, entry))
+        # With `--junit /dev/stdout`, what the lab has printed reaches the job's log.
+        text = escape_commands(failure_text(_record(self._progress, entry)))
         return JunitOutcome(
             "error" if entry.verdict.is_inconclusive else "failure", entry.result.reason, text
         )

@@ -74,7 +74,7 @@ def test_the_workflow_shows_a_go_failure_on_its_line_and_keeps_timeline_and_juni
     (suite,) = ElementTree.parse(tmp_path / JUNIT).getroot()
     assert [suite.get(count) for count in ("tests", "failures", "errors")] == ["2", "2", "0"]
     failure = suite.findtext("testcase[@name='TestInitialElection2A[2]']/failure")
-    assert "<&>" in failure
+    assert "<&> ## [error]x" in failure
     assert "--seed 2" in failure
 
 
