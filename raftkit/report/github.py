@@ -70,9 +70,8 @@ def publish_run(
         for defect in defects
     ]
     verdict, *columns = verdict_line.split("  ")
-    counts = " · ".join(
-        column for column in columns if column != "."
-    )  # the current folder says nothing there
+    # The current folder says nothing on GitHub's page.
+    counts = " · ".join(column for column in columns if column != ".")
     head = f"## raftkit: {verdict}\n\n{_markdown(counts)}\n\n"
     _annotate(annotations)
     _append_summary([head, *map(_section, annotations), _code_block("\n".join(overview))])

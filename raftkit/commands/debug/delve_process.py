@@ -84,9 +84,8 @@ def _started(
     command = [
         *(delve.path, "exec", str(run.program), *options),
         "--check-go-version=false",  # find_delve has checked it
-        f"--log-dest={os.devnull}"
-        if stdout is None
-        else "--log=false",  # else Delve still warns of the version
+        # At the prompt, Delve would still log a warning about the version.
+        f"--log-dest={os.devnull}" if stdout is None else "--log=false",
         *(f"--redirect=stdin:{recorded}.input", f"--redirect=stdout:{os.devnull}", "--"),
         *msgspec.json.decode(Path(f"{recorded}.arguments").read_bytes(), type=list[str]),
     ]

@@ -84,9 +84,8 @@ def _entries(function: str, sites: Sequence[ProbeSite]) -> bytes:
     """``append_entries`` means ``AppendEntries``, but that does not also mean a helper ``appendEntries``."""
     exact = bytes(site.is_entry and site.function == function for site in sites)
     similar = bytes(site.is_entry and _plain(site.function) == _plain(function) for site in sites)
-    return (
-        exact if any(exact) or function.isupper() else similar
-    )  # VOTE is a topic, even beside a function vote
+    # VOTE is a topic, even beside a function vote.
+    return exact if any(exact) or function.isupper() else similar
 
 
 def _plain(name: str) -> str:

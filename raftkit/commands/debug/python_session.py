@@ -25,10 +25,8 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
         show_stop("", PDB_COMMANDS, is_reported_run=True)
     else:
         breakpoints = _reported_stop(replay, searches_for(replay.kept, stored / TRACE_FILE, options))
-    request, debugger = (
-        replace(replay.request, trace_file=str(replay_file(stored))),
-        TimeDebugger(breakpoints),
-    )
+    request = replace(replay.request, trace_file=str(replay_file(stored)))
+    debugger = TimeDebugger(breakpoints)
     result = debugger.run(lambda: run_test(request, debugger=debugger))
     if result is None:
         return Exit.INTERRUPTED

@@ -104,10 +104,8 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
             done = compared(plan, result, folder / TRACE_FILE)
             say(replay_lines(done, is_brief=done.passes_now and open_screen().width is not None))
             return Exit.PASSED if done.is_repeated else Exit.FAILED
-        before, now = (
-            read_saved_output(folder / OUTPUT_FILE),
-            read_saved_output(scratch.path / AGAIN / OUTPUT_FILE),
-        )
+        before = read_saved_output(folder / OUTPUT_FILE)
+        now = read_saved_output(scratch.path / AGAIN / OUTPUT_FILE)
     say([(sanitize_line(f"raftkit: {named}   {kept.id}, seed {kept.seed}"), "bold")])
     say((f"note: {sanitize_line(change)}", "") for change in changes)
     difference = _first_difference(before, now)

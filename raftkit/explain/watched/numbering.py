@@ -56,10 +56,8 @@ class LogPositions:
             (self.later_shift, self.keeps_dummy) if has_snapshot else (self.shift, self.has_dummy)
         )
         if self.has_dummy and not is_dummy and entries.first_index == origin + shift - 1:
-            return (
-                origin + shift - 1,
-                True,
-            )  # by its own index, the first element still stands for the snapshot
+            # By its own index, the first element still stands for the snapshot.
+            return origin + shift - 1, True
         lacks_dummy = is_dummy and not entries.runs  # as in the middle of an update
         return None if lacks_dummy else (origin + shift, is_dummy)
 

@@ -156,9 +156,8 @@ def _read(part: RecordedPart, clock_factor: int) -> Iterator[Record]:
         elif type(each) is HeldLock:
             yield structs.replace(each, taken_ns=-(-each.taken_ns // clock_factor))
         elif type(each) is Changed and type(time := each.value) is TimeValue:
-            factor = (
-                1 if time.kind is TimeKind.DURATION else clock_factor
-            )  # a duration stays as the code has it
+            # A duration stays as the code has it.
+            factor = 1 if time.kind is TimeKind.DURATION else clock_factor
             yield Changed(each.path, TimeValue(time.kind, time.ns // factor), each.stack)
         else:
             _require(type(each) is not Received or 1 <= each.line <= part.line, "a message that has not come")

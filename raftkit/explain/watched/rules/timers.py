@@ -258,10 +258,8 @@ def _timer_restart(history: History, reply: TraceMark) -> Taken | None:
     """Return the statement by which the handler of a reply has restarted the election timer, if it has."""
     if (request := reply.request) is None:
         return None
-    execution, restarts = (
-        Execution(history.recording, reply.life),
-        targets_of(history, Omitted(request, TIMER)),
-    )
+    execution = Execution(history.recording, reply.life)
+    restarts = targets_of(history, Omitted(request, TIMER))
     later = execution.after(request.position, request.thread, reply.at_ns)
     handler = takewhile(lambda each: each.position < reply.position, later)
     if (restart := next((each for each in handler if each.number in restarts), None)) is None:

@@ -62,9 +62,8 @@ def _field_value(value: Any, layout: "_Layout") -> Any:
         return _time(TimeKind.DURATION, value.total_seconds())
     if kind is datetime:
         return value.time().isoformat()  # without its zone, which may be the implementation's code
-    if (
-        layout.name == "Timer"
-    ):  # each server has its own copy of `threading`, so the class is known by its name
+    # Each server has its own copy of `threading`, so the class is known by its name.
+    if layout.name == "Timer":
         return _time(TimeKind.RUNNING_TIMER, layout.fields(value).get("interval"))
     if layout.name == "TimerHandle":  # of `loop.call_later`; it is due at this value of `loop.time()`
         return when if type(when := layout.fields(value).get("_when")) is float else UNRECORDED
@@ -248,9 +247,8 @@ class FieldScanner:
             if field.recorded is UNRECORDED:
                 return
             shown = None  # the old value must not seem to last
-        is_new_timer = (
-            type(shown) is TimeValue and shown.kind is TimeKind.RUNNING_TIMER
-        )  # even with the same interval
+        # A new timer is a change, even with the same interval.
+        is_new_timer = type(shown) is TimeValue and shown.kind is TimeKind.RUNNING_TIMER
         if is_new_timer or type(shown) is not type(field.recorded) or shown != field.recorded:
             field.recorded = shown
             self._changes.append((Changed, field.path, shown))
