@@ -55,7 +55,8 @@ def checked_paths(history: History, failure: Failure) -> list[str]:
     """Return the fields that the rule of the cause is about, and then those of the check's rule."""
     rules = (failure.explanation.rule if failure.explanation else "", rule_of(failure.kind).text)
     variables = [variable for rule in rules for variable in _VARIABLES.get(rule, ())]
-    if not variables and failure.code is None:  # a test's own check, such as "got index 2 but expected 1"
+    if not variables and failure.code is None and rule_of(failure.kind) is paper.SUITE_CHECK:
+        # A test's own check, such as "got index 2 but expected 1", is mostly about the log.
         variables = [Field.LOG, Field.COMMIT, Field.TERM]
     paths = map(history.layout.likely_path, variables)
     return [*dict.fromkeys(filter(None, paths))]
