@@ -22,7 +22,7 @@ from raftkit.report.short_failure import PLAIN_WIDTH, WHOLE, headline, own_frame
 from raftkit.report.source_listing import with_paths
 from raftkit.report.terminal import print_error
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines, shorten
-from raftkit.support.workflow_commands import is_github_actions, workflow_command
+from raftkit.support.workflow_commands import escape_commands, is_github_actions, workflow_command
 
 MOST_ANNOTATIONS = 10
 """Of each level, in one step. The runner drops the others."""
@@ -140,7 +140,7 @@ def _command(annotation: Annotation) -> str:
         annotation.level,
         shorten(_plain(annotation.message), LONGEST_MESSAGE),
         **({"file": place.file, "line": str(place.line)} if place else {}),
-        title=shorten(_plain(annotation.title), LONGEST_TITLE),
+        title=shorten(escape_commands(_plain(annotation.title)), LONGEST_TITLE),
     )
 
 

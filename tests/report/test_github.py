@@ -145,6 +145,7 @@ def test_a_failure_is_on_its_line_and_nothing_that_the_lab_prints_is_a_command(s
     (tmp_path / "raft.py").write_text(source)
     done = run_raftkit("test", "TestInitialElection2A", "-v", "--json", "-", cwd=tmp_path)
     (found,) = map(parse, commands_in(done.stdout + done.stderr))
+    assert "##[" not in done.stdout + done.stderr  # not in the title either: a pipe may prefix that line
     assert (found["level"], found["file"], int(found["line"])) == ("error", "raft.py", source.count("\n") - 1)
     assert "raftkit test TestInitialElection2A" in found["message"]
     assert "##[warning]x" in json.loads(done.stdout)["tests"][0]["reason"]
