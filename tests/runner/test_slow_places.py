@@ -19,7 +19,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.run_test import run_test
 from raftkit.runs.batch.result_order import ResultOrder
 from raftkit.suite import load_suite, suites_dir
-from raftkit.trace import FaultBegan, FaultEnded, Held, read_trace
+from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
 from raftkit.worlds.go import find_toolchain
 
 RAFT = """
@@ -175,6 +175,18 @@ def test_slow_time_counts_for_no_limit(runs):
 )
 def test_slowness_excuses_only_what_it_causes_while_it_lasts(runs, steps, verdicts):
     assert {result.verdict for result, _ in runs(raft(), steps, range(30, 41))} == verdicts
+
+
+def test_no_pause_comes_between_a_disk_error_and_its_crash(runs):
+    source = raft("with self.mu, self.changed: self.disk.save_raft_state(b'x')").replace(
+        "self.changed = ", "self.disk, self.changed = persister, "
+    )
+    steps = "[{sleep: 1s}, {disk_error: {servers: 0, chance: 100%, for: 1s}}, {sleep: 2s}, heal]"
+    made = list(runs(source, steps))
+    assert pauses(made)
+    for _, events in made:
+        failed, crashed, *_ = (each for each in events if type(each) in (SaveFailed, ServerCrashed))
+        assert (type(crashed), crashed.at_ns) == (ServerCrashed, failed.at_ns)
 
 
 def test_a_killed_raft_that_keeps_its_lock_fails(runs):
