@@ -2,6 +2,9 @@
 
 One bug fails many tests, and a different check may notice it in each. So a defect is a line of the implementation,
 or else a kind of wrong step. Only a failure without either is known by its check.
+
+Defects in earlier parts of the lab are listed first. Within a part, functions that are not written yet come
+first, then defects with a cause, then those that fail the most tests.
 """
 
 from collections.abc import Iterable

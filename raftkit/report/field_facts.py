@@ -1,4 +1,8 @@
-"""The row ``fields`` of a failure."""
+"""The row ``fields`` of a failure.
+
+The last screen has only the facts that the cause or its line depends on, and fields that have never changed.
+``raftkit why`` shows the others, too.
+"""
 
 import re
 from collections.abc import Sequence

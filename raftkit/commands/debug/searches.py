@@ -1,4 +1,10 @@
-"""Where to stop: the statements to look for in a run, the best one first."""
+"""Where to stop: the statements to look for in a run, the best one first.
+
+If the report marks no line, the run stops in the handler of the clerk's call that failed, or at the user's top line
+in the stack of a panic, or else shortly before the failure.
+
+If one server ran the marked line several times in the same nanosecond, the stop may be at an earlier one of them.
+"""
 
 from dataclasses import dataclass, replace
 from itertools import islice

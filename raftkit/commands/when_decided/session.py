@@ -1,4 +1,8 @@
-"""The search for one saved failure: whether it is possible, the runs, and what is kept and printed."""
+"""The search for one saved failure: whether it is possible, the runs, and what is kept and printed.
+
+In a terminal, ``raftkit test`` starts the search by itself if exactly one test fails, its report shows no cause, and
+the search is short. Ctrl-C or ``-q`` skips it.
+"""
 
 from contextlib import closing, suppress
 from dataclasses import replace

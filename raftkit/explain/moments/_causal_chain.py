@@ -3,6 +3,9 @@
 These are the fate of one index (who accepted a command there, who acknowledged it and who applied it), the election of
 one term (who was a candidate with which log, who voted and who led), and the crashes of servers that had a part
 in either.
+
+An event on another server counts only if messages connect it to the failure, and one before a crash only if it
+affected the saved state.
 """
 
 from raftkit.explain._log_texts import entry_text

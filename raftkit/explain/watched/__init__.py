@@ -23,4 +23,11 @@ The rules use a few words of their own:
 
 While members change, only the rules about locks and swallowed errors apply. The line is then that of the election,
 commit or change that an oracle has convicted.
+
+The fields for the term, vote, role, log and indexes are recognised by their names and types, and checked against the
+messages. If one cannot be identified, the explanations that need it are left out. A statement can be right and get a
+wrong value, so values are followed back through variables and arguments: to the statement that wrote a field, to the
+time before a restart, or to the server that sent a reply.
+
+Correct Rafts use old values, too, so a check counts as stale only if the step after it broke a rule or crashed.
 """

@@ -1,4 +1,8 @@
-"""The threads of a watched Raft that are stuck at the end of its run, each with the chain of those it waits for."""
+"""The threads of a watched Raft that are stuck at the end of its run, each with the chain of those it waits for.
+
+A thread of a Raft counts as stuck after one second in a handler, in a call of the tester, at a lock, or in a send of
+one of the server's own loops.
+"""
 
 from collections import Counter
 from dataclasses import replace

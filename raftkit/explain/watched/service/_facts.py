@@ -1,4 +1,7 @@
-"""Chooses the fields on which the answer to a failed call depended, each with its last change before it was read."""
+"""Chooses the fields on which the answer to a failed call depended, each with its last change before it was read.
+
+If a write took effect twice, these are the fields that were read the second time.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,4 +1,10 @@
-"""The histories of a service's fields, with the command of each change and the commands that changed nothing."""
+"""The histories of a service's fields, with the command of each change and the commands that changed nothing.
+
+A command that changed nothing is listed if it read the field, or if it names the field's key or shard. Later ones
+that read and change the same fields are only counted.
+
+At most 20,000 such mentions are stored. Past the limits, the largest tables lose their oldest keys.
+"""
 
 import re
 from bisect import bisect
