@@ -1,4 +1,13 @@
-"""A session with Delve, from the build to the comparison with the recorded run."""
+"""A session with Delve, from the build to the comparison with the recorded run.
+
+A conditional breakpoint would stop the process at every visit of its line, which is too slow in a long test. So the
+build for Delve counts the statements of the user's files (``raftkit/worlds/go/source/prober``). A first run, without
+the debugger, finds the number of the wanted statement. Under Delve, the program stops itself at that number.
+
+For a failure of ``raftkit test``, that first run also saves what the harness sends to the lab. Under Delve, this file
+is the program's input. So no harness or watchdog is running while the user thinks, and Delve can restart the program
+to go back in time.
+"""
 
 from contextlib import closing
 from dataclasses import replace

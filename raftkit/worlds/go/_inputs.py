@@ -2,6 +2,9 @@
 
 A build notes the state of each of its inputs. Its program is of today's source for as long as those states are the
 same. If an input changes while the build runs, even if it changes back, the build begins again.
+
+``go list`` names the inputs, and the compiler gets copies of them, so a save cannot reach Go's own cache under an old
+hash.
 """
 
 import hashlib

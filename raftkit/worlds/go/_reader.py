@@ -1,4 +1,8 @@
-"""Lets Go's parser read a lab: ``source/reader``. Its answers are kept in the cache, by a file's name and text."""
+"""Lets Go's parser read a lab: ``source/reader``. Its answers are kept in the cache, by a file's name and text.
+
+It runs before a build, and is isolated like the build. Patterns only find a lab, and compare it with raftkit's
+solutions.
+"""
 
 import hashlib
 import os
