@@ -1,6 +1,9 @@
 """The editions of MIT's course, one row each. A fork counts as the year that it was made from.
 
 Labs mix editions and lack files. So a search for a folder or a file tries the names of all rows.
+
+Until 2018, and at CMU, the handout lets goroutines run on after ``Kill`` or ``Stop``, so such labs get no warning for
+that. For 2016 and 2017, a test always submits a command again if it was not committed, as the tester did then.
 """
 
 from collections.abc import Callable, Mapping

@@ -1,4 +1,8 @@
-"""The rows that only a failure above Raft has, such as the call that failed."""
+"""The rows that only a failure above Raft has, such as the call that failed.
+
+The row ``values`` says where two long values in the tester's message first differ. The note ``shown up to t=…`` means
+that only the start of a long hang was traced, so the other rows tell of that part.
+"""
 
 from raftkit.model import SLOW_CALLS, Basis, Failure, Layer
 

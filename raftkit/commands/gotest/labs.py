@@ -1,4 +1,7 @@
-"""Which package of the course is meant: the one in a folder, one that is named, or else Raft."""
+"""Which package of the course is meant: the one in a folder, one that is named, or else Raft.
+
+In a module with both ``raft`` and ``raft1``, a service is tested and explained with the one that it imports.
+"""
 
 import os
 from pathlib import Path

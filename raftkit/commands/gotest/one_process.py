@@ -2,6 +2,8 @@
 
 That tester starts each server with ``os/exec``, and calls it through its package ``sockrpc``. The build sees
 raftkit's files in the place of both (``source/``), and links each server's ``main`` into the test program.
+
+A killed server never runs again, and a panic ends the test.
 """
 
 from pathlib import Path

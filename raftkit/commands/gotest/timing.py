@@ -11,6 +11,15 @@ There are these gaps, which stay so that recorded seeds keep their runs:
 - A fork's network under another name counts as the lab's own code.
 - Labels count by their names in the whole file, and so does a key that no comma precedes in its line of a literal. So a
   ``goto`` downwards takes time, too, if its label has such a namesake above.
+
+A message takes 50 to 500 µs, besides the delays of ``labrpc``. A clerk that has retried 8 times without a pause is
+slowed to one try every 5 ms. After 50,000 iterations without waiting, or 2,000 that take locks, a loop is put to
+sleep for up to 2 ms every few iterations. Tests with ``Speed``, ``Mem``, ``Count`` or ``Bytes`` in their names
+measure something, so no goroutine is delayed in them, and a message takes about 50 µs.
+
+From schedule 4 on, the seed decides the date, and the tester takes one lock in 200 up to 1 ms late. In a twentieth of
+the time, the process stands still for up to 8 ms, so that timers fire together. Before a crash, the tester waits for
+the goroutines that are late, because it would blame a new server for what its predecessor still applies.
 """
 
 import json

@@ -1,4 +1,12 @@
-"""Which failures of a lab's own tests a second, tapped run can explain, and what that costs."""
+"""Which failures of a lab's own tests a second, tapped run can explain, and what that costs.
+
+If a Raft sends over 1,000 RPCs a second until its test fails, the second run ends where that flood begins, provided
+that this part shows a wrong step.
+
+When a test of a service hangs, the second run usually ends two virtual seconds after the stuck call began, or after
+the tester's last change to the network. A call counts as stuck if, at the test's time limit, it has taken 20 s, or at
+least 2 s and twice as long as any call that returned.
+"""
 
 from raftkit.model import SECOND, Clock, Result
 

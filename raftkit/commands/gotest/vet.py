@@ -1,6 +1,8 @@
 """Reads the findings of the checks of ``go vet`` that ``go test`` runs before any test.
 
 ``go test -c`` runs the same checks, so Go itself chooses them, and they cost no second compilation.
+
+The checks depend on the version of Go, and on ``-vet`` in ``GOFLAGS``.
 """
 
 import re

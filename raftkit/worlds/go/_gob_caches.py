@@ -2,6 +2,8 @@
 
 They change neither gob's bytes and errors nor the run of a seed. That rests on details of gob's code, such as which
 of its functions make a map or take a lock. So only a gob that has been read gets them, and any other runs as it is.
+
+Today that is the gob of Go 1.24 to 1.27. The caches are also off with ``--race`` and ``--real``.
 """
 
 import hashlib

@@ -1,4 +1,9 @@
-"""Makes the second, tapped run of a failed test, and explains the failure by it."""
+"""Makes the second, tapped run of a failed test, and explains the failure by it.
+
+The recording is used only if the second run ends at the same time as the first, and prints as many lines from the
+same places. Their text may differ, because a lab may print pointers. For a service that hangs, it is enough that the
+same calls got stuck at the same times.
+"""
 
 import re
 import threading
