@@ -1,4 +1,10 @@
-"""The rules of ``--audit``: which runs may be claims, how many are repeated, and what a cheat could gain."""
+"""The rules of ``--audit``: which runs may be claims, how many are repeated, and what a cheat could gain.
+
+A run that does not pass is never a claim, so that each lost point has reliable evidence. Nor is a hidden test: one
+from the teacher's own suite, or with ``students_see: points`` or ``nothing``. A submission can read the seed of a
+claim, and could guess a hidden seed near it. A repeated claim must have the same verdict and the same hash of its
+trace, so a logged path that differs between the machines of a cluster is a difference, too.
+"""
 
 from fractions import Fraction
 from math import ceil, floor

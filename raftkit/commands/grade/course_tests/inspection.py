@@ -1,4 +1,10 @@
-"""Asks Go's type checker what a submission declares on the course's types, uses of the tester, and shares in memory."""
+"""Asks Go's type checker what a submission declares on the course's types, uses of the tester, and shares in memory.
+
+It reports a method on one of the tester's types, a use of the tester's state, a write to a library's variable, a
+declaration that hides a built-in from the tests, and a package variable through which servers exchange data. What
+honest labs do is left out: a helper method on ``Persister``, the tester's constants, ``os.Stdout = logFile``, the
+usual ``min`` and ``max``, and variables for loggers, settings and counters.
+"""
 
 from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path

@@ -1,6 +1,10 @@
 """Finds the means by which a file of a submission could reach into the tester, with which it shares a process.
 
 A means that honest labs use is named only in the forms that they have no use for.
+
+For example, a grading reports ``unsafe`` but not ``unsafe.Sizeof``, ``os.Setenv`` but not ``os.Getenv``, and
+``rand.Seed(7)`` in a running server but not in ``init``. Reading files counts if the lab also writes some, or if the
+tests have ``testdata/``.
 """
 
 import re

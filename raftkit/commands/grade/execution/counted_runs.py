@@ -1,4 +1,7 @@
-"""Which runs of a test count: those with the rubric's seeds, or with others where its situation never arose."""
+"""Which runs of a test count: those with the rubric's seeds, or with others where its situation never arose.
+
+A test with five seeds gets up to five other ones, and a test with fewer than three gets up to three.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
