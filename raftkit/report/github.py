@@ -3,6 +3,9 @@
 Annotations go to standard error, so that standard output is the same as anywhere else. The commands in them stay
 ``raftkit ...``, because their reader pastes them on another machine. The limits are those of GitHub's runner
 (``ExecutionContext.cs`` and ``FileCommandManager.cs`` in actions/runner).
+
+A defect without a line in the user's code is shown on the line of the test, or else only on the page of the run. A
+compile error appears on the first line that the compiler names, and an inconclusive result is a warning.
 """
 
 import os
