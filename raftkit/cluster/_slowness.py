@@ -1,4 +1,7 @@
-"""The fault ``slow_places``: tells the world when threads may be held, and writes each pause into the trace."""
+"""The fault ``slow_places``: tells the world when threads may be held, and writes each pause into the trace.
+
+Slowness ends at ``heal``, or after 10 s, and its time counts for no limit.
+"""
 
 from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster._simulation import Simulation

@@ -1,4 +1,8 @@
-"""Which failures count under ``--harsh``. The course's tests assume a quick machine, so slowness excuses most."""
+"""Which failures count under ``--harsh``. The course's tests assume a quick machine, so slowness excuses most.
+
+A run fails only for a broken safety rule or a wrong value that the tester sees, a history that is not linearizable, a
+panic of Go's runtime, a data race, or a deadlock.
+"""
 
 import re
 from pathlib import Path

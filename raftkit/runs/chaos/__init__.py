@@ -3,6 +3,8 @@
 A scenario is data, and its text is an ordinary suite. The code that runs, judges, repeats or reports
 suites treats it like any other. The package knows how suites are written, and nothing of how they run.
 The same options and the same seed give the same text, byte for byte.
+
+An option such as ``--servers`` fixes one choice, and leaves the seed's other choices as they were.
 """
 
 from raftkit.runs.chaos._fault_types import NEED_A_PERSISTER, NEMESES

@@ -1,6 +1,9 @@
 """Holds threads at slow places, to find the bug that hides between releasing a lock and taking it again.
 
 ``_sites`` finds where a thread is, ``_choice`` decides whether that is slow, and ``_holding`` ties both to a kernel.
+
+A place is a lock, an unlock, an operation on a queue, condition or event, or the start of a thread, also within a
+call of the tester. With asyncio, it is an ``await`` that suspends.
 """
 
 from raftkit.simulator.slow_places._holding import SlowPlaces
