@@ -104,7 +104,12 @@ def refuse_unfit_code(folder: Path) -> None:
 
 def title_of(named: str) -> str:
     """Name the implementation in a verdict, so that the user does not mistake the reference for their code."""
-    return "the reference, not your code" if named == REFERENCE else named
+    return "the reference, not your code" if named == REFERENCE else shown_name(named)
+
+
+def shown_name(named: str) -> str:
+    """Return a name as it is, but ``lab3/`` for ``.``, which looks like a stray full stop in a line."""
+    return f"{Path.cwd().name}/" if named == "." else named
 
 
 def several_implementations(folder: Path, found: list[Path], cwd: Path) -> ContractError:

@@ -2,7 +2,12 @@
 
 import os
 
-from raftkit.contract._default_implementation import REFERENCE, SERVICE_FILE, default_implementation
+from raftkit.contract._default_implementation import (
+    REFERENCE,
+    SERVICE_FILE,
+    default_implementation,
+    shown_name,
+)
 from raftkit.contract._locate import DataModel, Location, Service, locate
 from raftkit.course.editions import EDITIONS, edition_of_lab
 from raftkit.course.go.reader import WITHOUT_GO
@@ -39,6 +44,7 @@ def service_title(named: str) -> str:
     """Name a service in a verdict, and say if one of its halves is raftkit's."""
     location = locate(named, impls=impls_dir(), service=True)
     assert location.service is not None
+    named = shown_name(named)
     if has_own_service(location):
         return f"{named} on raftkit's Raft" if location.service.on_reference else named
     if location.service.on_reference or location.raft.path.parent == impls_dir() / REFERENCE:

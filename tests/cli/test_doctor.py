@@ -96,7 +96,7 @@ def test_what_a_feature_lacks_is_no_breakage(monkeypatch, capsys):
     ("go_line", "wanted", "on_path", "is_chosen", "reason"),
     [
         pytest.param(None, "", "go1.24.1", False, "it came with raftkit", id="the tutorial"),
-        ("1.15", "", "go1.24.1", True, "still has its timers"),
+        ("1.15", "", "go1.24.1", True, "timers of Go before 1.23"),
         ("1.23", "go1.24.1", "go1.24.1", True, "GOTOOLCHAIN names it"),
         ("1.99", "", "go1.99.0", True, "asks for Go 1.99"),
     ],

@@ -9,6 +9,7 @@ from raftkit.commands.bisect.summary import bisect_ending
 from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
 from raftkit.commands.stress.command import USUAL_RUNS, first_lines, matching_tests, watch_folders
 from raftkit.commands.stress.worker import StressWorker
+from raftkit.contract import locate
 from raftkit.model import Limits
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_error, say
@@ -25,6 +26,7 @@ from raftkit.runs.batch.source_changes import are_same
 from raftkit.runs.batch.spec import BatchError, BatchSpec
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.task import BatchTask, TaskFiles
+from raftkit.runs.shown_build import make_first_build
 from raftkit.suite import Test
 from raftkit.support.files import check_writable
 
@@ -74,6 +76,7 @@ def _plan(
     old, new = version(labels[0], laid_out / "old", tests), version(labels[1], laid_out / "new", tests)
     if are_same(old, new):
         raise BatchError(f"{labels[0]} and {labels[1]} have the same code")
+    make_first_build(locate(old.spec), options.mode)
     spec = BatchSpec(
         versions=(old, new),
         tests=name_tests(tests),

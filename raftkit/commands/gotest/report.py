@@ -17,6 +17,7 @@ from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import ResultFile, View
 from raftkit.runs.batch.summary import group_report, left_lines, needed_argument
 from raftkit.support.files import AtomicFile
+from raftkit.support.processes.stats import command_seconds
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
@@ -31,7 +32,7 @@ class OneSeedView(View):
         self._screen = open_screen()
         self._console = Console(
             self._screen,
-            implementation=spec.versions[0].named,
+            implementation=spec.titles[0],
             seeds=[spec.seeds.at(0)],
             quiet=False,
             in_full=progress.is_verbose,
@@ -65,7 +66,7 @@ class OneSeedView(View):
             progress.verdict,
             [record.result for record in records],
             progress.spec.seeds_text,
-            progress.seconds,
+            command_seconds(),
             "\n".join(steps),
             progress.session_cpu_seconds,
             defects=progress.find_defects().defects,

@@ -34,6 +34,7 @@ from raftkit.runs.batch.task import BatchTask, TaskWorker
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.watch_saved import find_unwatched
+from raftkit.runs.shown_build import go_lines, make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.text import pluralize, sanitize_line
 
@@ -56,6 +57,7 @@ class StressCommand(BatchCommand):
             # The tests come first: the user may have given the implementation's name as a test.
             named_tests = matching_tests(options.names, options.fits)
             version = load_implementation(name_for(options.implementation, named_tests))
+            make_first_build(locate(version.spec), options.mode)
             if not options.names:
                 more = tests_of_parts(offered_parts(version.spec, options.mode)) + tests_of_files(
                     version.spec
@@ -64,6 +66,7 @@ class StressCommand(BatchCommand):
             tests = _planned_tests(named_tests, version, options.mode)
         else:
             version = load_implementation(name_of_raft(options.implementation, "chaos"))
+            make_first_build(locate(version.spec), options.mode)
             tests = (tested_chaos(_possible(self.chaos, version, options.mode)),)
         return BatchSpec(
             versions=(version,),
@@ -177,6 +180,8 @@ def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> 
     tests = f"{len(spec.tests)} tests" if len(spec.tests) > 1 else spec.tests[0].name
     done = f", {pluralize(progress.before, 'run')} done already" if progress.before else ""
     head = [(f"raftkit: {tested}   {tests}, seeds {spec.seeds}, {jobs} at a time{done}", "bold")]
+    roots = [locate(version.spec).roots[0] for version in spec.versions if version.go]
+    head += dict.fromkeys(line for root in roots for line in go_lines(root))
     return [*head, *((f"warning: {text}", "yellow") for text in _warnings(spec))]
 
 

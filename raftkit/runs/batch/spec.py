@@ -76,10 +76,14 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def titles(self) -> list[str]:
         """The implementations as verdicts name them: raftkit's own code must not pass for the user's."""
+        names = [  # a batch can be resumed from another folder
+            each.spec if each.named == "." and not Path(each.spec).is_relative_to(Path.cwd()) else each.named
+            for each in self.versions
+        ]
         if all(test.has_clerks for test in self.tests):
             with suppress(RaftkitError):  # the files may be gone
-                return [service_title(version.named) for version in self.versions]
-        return [title_of(version.named) for version in self.versions]
+                return list(map(service_title, names))
+        return list(map(title_of, names))
 
     @property
     def command(self) -> str:

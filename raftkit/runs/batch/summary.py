@@ -28,6 +28,7 @@ from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
 from raftkit.support.paths import RUNS, run_argument
+from raftkit.support.processes.stats import command_seconds
 from raftkit.support.text import (
     format_count,
     format_duration,
@@ -184,7 +185,7 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
     if progress.is_kept:
         yield f"results are in {relative_path(str(progress.folder))}", ""
     cpu = progress.session_cpu_seconds
-    runs, wall = _runs_text(progress), format_duration(progress.seconds)
+    runs, wall = _runs_text(progress), format_duration(command_seconds())
     yield (
         f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",
         style,

@@ -92,6 +92,15 @@ def command_cpu_seconds() -> float:
     return time.process_time() + descendants_cpu_seconds() - inherited
 
 
+def command_seconds() -> float:
+    """Return how long the user has waited for this command, with its builds. Under --watch, each session is a fork."""
+    return time.monotonic() - _beginnings[-1]
+
+
+_beginnings = [time.monotonic()]
+os.register_at_fork(after_in_child=lambda: _beginnings.append(time.monotonic()))
+
+
 def last_core(pid: int) -> int:
     """The core on which a process has last run; 0 if that is not known."""
     return int(fields[36]) if len(fields := _stat(pid)) > 36 else 0

@@ -6,12 +6,12 @@ watched and checked like any world in a process.
 """
 
 from raftkit.worlds.go._build import build, build_probed, build_watched, compile_library, run_build, try_build
-from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, notes_file
+from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library_mark, notes_file
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import FOR_DEBUGGER, NOT_OPTIMIZED, program_flags
-from raftkit.worlds.go._go_command import build_progress, build_settings, cache, run_go
+from raftkit.worlds.go._go_command import build_progress, build_settings, cache, require_c_compiler, run_go
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, package_inputs
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_build import refuse_outside_files
@@ -78,6 +78,7 @@ __all__ = [
     "go_reader",
     "inspect_module",
     "keep_in_cache",
+    "library_mark",
     "limits_for",
     "modules_at_hand",
     "notes_file",
@@ -91,6 +92,7 @@ __all__ = [
     "put_taps",
     "refusal",
     "refuse_outside_files",
+    "require_c_compiler",
     "requirements",
     "run_build",
     "run_go",

@@ -12,11 +12,13 @@ from functools import cache as once
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from raftkit.model import RunMode
 from raftkit.worlds.go._cache_size import trim_cache
-from raftkit.worlds.go._go_command import cache, locked
+from raftkit.worlds.go._go_command import cache, locked, object_cache
 from raftkit.worlds.go._inputs import BuildInputs, name_for, states_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
 from raftkit.worlds.go._tinykv import ADAPTER_FILE
+from raftkit.worlds.go._toolchain import Toolchain
 
 
 def cached(kind: str, settings: object, inputs: BuildInputs, make: Callable[[Path, Path], bytes]) -> Path:
@@ -66,6 +68,12 @@ def keep_in_cache(program: Path) -> bool:
     except OSError:
         return False
     return os.access(program, os.X_OK)
+
+
+def library_mark(toolchain: Toolchain, mode: RunMode) -> Path:
+    """A file that is there once Go's library has been compiled for a mode. It decides only what the user is told."""
+    settings = (toolchain.version, str(object_cache()), mode.clock.value, mode.race, own_source())
+    return cache() / f"{name_for(settings)}.library"
 
 
 def build_notes(program: Path) -> tuple[str, ...]:

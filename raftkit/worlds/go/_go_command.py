@@ -91,9 +91,7 @@ def run_go(command: list[str], folder: Path) -> tuple[int, str]:
         MachineFault: The machine has made it fail.
     """
     race = "-race" in command
-    settings = _with_c(command[0]) if race else {}
-    if race and sys.platform == "linux" and not which(settings["CC"].split()[0]):
-        raise _no_race_detector(command[0], "no C compiler on PATH")  # Go would first compile its library
+    settings = {"CGO_ENABLED": "1", "CC": require_c_compiler(command[0])} if race else {}
     with tempfile.TemporaryFile(dir=cache()) as words:
         code = _run(command, folder, settings, words, words)
         said = _checked_words(code, words)
@@ -192,17 +190,22 @@ def _environment() -> dict[str, str]:
     }
 
 
-def _with_c(go: str) -> dict[str, str]:
-    """What lets Go call a C compiler: the one that it names, else one that is here.
+def require_c_compiler(go: str) -> str:
+    """Return the C compiler for Go's race detector: the one that Go names, else one that is here.
 
     Conda's Go names a compiler that is in a package of its own, which few people have.
+
+    Raises:
+        ContractError: There is none. Go itself would say so only after it has compiled its library.
     """
     asked = subprocess.run(
         [go, "env", "CC"], env=_environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True
     )
     named = asked.stdout.strip() or "gcc"
     here = next((each for each in (named, "gcc", "clang") if which(each.split()[0])), named)
-    return {"CGO_ENABLED": "1", "CC": here}
+    if sys.platform == "linux" and not which(here.split()[0]):
+        raise _no_race_detector(go, "no C compiler on PATH")
+    return here
 
 
 def _born() -> None:

@@ -59,6 +59,8 @@ _FLAGS_OF_THE_PROGRAM = (
 )
 """These would change what is built. Others, such as ``-count=1``, are common in GOFLAGS and change nothing."""
 
+_recorded_versions: set[str] = set()
+
 
 @dataclass(frozen=True, slots=True)
 class Toolchain:
@@ -112,18 +114,19 @@ def toolchain_for(root: Path) -> Toolchain:
 def why_chosen(toolchain: Toolchain, root: Path | None) -> str:
     """Say why this Go builds the module in ``root``, or any module."""
     if toolchain.version == _wanted_version():
-        return f"{WANTED_GO} names it"
+        return "the stored run had it" if toolchain.version in _recorded_versions else f"{WANTED_GO} names it"
     if root is None or toolchain == find_toolchain():
         return "it came with raftkit" if toolchain.go == packaged_go() else "it is the first on PATH"
     if _numbers(find_toolchain().version) < _numbers(f"go{go_line(root)}"):
         return f"go.mod asks for Go {go_line(root)}"
-    return "go.mod is for a Go before 1.23, and this one still has its timers"
+    return "go.mod asks for the timers of Go before 1.23"
 
 
 def use_version(version: str) -> bool:
-    """Let this process and its children build with a version of Go; return False if that is not installed."""
+    """Let this process and its children build with the Go of a stored run; return False if that is not installed."""
     if any(each.version == version for each in _installed()):
         os.environ[WANTED_GO] = version
+        _recorded_versions.add(version)
         return True
     return False
 
