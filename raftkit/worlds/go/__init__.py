@@ -10,7 +10,7 @@ from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
-from raftkit.worlds.go._flags import FOR_DEBUGGER, NOT_OPTIMIZED, program_flags
+from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags
 from raftkit.worlds.go._go_command import build_progress, build_settings, cache, require_c_compiler, run_go
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, package_inputs
 from raftkit.worlds.go._inspector import FileRole, inspect_module
@@ -43,7 +43,6 @@ from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
-    "FOR_DEBUGGER",
     "NOT_OPTIMIZED",
     "RESERVED_BYTES",
     "WATCHED_SERVERS",
@@ -72,6 +71,7 @@ __all__ = [
     "cached",
     "check_toolchain",
     "compile_library",
+    "debugger_flags",
     "find_toolchain",
     "forget_recorded_processes",
     "go_line",

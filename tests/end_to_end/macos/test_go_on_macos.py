@@ -14,7 +14,7 @@ from raftkit.cli.doctor import CONTAINER_COMMAND
 from raftkit.commands.gotest import build_tests, find_package
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Clock
-from raftkit.worlds.go import _build, _go_command, _toolchain, find_toolchain
+from raftkit.worlds.go import _build, _flags, _go_command, _toolchain, find_toolchain
 from raftkit.worlds.go._helpers import build_helper
 
 pytestmark = needs_go
@@ -48,6 +48,17 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
         programs.append(build_tests(find_package(str(lab), impls=tmp_path), USUAL_MODE, folder))
     for program in programs:
         assert struct.unpack_from("<II", program.read_bytes()) == (MACH_O_64, CPU_TYPES[cpu]), program
+
+
+@pytest.mark.parametrize(
+    ("version", "asks"), [("go1.21.13", False), ("go1.22.12", True), ("go1.23.4", True), ("go1.24.0", False)]
+)
+def test_an_older_linker_is_asked_for_the_uuid_that_macos_wants(version, asks):
+    """Go 1.21 does not know the flag, and from 1.24 on it is the default."""
+    toolchain = replace(find_toolchain(), version=version)
+    for flags in (_flags.program_flags(toolchain, Clock.VIRTUAL), _flags.debugger_flags(toolchain)):
+        (for_linker,) = [flag for flag in flags if flag.startswith("-ldflags=")]
+        assert ("-B gobuildid" in for_linker) == asks
 
 
 @pytest.mark.slow
