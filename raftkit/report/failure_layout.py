@@ -5,13 +5,13 @@ import re
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
-from textwrap import fill, wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.field_facts import fact_lines
+from raftkit.report.folding import wrap_words
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.service_rows import call_rows, is_symptom
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
@@ -232,7 +232,7 @@ def relative_path(path: str) -> str:
 def _prose(text: str, room: int) -> str:
     """Return sentences in lines that are short enough to read; no word is broken."""
     lines = sanitize_lines(cut_lines(text)).strip().split("\n")
-    return "\n".join(fill(line, room, break_long_words=False, break_on_hyphens=False) for line in lines)
+    return "\n".join(row for line in lines for row in wrap_words(line, room) or [""])
 
 
 def _places(text: str, width: int | None) -> str:
@@ -245,14 +245,7 @@ def _hanging(line: str, width: int | None, indent: str) -> list[str]:
     """Return a line as several where it is too long for a terminal, those behind the first indented."""
     if width is None or len(line) <= width:
         return [line]
-    return wrap(
-        line,
-        max(width, len(indent) + NARROWEST),
-        subsequent_indent=indent,
-        break_long_words=False,
-        break_on_hyphens=False,
-        drop_whitespace=True,
-    )
+    return wrap_words(line, max(width, len(indent) + NARROWEST), subsequent_indent=indent)
 
 
 def _row(label: str, value: str) -> str:

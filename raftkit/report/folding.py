@@ -5,7 +5,9 @@ wider than the terminal breaks after a slash.
 """
 
 import re
+import textwrap
 from collections.abc import Iterator
+from typing import Any
 
 from raftkit.support.installation import SUBCOMMAND, pasteable
 
@@ -17,8 +19,14 @@ CONTINUED = " \\"
 
 _COMMAND = re.compile(
     rf"(?:^ *|  |: )(?=(?:(?:'[^']*/|\S*/)?(?:raftkit'? {SUBCOMMAND}|python[\d.]*'? -m)|docker run|uv pip install) )"
+    r"|^ +(?=\(?cd )"
 )
 """What stands before a command: the line's indentation, a gap, or a colon."""
+_IN_BACKTICKS = (
+    r"`(?:'[^'`]*/|[^\s`]*/)?"
+    r"(?:(?:raftkit|python[\d.]*|pip|uv|sudo|make|dask|xcode-select)'? |go'? (?:mod|install) )[^`]*`"
+)
+"""A command within a sentence."""
 _SHELL_WORD = re.compile(r"""(?:'[^']*'|"[^"]*"|\S)+""")
 _PUNCTUATION = re.compile(r"[,;:] |\w\.(?: |$)|  ")
 _QUOTED = re.compile(r"'[^']*'")
@@ -35,12 +43,28 @@ def fit(text: str, width: int | None) -> str:
     return "\n".join(row for line in text.split("\n") for row in _fold(line, width))
 
 
+def wrap_words(text: str, width: int, **options: Any) -> list[str]:
+    """Wrap as ``textwrap.wrap`` does, but inside no word and no command. :func:`fit` folds what stays too wide."""
+    start = _start_of_command(text)
+    prose = re.sub(_IN_BACKTICKS, lambda found: found[0].replace(" ", "\0"), text[:start])
+    glued = prose + text[start:].replace(" ", "\0")
+    rows = textwrap.wrap(glued, width, break_long_words=False, break_on_hyphens=False, **options)
+    return [row.replace("\0", " ") for row in rows]
+
+
+def _start_of_command(line: str) -> int:
+    """Return where the command begins with which a line ends, or else the line's length."""
+    found = _COMMAND.search(line)
+    if found is None or _PUNCTUATION.search(_QUOTED.sub("x", line[found.end() :])):
+        return len(line)
+    return found.end()
+
+
 def _fold(line: str, width: int) -> list[str]:
     if len(line) <= width:
         return [line]
-    command = _COMMAND.search(line)
-    if command and not _PUNCTUATION.search(_QUOTED.sub("x", line[command.end() :])):
-        return _fold_command(line[: command.end()], line[command.end() :], width)
+    if (start := _start_of_command(line)) < len(line):
+        return _fold_command(line[:start], line[start:], width)
     return _fold_prose(line.rstrip(), width)
 
 
@@ -53,6 +77,8 @@ def _fold_prose(line: str, width: int) -> list[str]:
     for space, piece in _pieces(line, indent, width):
         if len(rows[-1] + space + piece) <= width:
             rows[-1] += space + piece
+        elif len(piece) > width:
+            rows += _fold_command("", piece, width)
         else:
             rows.append(" " * min(indent, width - len(piece)) + piece)
     return rows if rows[0] else rows[1:]
@@ -64,8 +90,9 @@ def _pieces(line: str, indent: int, width: int) -> Iterator[tuple[str, str]]:
         if len(column[2]) <= width - indent and column.start(2) > indent:
             yield column[1], column[2]
             continue
-        for space, word in re.findall(r"( *)(\S+)", column[0]):
-            first, *others = [word] if len(word) <= width else _path_parts(word, width - indent)
+        for space, word in re.findall(rf"( *)((?:{_IN_BACKTICKS}|\S)+)", column[0]):
+            is_command = " " in word
+            first, *others = [word] if is_command or len(word) <= width else _path_parts(word, width - indent)
             yield space, first
             yield from (("", part) for part in others)
 

@@ -1,12 +1,12 @@
 """Summarises the remarks of many runs, each once: what the lab's page asks for but its tests let pass."""
 
 from collections.abc import Iterable
-from textwrap import wrap
 from typing import Any
 
 import msgspec
 
 from raftkit.model import Remark
+from raftkit.report.folding import wrap_words
 from raftkit.support.text import sanitize_line
 
 WIDTH = 80
@@ -59,11 +59,4 @@ class RemarksTold:
 
 
 def _wrapped(label: str, text: str) -> list[str]:
-    return wrap(
-        sanitize_line(text),
-        WIDTH,
-        initial_indent=label,
-        subsequent_indent=_GAP,
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
+    return wrap_words(sanitize_line(text), WIDTH, initial_indent=label, subsequent_indent=_GAP)

@@ -4,7 +4,6 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from textwrap import wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import (
@@ -30,6 +29,7 @@ from raftkit.report.failure_layout import (
     relative_path,
 )
 from raftkit.report.field_facts import fact_lines
+from raftkit.report.folding import wrap_words
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.service_rows import call_rows, has_telling_blame, is_symptom
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
@@ -349,13 +349,11 @@ def _whole(label: str, text: str) -> str:
 
 def _cut(start: str, text: str, room: int, most: int) -> list[str]:
     """Return a text in lines, behind ``start``; what is too much is left out at a word's end."""
-    return wrap(
+    return wrap_words(
         shorten(text, room * most),  # a single word can be of any length
         room,
         initial_indent=start,
         subsequent_indent=" " * len(start) or "  ",
         max_lines=most,
         placeholder=" …",
-        break_long_words=False,
-        break_on_hyphens=False,
     )

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from raftkit.report.folding import fit
+from raftkit.report.folding import fit, wrap_words
 from raftkit.report.terminal import TerminalScreen
 
 LONG_PATH = "/home/student/courses/distributed-systems/.raftkit/runs/20260301T101500Z-1000-4711/TestBackup2B-1/trace.jsonl"
@@ -66,6 +66,28 @@ def test_a_shell_reads_a_folded_command_as_before(label: str, path: str, width: 
     assert max(map(len, folded.split("\n"))) <= width
     script = f"printf '%s\\n' {folded[folded.index('raftkit') :]}"
     assert subprocess.check_output(["sh", "-c", script], text=True).splitlines() == words
+
+
+@pytest.mark.parametrize(
+    "sentence",
+    [
+        "  try     this is a long sentence, and `COMMAND` shows the failure in full",
+        "  try     this is a long sentence, which ends with a command: COMMAND",
+    ],
+)
+@pytest.mark.parametrize("path", ["last", LONG_PATH, "my courses/distributed systems/lab 3"])
+def test_a_command_in_a_sentence_can_be_pasted_at_any_width(sentence, path):
+    words = ["raftkit", "why", path, "--field", "commitIndex"]
+    line = sentence.replace("COMMAND", shlex.join(words))
+    for width in range(40, 130):
+        for shown in (fit(line, width), fit("\n".join(wrap_words(line, 80)), width)):
+            (copied,) = shown[shown.index("raftkit") :].split("`")[0].replace("\\\n", "").splitlines()
+            assert shlex.split(copied) == words
+            assert max(map(len, shown.splitlines())) <= width
+
+
+def test_a_change_of_folder_can_be_pasted():
+    assert fit(f"  cd {LONG_PATH}", 40).replace("\\\n", "").split() == ["cd", LONG_PATH]
 
 
 def test_a_sentence_about_a_command_gets_no_backslash() -> None:
