@@ -9,6 +9,7 @@ from raftkit.contract import Location
 from raftkit.errors import ContractError
 from raftkit.model import RunMode
 from raftkit.report.terminal import open_screen, print_error
+from raftkit.runner.left_out import refuse_mode
 from raftkit.worlds.go import build, library_mark, require_c_compiler, toolchain_for, why_chosen
 
 
@@ -50,6 +51,7 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     if not location.is_go:
         return
     try:
+        refuse_mode(location, mode, debugged=False)
         toolchain = toolchain_for(root := location.roots[0])
     except ContractError:
         return

@@ -37,6 +37,7 @@ from raftkit.worlds.go._toolchain import (
     setting_notes,
     toolchain_for,
     use_version,
+    way_to_known_go,
     why_chosen,
 )
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
@@ -103,6 +104,7 @@ __all__ = [
     "unusable_for_snapshots",
     "unusable_method",
     "use_version",
+    "way_to_known_go",
     "why_chosen",
     "with_virtual_times",
     "without_fake_date",

@@ -13,7 +13,7 @@ from functools import lru_cache
 from itertools import chain
 from pathlib import Path
 
-from raftkit.course.go.command import INSTALL_GO, packaged_go
+from raftkit.course.go.command import INSTALL_GO, PINNED_GO, packaged_go
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.worlds.go._machine_check import check_machine
@@ -120,6 +120,16 @@ def why_chosen(toolchain: Toolchain, root: Path | None) -> str:
     if _numbers(find_toolchain().version) < _numbers(f"go{go_line(root)}"):
         return f"go.mod asks for Go {go_line(root)}"
     return "go.mod asks for the timers of Go before 1.23"
+
+
+def way_to_known_go(needed: str) -> str:
+    """Say how a lab gets a Go that raftkit knows. ``needed`` is the version that it has or asks for, as ``go1.28``."""
+    steps = [f"unset {WANTED_GO}"] * bool(_wanted_version())
+    if _numbers(needed) > _numbers(f"go{PINNED_GO}"):
+        steps += [f"let go.mod ask for at most `go {PINNED_GO}`"]
+    if not (steps and (go := packaged_go()) and _toolchain(go).version == f"go{PINNED_GO}"):
+        steps += [f"run: {INSTALL_GO}"]
+    return ", and ".join(steps)
 
 
 def use_version(version: str) -> bool:
