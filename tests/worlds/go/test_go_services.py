@@ -145,6 +145,11 @@ class TestRuns:
         request = request_for(changed(NEWER_LAB, OF_2026, tmp_path), "TestKilledDuringCallsStormKV")
         assert run(child, request).verdict is Verdict.PASSED
 
+    def test_calls_need_not_end_after_a_failed_save(self, child: RunnerClient) -> None:
+        """In this run, a handler waits for the lock of the goroutine whose save has failed."""
+        request = replace(request_for(NEWER_LAB, "TestSwarmKV7"), seed=8)
+        assert run(child, request).verdict is Verdict.PASSED
+
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
         lab = changed(NEWER_LAB, {"raft1/raft.go": ("defer close(applyCh)", "")}, tmp_path)
         request = request_for(lab, "TestKilledDuringCallsStormKV")

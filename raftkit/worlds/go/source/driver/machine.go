@@ -119,7 +119,8 @@ func (m *machine) awaits(call int64, answer chan []byte) (done func()) {
 
 // kill calls Kill of each part. The edition of 2026 has none: there the tester ends a process.
 func (m *machine) kill() {
-	m.cut.Store(true)
+	// A failed save has cut it off already, and has ended a goroutine that may hold a lock. Then no call can return.
+	hasLostDisk := m.cut.Swap(true)
 	m.watchCut()
 	var awaited map[int64]chan []byte
 	m.world.locked(func() {
@@ -143,7 +144,7 @@ func (m *machine) kill() {
 		}
 	})
 	time.AfterFunc(afterKill, func() {
-		if theService.CallsEndAtKill {
+		if theService.CallsEndAtKill && !hasLostDisk {
 			m.checkCallsHaveEnded()
 		}
 		m.isStopped.Store(1)
