@@ -48,7 +48,7 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     Raises:
         ContractError: The race detector lacks a C compiler. The first test reports all other refusals.
     """
-    if not location.is_go:
+    if not location.language.is_package:
         return
     try:
         refuse_mode(location, mode, debugged=False)

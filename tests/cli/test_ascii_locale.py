@@ -12,7 +12,13 @@ from raftkit.commands.grade.submissions.submission import key_for
 from raftkit.course.go.command import packaged_go
 from raftkit.support.paths import impls_dir
 
-ASCII = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
+# In this locale, Python cannot follow an editable install into a folder such as Prüfung. PYTHONPATH does reach it.
+ASCII = {
+    "PYTHONPATH": str(Path(__file__).parents[2]),
+    "LC_ALL": "C",
+    "PYTHONUTF8": "0",
+    "PYTHONCOERCECLOCALE": "0",
+}
 
 
 def python(*arguments: str, cwd: Path) -> str:

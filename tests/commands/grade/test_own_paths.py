@@ -1,5 +1,6 @@
 """What a grade says names the student's own files, and no folder of the machine that graded."""
 
+import shlex
 import sys
 from pathlib import Path
 
@@ -34,7 +35,9 @@ class Raft:
         pytest.param(
             "evidence/ben/submission/raft.py", "evidence/ben/submission/raft.py", id="another-student's"
         ),
-        pytest.param(f"{sys.executable} -m pip install x", "python -m pip install x", id="interpreter"),
+        pytest.param(
+            f"{shlex.quote(sys.executable)} -m pip install x", "python -m pip install x", id="interpreter"
+        ),
         pytest.param("/usr/lib/python3/queue.py:3", "/usr/lib/python3/queue.py:3", id="not-handed-in"),
     ],
 )

@@ -22,7 +22,8 @@ def get(address: str) -> tuple[int, str, Any]:
         with urllib.request.urlopen(address, timeout=10) as answer:
             return answer.status, answer.read().decode(), answer.headers
     except urllib.error.HTTPError as error:
-        return error.code, error.read().decode(), error.headers
+        with error:
+            return error.code, error.read().decode(), error.headers
 
 
 def progress(*problems: PageProblem, done: int = 3) -> PageProgress:

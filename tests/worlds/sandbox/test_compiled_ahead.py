@@ -8,6 +8,9 @@ from raftkit.model import Instrumentation
 from raftkit.simulator import instrument
 from raftkit.worlds.sandbox._warm_up import Compiler
 
+# A worker of xdist has a thread, unlike the process that forks in a real run.
+pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")
+
 
 def ready(folder: Path) -> set[str]:
     """The files in a folder whose code is there."""

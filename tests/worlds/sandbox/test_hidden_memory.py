@@ -15,6 +15,7 @@ PR_GET_DUMPABLE = 3
 
 
 @pytest.mark.skipif(not linux.IS_KNOWN, reason="this is no Linux that we know")
+@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")  # by xdist
 def test_a_worlds_process_shows_its_memory_to_nobody(tmp_path: Path) -> None:
     """Processes of one user may otherwise read each other."""
     order = SpawnRequest(
