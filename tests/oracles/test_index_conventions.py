@@ -5,6 +5,7 @@ from history import History, judge
 
 from raftkit.errors import RunFailed
 from raftkit.oracles import ORACLES
+from raftkit.trace import ServerCreated
 
 
 def elected() -> History:
@@ -66,3 +67,13 @@ def test_first_index_is_not_advised_for_an_entry_that_a_leader_has_sent() -> Non
     with pytest.raises(RunFailed) as caught:
         judge(ORACLES["consistency_check"](), history)
     assert (caught.value.failure.kind, caught.value.failure.advice) == ("AcceptedOnAnotherLog", "")
+
+
+def test_an_entry_that_all_have_from_the_start_needs_no_leader() -> None:
+    def sending(*entries):
+        history = History().add(ServerCreated(0, 0, 1, 0, 0, first_index=2))
+        return history.vote(0, 1, term=2).append(0, 1, 2, (0, 0), list(entries))
+
+    judge_by_all(sending((1, "members"), (2, "a")))
+    with pytest.raises(RunFailed, match="term 1 at index 2"):
+        judge_by_all(sending((1, "members"), (1, "a")))

@@ -188,6 +188,7 @@ def test_a_run_that_is_called_off_ends_the_child_at_once(tmp_path: Path) -> None
     wait_until_ended([pid])
 
 
+@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")  # by xdist
 def test_a_child_dies_with_its_parent(tmp_path: Path) -> None:
     """Also when the parent is killed and can clean up nothing."""
     ready, told = os.pipe()

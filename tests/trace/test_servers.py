@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.trace import StateRead
+from raftkit.trace import ServerCreated, StateRead
 from raftkit.trace.calls import CallReader
 from raftkit.trace.history import TraceHistory
 from raftkit.trace.servers import Servers, ShownRole, log_before
@@ -75,3 +75,9 @@ def test_a_snapshot_that_comes_with_entries_does_not_bound_the_log(entries, max_
     run = TraceHistory(history.add(StateRead(history.now, 1, 1, False)).events)
     log, (call,) = log_before(run, 1, run.events[-1]), run.calls
     assert (call.snapshot_index, call.carries(10), log.max_length) == (9, carries, max_length)
+
+
+@pytest.mark.parametrize(("first_index", "length"), [(None, 0), (0, 0), (3, 2)])
+def test_a_log_may_have_the_entries_before_its_declared_start(first_index, length):
+    events = [ServerCreated(0, 0, 1, 0, 0, first_index=first_index), StateRead(1, 0, 0, False)]
+    assert log_before(TraceHistory(events), 0, events[-1]).max_length == length

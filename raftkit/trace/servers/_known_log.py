@@ -13,6 +13,7 @@ from raftkit.trace._events import (
     RpcDelivered,
     RpcSent,
     ServerCrashed,
+    ServerCreated,
     SnapshotApplied,
     SnapshotTaken,
     Started,
@@ -129,6 +130,8 @@ class KnownLog:
             self._see_snapshot(event)
         elif type(event) is ServerCrashed:
             self._see_crash()
+        elif type(event) is ServerCreated and event.first_index is not None:
+            self._may_reach(event.first_index - 1)
 
     def _see_handler(self, event: Event, handling: Handling) -> None:
         call = handling.call

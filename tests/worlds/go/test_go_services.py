@@ -147,7 +147,7 @@ class TestRuns:
 
     def test_calls_need_not_end_after_a_failed_save(self, child: RunnerClient) -> None:
         """In this run, a handler waits for the lock of the goroutine whose save has failed."""
-        request = replace(request_for(NEWER_LAB, "TestSwarmKV7"), seed=8)
+        request = request_for(NEWER_LAB, "TestSwarmKV7", seed=8)
         assert run(child, request).verdict is Verdict.PASSED
 
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import takewhile
 
+import msgspec
+
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Taken
 from raftkit.explain.watched.history import History
@@ -25,7 +27,8 @@ def held_locks(history: History) -> Iterator[Finding]:
             continue  # it was not taken by a statement of the implementation
         has_function_ended = lock.left != NO_SITE or not lock.now
         describe = _not_released if has_function_ended else _held_while_waiting
-        yield describe(history, lock, _where_taken(end, lock))
+        named = msgspec.structs.replace(lock, name=lock.name or "a lock")  # a library's has no name
+        yield describe(history, named, _where_taken(end, lock))
 
 
 def _where_taken(end: Place, lock: HeldLock) -> Place:
