@@ -62,7 +62,7 @@ class CpuTimes:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         self._seconds_by_test[report.nodeid] += getattr(report, "cpu_seconds", 0.0)
 
-    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+    def pytest_terminal_summary(self, terminalreporter: "pytest.TerminalReporter") -> None:
         if lines := report_lines(self._seconds_by_test):
             terminalreporter.section("CPU time")
             terminalreporter.line("\n".join(lines))
