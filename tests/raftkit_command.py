@@ -7,7 +7,7 @@ terminals and of how Python starts begin a process of their own.
 
 import atexit
 import gc
-import importlib
+import importlib.util
 import json
 import os
 import signal
@@ -150,7 +150,8 @@ def _import_everything() -> None:
     files = [file.relative_to(package.parent).with_suffix("") for file in sorted(package.rglob("*.py"))]
     own = [".".join(file.parts).removesuffix(".__init__") for file in files]
     for module in (*LIBRARIES, *own):
-        if not any(part in module for part in NOT_IMPORTED):
+        # A library's private module may be missing from its lowest allowed release.
+        if not any(part in module for part in NOT_IMPORTED) and importlib.util.find_spec(module):
             importlib.import_module(module)
     gc.freeze()
     gc.enable()
