@@ -10,6 +10,7 @@ import gc
 import importlib.util
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -79,6 +80,11 @@ _forks: dict[bool, _Forks] = {}
 def commands_cpu_seconds() -> float:
     """Return the CPU time of all commands so far. They are not children of this process, so ``os.times`` lacks it."""
     return sum(forks.cpu_seconds for forks in _forks.values())
+
+
+def without_first_build(stderr: str) -> str:
+    """Leave out the notice of Go's first build, which whichever test comes first on a machine gets."""
+    return re.sub(r"\Abuilding Go's library .*\n", "", stderr)
 
 
 def run_raftkit(

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from packages import ROOT, gotest, make_package, needs_go
+from raftkit_command import without_first_build
 
 from raftkit.commands.gotest import find_package, select_tests
 from raftkit.errors import ContractError, SuiteError
@@ -58,7 +59,7 @@ def test_a_phrase_that_fits_no_test_finds_nothing(tmp_path: Path) -> None:
     """As raftkit test says it."""
     make_package(tmp_path, "func TestOne2A(t *testing.T) {}\n")
     done = gotest(tmp_path, "--impl", ".", "-k", "Two")
-    assert (done.returncode, done.stderr) == (5, "no test matches\n")
+    assert (done.returncode, without_first_build(done.stderr)) == (5, "no test matches\n")
 
 
 def test_an_implementation_in_python_is_refused() -> None:

@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 import yaml
-from raftkit_command import run_raftkit
+from raftkit_command import run_raftkit, without_first_build
 
 from raftkit.course.go.command import packaged_go
 
@@ -68,7 +68,7 @@ def test_the_workflow_shows_a_go_failure_on_its_line_and_keeps_timeline_and_juni
     )
     done = run_step(tmp_path, *FOR_GO, "TestInitialElection2A", "--seed", "1")
     assert done.returncode == 1
-    assert done.stderr.startswith(f"::error file=src/raft/election.go,line={line},")
+    assert without_first_build(done.stderr).startswith(f"::error file=src/raft/election.go,line={line},")
     assert "## [error]x" in done.stdout
     assert "##[" not in done.stdout
     assert list((tmp_path / RESULTS).glob("*/report.html"))

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from dask_cluster import MARK
 from packages import gotest, make_package, needs_go
+from raftkit_command import without_first_build
 from stress_fakes import start
 from waiting import wait_for
 
@@ -73,7 +74,7 @@ def into(folder: Path) -> list[str]:
 def test_each_ending_is_the_same_as_here(cluster, lab, tmp_path, mode):
     for name, where in (("here", ["-j", "1"]), ("far", ["--dask", cluster.address])):
         done = gotest(lab, "--seed", "1", mode, *where, *into(tmp_path / name))
-        assert (done.returncode, done.stderr) == (1, ""), done.stdout
+        assert (done.returncode, without_first_build(done.stderr)) == (1, ""), done.stdout
     assert results(tmp_path / "far") == results(tmp_path / "here")
     assert ("DataRace" in done.stdout) is (mode == "--race")
 
