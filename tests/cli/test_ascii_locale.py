@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
+import sysconfig
 from pathlib import Path
 
 import pytest
@@ -12,13 +13,18 @@ from raftkit.commands.grade.submissions.submission import key_for
 from raftkit.course.go.command import packaged_go
 from raftkit.support.paths import impls_dir
 
-# In this locale, Python cannot follow an editable install into a folder such as Prüfung. PYTHONPATH does reach it.
-ASCII = {
-    "PYTHONPATH": str(Path(__file__).parents[2]),
-    "LC_ALL": "C",
-    "PYTHONUTF8": "0",
-    "PYTHONCOERCECLOCALE": "0",
-}
+ASCII = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
+
+
+@pytest.fixture
+def packages_under_plain_names(tmp_path_factory, monkeypatch):
+    """In this locale, Python itself cannot load packages from a folder such as Prüfung, where the clone may be."""
+    if not sys.base_prefix.isascii():
+        pytest.skip("in an ASCII locale, this Python cannot load its own library")
+    links = tmp_path_factory.mktemp("links")
+    (links / "clone").symlink_to(Path(__file__).parents[2])
+    (links / "packages").symlink_to(sysconfig.get_path("platlib"))
+    monkeypatch.setenv("PYTHONPATH", f"{links}/clone:{links}/packages")
 
 
 def python(*arguments: str, cwd: Path) -> str:
@@ -41,7 +47,7 @@ def test_a_roster_is_graded(tmp_path):
     assert ("Prüfling, 学生" in row, ",100" in row) == (True, True)
 
 
-def test_a_name_that_the_locale_cannot_encode_gets_the_same_key(tmp_path):
+def test_a_name_that_the_locale_cannot_encode_gets_the_same_key(tmp_path, packages_under_plain_names):
     """The command starts again only under ASCII, and not under Latin-1, say."""
     program = f"from {key_for.__module__} import key_for; print(key_for({'学生'!a}))"
     assert python("-c", program, cwd=tmp_path).strip() == key_for("学生")

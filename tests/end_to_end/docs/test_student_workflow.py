@@ -94,7 +94,7 @@ def test_a_compile_error_is_on_its_line(tmp_path, command):
 @needs_go
 def test_the_workflow_passes_a_correct_lab_without_annotations(tmp_path):
     done = run_step(tmp_path, *FOR_GO, "TestInitialElection2A", "--impl", str(ROOT / "impls/go/2022"))
-    assert (done.returncode, done.stderr) == (0, "")
+    assert (done.returncode, without_first_build(done.stderr)) == (0, "")
     assert [list(case) for case in ElementTree.parse(tmp_path / JUNIT).iter("testcase")] == [[], []]
 
 
