@@ -4,6 +4,9 @@ They change neither gob's bytes and errors nor the run of a seed. That rests on 
 of its functions make a map or take a lock. So only a gob that has been read gets them, and any other runs as it is.
 
 Today that is the gob of Go 1.24 to 1.27. The caches are also off with ``--race`` and ``--real``.
+
+Together they save about a third of a published lab's CPU time. A cache for the encoders' descriptions of types, or for
+their buffers, would each save less than a tenth.
 """
 
 import hashlib
