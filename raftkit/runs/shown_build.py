@@ -9,7 +9,6 @@ from raftkit.contract import Location
 from raftkit.errors import ContractError
 from raftkit.model import RunMode
 from raftkit.report.terminal import open_screen, print_error
-from raftkit.runner.left_out import refuse_mode
 from raftkit.worlds.go import build, library_mark, require_c_compiler, toolchain_for, why_chosen
 
 
@@ -48,6 +47,8 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     Raises:
         ContractError: The race detector lacks a C compiler. The first test reports all other refusals.
     """
+    from raftkit.runner.left_out import refuse_mode  # it imports the suites, which gotest does not need
+
     if not location.language.is_package:
         return
     try:
