@@ -627,6 +627,7 @@ NOT_FOR_SERVERS = {
     "set_name",
     "start_joinable_thread",
     "WeakSet",
+    "warnings",
 }
 NAMES = """
     import _thread, concurrent.futures, queue, threading
