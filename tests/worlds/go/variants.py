@@ -121,7 +121,9 @@ VARIANTS = {
         file=RAFT,
         old=TICKER,
         new=TICKER
-        + "\tvar kept [][]byte\n\tfor {\n\t\tkept = append(kept, make([]byte, 1<<26))\n\t\tfor i := 0; i < len(kept[len(kept)-1]); i += 4096 {\n\t\t\tkept[len(kept)-1][i] = 1\n\t\t}\n\t}\n",
+        + "\tvar kept [][]byte\n\tfor {\n\t\tkept = append(kept, make([]byte, 1<<26))\n\t\tfor i := 0; i < len(kept[len(kept)-1]); i += 4096 {\n\t\t\tkept[len(kept)-1][i] = 1\n\t\t}\n"
+        # Without a sleep, a machine that is slow to hand out memory would find a busy loop first.
+        + "\t\ttime.Sleep(time.Millisecond)\n\t}\n",
         test="TestInitialElection2A",
         verdict="failed",
         phrase="used more than 512 MiB of memory",
