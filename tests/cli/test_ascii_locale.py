@@ -50,7 +50,7 @@ def test_a_roster_is_graded(tmp_path):
 def test_a_name_that_the_locale_cannot_encode_gets_the_same_key(tmp_path, packages_under_plain_names):
     """The command starts again only under ASCII, and not under Latin-1, say."""
     program = f"from {key_for.__module__} import key_for; print(key_for({'学生'!a}))"
-    assert python("-c", program, cwd=tmp_path).strip() == key_for("学生")
+    assert python("-S", "-c", program, cwd=tmp_path).strip() == key_for("学生")
 
 
 @pytest.mark.slow
