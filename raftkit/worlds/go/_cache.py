@@ -73,7 +73,7 @@ def keep_in_cache(program: Path) -> bool:
 def library_mark(toolchain: Toolchain, mode: RunMode) -> Path:
     """A file that is there once Go's library has been compiled for a mode. It decides only what the user is told."""
     settings = (toolchain.version, str(object_cache()), mode.clock.value, mode.race, own_source())
-    return cache() / f"{name_for(settings)}.library"
+    return cache() / f"{name_for(settings)}.compiled"
 
 
 def build_notes(program: Path) -> tuple[str, ...]:
