@@ -109,6 +109,20 @@ def test_each_caller_of_a_helper_is_a_place(runs):
     assert len({each.place for each in held if each.is_in_gap}) == 3
 
 
+@pytest.mark.parametrize(
+    "turn",
+    [
+        "with self._locked(): pass\n" * 4,
+        "[[(self._lock(), self.mu.release()) for _ in 'a'] for _ in 'b']\n" * 4,
+    ],
+    ids=["contextlib", "comprehensions"],
+)
+def test_callers_are_found_through_pythons_own_frames(runs, turn):
+    helper = "    @contextlib.contextmanager\n    def _locked(self):\n        with self.mu: yield\n"
+    held = pauses(runs("import contextlib" + raft(turn) + helper, seeds=range(1, 9)))
+    assert len({each.place for each in held if each.is_in_gap}) == 3
+
+
 @pytest.mark.parametrize(("awaited", "places"), [("asyncio.sleep(0)", {"await"}), ("self._nothing()", set())])
 def test_an_await_is_a_place_only_if_it_suspends(runs, awaited, places):
     source = (

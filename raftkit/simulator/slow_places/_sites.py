@@ -2,7 +2,6 @@
 
 import os
 import queue
-from collections.abc import Iterable, Iterator
 from enum import Enum, auto
 from functools import cache
 from types import FrameType
@@ -42,46 +41,52 @@ def _source_of(file: str) -> _Source:
 
 def site_of_thread(operation: PlaceKind, frame: FrameType | None) -> tuple[PlaceKind, Lines]:
     """Return what the user's code is doing, and where. There are no lines for a library's lock, such as a logger's."""
-    while frame is not None and _source_of(frame.f_code.co_filename) is _Source.SIMULATOR:
-        if frame.f_code.co_name == "wait":
+    while frame is not None:
+        code = frame.f_code
+        if (source := _source_of(code.co_filename)) is not _Source.SIMULATOR:
+            return _site_of_queue(operation, frame) if source is _Source.QUEUE else (operation, _lines(frame))
+        if code.co_name == "wait":
             if operation is PlaceKind.UNLOCK:
-                return operation, ()  # a Condition releases its lock and begins to wait in one step
+                break  # a Condition releases its lock and begins to wait in one step
             operation = PlaceKind.WAKE if operation is PlaceKind.LOCK else operation
         frame = frame.f_back
-    while frame is not None and _source_of(frame.f_code.co_filename) is _Source.QUEUE:
-        if operation not in (PlaceKind.LOCK, PlaceKind.QUEUE):
-            return operation, ()  # each method of a queue begins with its lock, and one place is enough
-        operation, frame = PlaceKind.QUEUE, frame.f_back
-    return operation, _lines(_outwards(frame))
+    return operation, ()
 
 
 def lines_of_coroutine(coroutine: Any) -> Lines:
     """Return where a coroutine is suspended; nothing if it has not begun."""
-    frames = []
-    while getattr(coroutine, "cr_suspended", False):
-        if _source_of(coroutine.cr_code.co_filename) is _Source.USER:
-            frames.append(coroutine.cr_frame)
-        coroutine = coroutine.cr_await
-    return _lines(reversed(frames))
-
-
-def _outwards(frame: FrameType | None) -> Iterator[FrameType]:
-    while frame is not None:
-        source = _source_of(frame.f_code.co_filename)
-        if source is _Source.USER:
-            yield frame
-        elif source is not _Source.CONTEXTLIB:  # it stands between a helper for `with` and its caller
-            return
-        # From Python 3.12 on, a comprehension and its function are one frame.
-        while frame.f_code.co_name in _COMPREHENSIONS and frame.f_back is not None:
-            frame = frame.f_back
-        frame = frame.f_back
-
-
-def _lines(frames: Iterable[FrameType]) -> Lines:
     lines = []
-    for frame in frames:
-        if frame.f_code.co_name in _UNSAFE:
-            return ()
-        lines.append((frame.f_code.co_filename, frame.f_lineno))
-    return tuple(lines[:DEPTH])
+    while getattr(coroutine, "cr_suspended", False):
+        if _source_of(file := coroutine.cr_code.co_filename) is _Source.USER:
+            lines.append((file, coroutine.cr_frame.f_lineno))
+        coroutine = coroutine.cr_await
+    return tuple(reversed(lines[-DEPTH:]))
+
+
+def _site_of_queue(operation: PlaceKind, frame: FrameType | None) -> tuple[PlaceKind, Lines]:
+    if operation not in (PlaceKind.LOCK, PlaceKind.QUEUE):
+        return operation, ()  # each method of a queue begins with its lock, and one place is enough
+    while frame is not None and _source_of(frame.f_code.co_filename) is _Source.QUEUE:
+        frame = frame.f_back
+    return PlaceKind.QUEUE, _lines(frame)
+
+
+def _lines(frame: FrameType | None) -> Lines:
+    """Return the line of a frame of the user's code, and those of its callers."""
+    lines: list[tuple[str, int]] = []
+    has_called_comprehension = False
+    while frame is not None:
+        code = frame.f_code  # only once: this runs at each lock, and each reading calls the audit hook
+        # From Python 3.12 on, a comprehension and its function are one frame.
+        if not has_called_comprehension:
+            source = _source_of(code.co_filename)
+            if source is _Source.USER:
+                if code.co_name in _UNSAFE:
+                    return ()
+                if len(lines) < DEPTH:
+                    lines.append((code.co_filename, frame.f_lineno))
+            elif source is not _Source.CONTEXTLIB:  # it stands between a helper for `with` and its caller
+                break
+        has_called_comprehension = code.co_name in _COMPREHENSIONS
+        frame = frame.f_back
+    return tuple(lines)
