@@ -35,8 +35,11 @@ Repeat = Callable[[LastPause], Failure | None]
 
 def with_needed_pause(result: Result, repeat: Repeat, most_events: int) -> Result:
     """Return a failed result that names the pause which it needs, if repeats with so many events in all show one."""
-    failure, history = result.failure, RunHistory(list(read_trace(result.trace_file)))
+    failure = result.failure
     assert failure is not None
+    if has_trait(failure.kind, Trait.ONLY_IN_LONG_RUNS):
+        return result  # any pause that makes the test longer would seem to be needed
+    history = RunHistory(list(read_trace(result.trace_file)))
     search = _Search(failure, history, repeat, min(MOST_REPEATS, most_events // len(history.events)))
     try:
         pause = search.find()

@@ -25,6 +25,8 @@ class Trait(Flag):
     """A step of the test finds it. Such failures are grouped by their step, and a correct Raft may have them."""
     SERVICE = auto()
     """A check of a key/value service finds it. It does not prove that the Raft below is wrong."""
+    ONLY_IN_LONG_RUNS = auto()
+    """It shows only if the test happens to go on for long after the mistake. A repeat without it proves nothing."""
 
     # Where the explanation starts.
     AT_EVENT = auto()
@@ -190,7 +192,7 @@ KINDS = {
     # Clients, and the checks of a suite
     "NotLinearizable": FailureKind(rules.LINEARIZABILITY, _T.SERVICE | _T.AT_ANY_PACE),
     "CallNeverReturned": FailureKind(rules.ANSWERS, _T.SERVICE),
-    "CallOutlivesKill": FailureKind(rules.ANSWERS, _T.SERVICE),
+    "CallOutlivesKill": FailureKind(rules.ANSWERS, _T.SERVICE | _T.ONLY_IN_LONG_RUNS),
     "ServiceStateTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
     "SnapshotTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
     "SnapshotAhead": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE | _T.AT_ANY_PACE),

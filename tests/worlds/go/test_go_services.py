@@ -65,6 +65,12 @@ OF_2026: _Changes = {
     ),
     "kvraft1/rsm/server.go": ("", "package rsm\n\ntype rsmSrv struct{ ts *Test }\n"),
 }
+SIGNALS_WITHOUT_LOCK: _Changes = {
+    "raft1/raft.go": (
+        "\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\trf.changed.Broadcast()",
+        "\trf.changed.Broadcast()",
+    )
+}
 
 
 def changed(lab: Path, changes: _Changes, folder: Path) -> Path:
@@ -145,10 +151,18 @@ class TestRuns:
         request = request_for(changed(NEWER_LAB, OF_2026, tmp_path), "TestKilledDuringCallsStormKV")
         assert run(child, request).verdict is Verdict.PASSED
 
-    def test_calls_need_not_end_after_a_failed_save(self, child: RunnerClient) -> None:
+    def test_calls_need_not_end_after_a_failed_save(self, child: RunnerClient, tmp_path: Path) -> None:
         """In this run, a handler waits for the lock of the goroutine whose save has failed."""
-        request = request_for(NEWER_LAB, "TestSwarmKV7", seed=8)
+        request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestSwarmKV7", seed=8)
         assert run(child, request).verdict is Verdict.PASSED
+
+    def test_a_kill_between_a_check_and_its_wait_is_found(self, child: RunnerClient, tmp_path: Path) -> None:
+        """The applier is held before its Wait when Kill signals. A later pause only makes the test long enough."""
+        request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestAimedKV2", seed=130)
+        request = replace(request, trace_file=str(tmp_path / "trace.jsonl"))
+        failure = child.watch(request, run(child, request), 60).failure
+        assert failure is not None
+        assert (failure.kind, failure.pause) == ("CallOutlivesKill", None)
 
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
         lab = changed(NEWER_LAB, {"raft1/raft.go": ("defer close(applyCh)", "")}, tmp_path)
