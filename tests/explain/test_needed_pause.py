@@ -8,7 +8,15 @@ from raftkit.trace import Held
 from tests.explain.stories import Story
 
 
-def named(monkeypatch, *, server=1, at_ms=1000, basis=CodeBasis.RULE, fails=lambda percent: percent > 50):
+def named(
+    monkeypatch,
+    *,
+    server=1,
+    at_ms=1000,
+    basis=CodeBasis.RULE,
+    kind="Deadlock",
+    fails=lambda percent: percent > 50,
+):
     """S1 goes wrong at t=1.2s, in a run with one pause of 200 ms."""
     story = Story().wait(at_ms)
     story.add(Held(story.now, server, 7, "lock", story.now + 200 * MS, True))
@@ -16,7 +24,7 @@ def named(monkeypatch, *, server=1, at_ms=1000, basis=CodeBasis.RULE, fails=lamb
     monkeypatch.setattr(needed_pause, "read_trace", lambda _: story.events)
     monkeypatch.setattr(needed_pause, "read_states", lambda _: [])
     code = Code(file="raft.go", line=3, function="ticker", basis=basis, moment=CodeMoment(1, 1200 * MS))
-    failure = Failure(kind="Deadlock", summary="", code=code)
+    failure = Failure(kind=kind, summary="", code=code)
     result = Result(id="T", part="storm", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
     result = needed_pause.with_needed_pause(
         result, lambda last: failure if fails(last.percent) else None, 1000
@@ -33,6 +41,7 @@ def named(monkeypatch, *, server=1, at_ms=1000, basis=CodeBasis.RULE, fails=lamb
         pytest.param({"server": 2, "basis": CodeBasis.PATH}, True, id="no step is proved"),
         pytest.param({"fails": lambda percent: True}, False, id="not needed"),
         pytest.param({"fails": lambda percent: percent == 100}, False, id="a coincidence"),
+        pytest.param({"kind": "CallOutlivesKill"}, False, id="it may only have made the test longer"),
     ],
 )
 def test_only_a_pause_that_leads_to_the_bug_is_named(monkeypatch, run, is_named):

@@ -157,12 +157,9 @@ class TestRuns:
         assert run(child, request).verdict is Verdict.PASSED
 
     def test_a_kill_between_a_check_and_its_wait_is_found(self, child: RunnerClient, tmp_path: Path) -> None:
-        """The applier is held before its Wait when Kill signals. A later pause only makes the test long enough."""
+        """The applier is held before its Wait when Kill signals."""
         request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestAimedKV2", seed=130)
-        request = replace(request, trace_file=str(tmp_path / "trace.jsonl"))
-        failure = child.watch(request, run(child, request), 60).failure
-        assert failure is not None
-        assert (failure.kind, failure.pause) == ("CallOutlivesKill", None)
+        assert run(child, request).failure.kind == "CallOutlivesKill"
 
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
         lab = changed(NEWER_LAB, {"raft1/raft.go": ("defer close(applyCh)", "")}, tmp_path)
