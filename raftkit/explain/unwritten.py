@@ -136,9 +136,17 @@ def _no_entries(history: RunHistory, failure: Failure) -> _Miss:
     requests = [call.request.args for call in history.calls if not call.is_vote_request]
     if not history.starts or not requests or any(map(_may_hold_entries, requests)):
         return None
+    if _has_replicated(history):
+        return None  # followers may fetch their entries
     first = history.starts[0]
     text = f"S{first.server} accepted a command at {at(first)}, but no request has ever carried an entry"
     return (first, text) if _stands_still(history, failure, first) else None
+
+
+def _has_replicated(history: RunHistory) -> bool:
+    """Whether two servers have applied the same entry."""
+    pairs = ((each, history.first_applied[each.index]) for each in history.all(Applied))
+    return any(each.server != first.server and each.command == first.command for each, first in pairs)
 
 
 def _may_hold_entries(args: Any) -> bool:

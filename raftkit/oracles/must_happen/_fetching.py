@@ -1,7 +1,8 @@
 """Whether followers fetch entries from the leader, as in Kafka's KRaft (KIP-595).
 
 Then entries travel in replies, and faults that are aimed at a leader's requests do not cause the situation that their
-test is about. The first command that a follower applies shows which way entries travel.
+test is about. The first command that a server applies without having accepted it shows which way entries travel. In a
+storm, every server may have led by then.
 """
 
 from collections import deque
@@ -30,7 +31,7 @@ class FetchingFollowers:
         self.on_done: Callable[[], None] = lambda: None
         self._requests: deque[Any] = deque(maxlen=MOST_KEPT)
         self._replies: deque[Any] = deque(maxlen=MOST_KEPT)
-        self._leaders: set[int] = set()
+        self._accepted: set[tuple[int, int]] = set()  # servers and indexes
 
     def __call__(self, event: Event) -> None:
         """Look at one event."""
@@ -39,8 +40,8 @@ class FetchingFollowers:
         elif type(event) is RpcReplied:
             self._replies.append(event.reply)
         elif type(event) is Started and event.accepted:
-            self._leaders.add(event.server)
-        elif type(event) is Applied and event.server not in self._leaders:
+            self._accepted.add((event.server, event.index))
+        elif type(event) is Applied and (event.server, event.index) not in self._accepted:
             self._decide(event.command)
             self.on_done()
 

@@ -17,11 +17,11 @@ FETCHES = ROOT / "impls/sound/fetches_its_entries.py"
 REFERENCE = ROOT / "impls/reference/raft.py"
 
 
-def run(file: Path, name: str) -> Result:
+def run(file: Path, name: str, seed: int = 1) -> Result:
     (test,) = find_tests([name], suites_dir=suites_dir())
     return run_test(
         RunRequest(
-            suite=test.suite, test=name, implementation=str(file), seed=1, limits=Limits(), mode=USUAL_MODE
+            suite=test.suite, test=name, implementation=str(file), seed=seed, limits=Limits(), mode=USUAL_MODE
         )
     )
 
@@ -32,6 +32,31 @@ def test_faults_for_a_leaders_requests_do_not_apply_to_fetching_followers(test: 
     result = run(FETCHES, test)
     assert result.verdict is Verdict.NOT_APPLICABLE
     assert "followers fetch entries" in result.reason
+
+
+def test_fetching_is_seen_although_every_server_has_led_before_the_first_commit() -> None:
+    result = run(FETCHES, "TestSwarm1", seed=132)
+    assert result.verdict is Verdict.NOT_APPLICABLE
+    assert "followers fetch entries" in result.reason
+
+
+def test_followers_that_fetch_are_not_said_to_get_no_entries(tmp_path: Path) -> None:
+    agree = "{agree: {command: random, servers: all, retry: true}}"
+    suite = tmp_path / "cut.yaml"
+    suite.write_text(
+        f"part: cut\ntests:\n  TestCut: {{servers: 3, steps: [{agree}, {{disconnect: 0}}, {agree}]}}\n"
+    )
+    request = RunRequest(
+        suite=str(suite),
+        test="TestCut",
+        implementation=str(FETCHES),
+        seed=1,
+        limits=Limits(),
+        trace_file=str(tmp_path / "trace.jsonl"),
+    )
+    failure = run_test(request).failure
+    assert failure.kind == "AgreementFailed"
+    assert failure.explanation.cause != "no_entries"
 
 
 def test_a_leader_that_sends_entries_is_not_excused() -> None:
