@@ -14,6 +14,7 @@ from raftkit.trace import (
     FaultBegan,
     FaultBit,
     FaultEnded,
+    Held,
     ReadBegan,
     ReadEnded,
     RpcAnswered,
@@ -191,6 +192,40 @@ def test_a_moments_number_is_not_hidden_by_the_selected_message(open_page, examp
         " return { seen: [r, g, b], bad: theme.colours.bad }; }"
     )
     assert colour["seen"] == pytest.approx([*bytes.fromhex(colour["bad"][1:])], abs=12)  # its edge is smooth
+
+
+TEXTS_OF_A_FRAME = """([from, to]) => new Promise((resolve) => {
+    const { ink } = timeline.scene();
+    const texts = {};
+    ink.fillText = (text, x) => {
+        const { actualBoundingBoxLeft, actualBoundingBoxRight } = ink.measureText(text);
+        texts[text] = [x - actualBoundingBoxLeft, x + actualBoundingBoxRight];
+    };
+    timeline.view.show(from * 1e6, to * 1e6);
+    timeline.changed();
+    requestAnimationFrame(() => resolve(texts));
+})"""
+
+
+@pytest.mark.parametrize("to_ms", [2000, 1030], ids=["with room on its right", "at the right edge"])
+def test_the_line_of_the_needed_pause_stands_clear_of_the_numbers(open_page, tmp_path, to_ms):
+    """The pause begins at a numbered moment, as most do."""
+    began = TestBegan(0, 1, "TestGap", "a gap", 7, 3, "reliable", "plain")
+    held = Held(1000 * MS, 0, 1, "lock", 1500 * MS, is_in_gap=True)
+    events = [began, ReadBegan(1000 * MS, 0, 1), held, TestEnded(2000 * MS, "failed", "StaleRead")]
+    write(trace := tmp_path / "trace.jsonl", events)
+    moment = {"text": "a read began", "at_ns": 1000 * MS, "line": 2}
+    failure = FAILED["failure"] | {
+        "explanation": FAILED["failure"]["explanation"] | {"cause_line": 2, "moments": [moment]},
+        "pause": {"text": "S0 was held", "lines": ["raft.go:88"], "trace_line": 3},
+    }
+    write_report(trace, FAILED | {"failure": failure}, report := tmp_path / "page.html")
+    page = open_page(report)
+    texts = page.evaluate(TEXTS_OF_A_FRAME, [0, to_ms])
+    start, end = texts["held at raft.go:88"]
+    number_start, number_end = texts["1"]
+    assert 5 < max(start - number_end, number_start - end) < 20  # the disc is 5 pixels wider than its digit
+    assert end < page.evaluate("timeline.scene().layout.width")
 
 
 def test_a_run_that_passed_has_no_answer(open_page, example, tmp_path):

@@ -2,6 +2,7 @@
  * Pauses at slow places: a line on top of the server's bar, for as long as one of its threads is held.
  */
 
+import { placedNumbers } from "./draw_story.js";
 import { BAR } from "./layout.js";
 import { font, widthOf } from "./pen.js";
 
@@ -20,22 +21,51 @@ export function drawPauses(scene) {
       ink.globalAlpha = 0.3;
       ink.fillRect(left, top - 4, width, 3);
       ink.globalAlpha = 1;
-      if (span.event + 1 === pause?.trace_line) markAsNeeded(scene, String(pause.lines[0] ?? ""), left, width, top);
+      if (span.event + 1 !== pause?.trace_line) continue;
+      drawBracket(scene, left, width, top);
+      drawLabel(scene, pause.lines.length ? `held at ${pause.lines[0]}` : "held", server, left, top);
     }
   }
 }
 
-/** A bracket above the marks. @param {Scene} scene @param {string} line @param {number} left @param {number} width @param {number} top */
-function markAsNeeded(scene, line, left, width, top) {
-  const { ink, layout, theme } = scene;
-  const text = `held at ${line}`;
-  font(scene, 10.5, "600");
-  ink.fillStyle = theme.colours.paper;
-  ink.fillRect(left, top - 28, widthOf(ink, text) + 6, 13);
+/** It marks the pause that the failure needs. @param {Scene} scene @param {number} left @param {number} width @param {number} top */
+function drawBracket({ ink, layout, theme }, left, width, top) {
   ink.fillStyle = theme.colours.bad;
   ink.fillRect(left, top - 15, width, 2);
   if (left > layout.left) ink.fillRect(left, top - 15, 2, 15);
   if (left + width < layout.width) ink.fillRect(left + width - 2, top - 15, 2, 15);
+}
+
+/** @param {Scene} scene @param {string} text @param {number} server @param {number} left @param {number} top */
+function drawLabel(scene, text, server, left, top) {
+  const { ink, layout, theme } = scene;
+  const numbers = placedNumbers(scene).get(server) ?? [];
+  font(scene, 10.5, "600");
+  const width = widthOf(ink, text) + 6;
+  const start = freePlace(layout, numbers, left, width);
+  ink.fillStyle = theme.colours.paper;
+  ink.fillRect(start, top - 28, width, 13);
+  ink.fillStyle = theme.colours.bad;
   ink.textAlign = "left";
-  ink.fillText(text, left + 3, top - 21);
+  ink.fillText(text, start + 3, top - 21);
+}
+
+/**
+ * Where a label is in view and no number covers it, as near to ``wanted`` as can be, and rather to its right.
+ * A pause mostly begins at a numbered moment, such as the arrival of the last vote.
+ * @param {Scene["layout"]} layout
+ * @param {{at: number, half: number}[]} numbers
+ * @param {number} wanted
+ * @param {number} width
+ */
+function freePlace(layout, numbers, wanted, width) {
+  const taken = numbers.map(({ at, half }) => ({ from: at - half, to: at + half }));
+  const toTheRight = taken.map(({ to }) => Math.ceil(to)).filter((start) => start > wanted);
+  const toTheLeft = [...taken.map(({ from }) => from), layout.width].map((end) => Math.floor(end - width));
+  /** @param {number} start */
+  const isFree = (start) =>
+    start >= layout.left &&
+    start + width <= layout.width &&
+    taken.every(({ from, to }) => to <= start || from >= start + width);
+  return [wanted, ...toTheRight, ...toTheLeft.toReversed()].find(isFree) ?? wanted;
 }

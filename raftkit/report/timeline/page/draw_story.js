@@ -18,6 +18,13 @@ const GAP = 2;
 
 /** @param {Scene} scene */
 export function drawStory(scene) {
+  for (const [server, numbers] of placedNumbers(scene)) {
+    for (const number of numbers) drawNumber(scene, number, server);
+  }
+}
+
+/** The numbers in view, for each lane from left to right. @param {Scene} scene */
+export function placedNumbers(scene) {
   const { flags, layout, model } = scene;
   /** @type {Map<number, Numbered[]>} */
   const lanes = new Map();
@@ -29,10 +36,8 @@ export function drawStory(scene) {
     const half = Math.max(widthOf(scene.ink, label) / 2 + 4, SIZE / 2);
     lanes.set(server, [...(lanes.get(server) ?? []), { label, x, at: x, half }]);
   }
-  for (const [server, numbers] of lanes) {
-    makeRoom(numbers, layout.width - GAP);
-    for (const number of numbers) drawNumber(scene, number, server);
-  }
+  for (const numbers of lanes.values()) makeRoom(numbers, layout.width - GAP);
+  return lanes;
 }
 
 /** Numbers of one lane stand beside each other, and not beyond the right edge. @param {Numbered[]} numbers @param {number} edge */
