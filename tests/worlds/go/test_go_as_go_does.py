@@ -223,6 +223,8 @@ def test_the_users_tags_are_followed_and_other_flags_are_named(lab: Path) -> Non
 
 USES = {"src/raft1/x.go": demands("dep.Three() == 3", 'import "example.org/dep"')}
 REQUIRES = {"src/go.mod": "\nrequire example.org/dep v1.0.0\n"}
+IMPORTS_ONLY = 'package models\nimport _ "example.org/dep"\n'
+GO_SUM = "".join(f"example.org/dep v1.0.0{file} h1:{'A' * 43}=\n" for file in ("", "/go.mod"))
 THREE_SINCE_1_22 = "var p []*int; for i := 0; i < 3; i++ { p = append(p, &i) }; return *p[0] + *p[1] + *p[2]"
 
 
@@ -238,6 +240,14 @@ def test_the_module_cache_is_where_go_env_has_put_it(newer_lab: Path, tmp_path: 
     write(tmp_path / "gopath/pkg/mod/example.org/dep@v1.0.0", module())
     write(tmp_path, {"env": f"GOPATH={tmp_path}/gopath\n"})
     passes(newer_lab, GOENV=tmp_path / "env", GOPATH="", GOMODCACHE="")
+
+
+@pytest.mark.parametrize("option", ["", ISOLATED])
+def test_a_machine_needs_no_module_cache(newer_lab: Path, tmp_path: Path, option: str) -> None:
+    """Like a new grader's, for labs that require Porcupine, which only the course's tests import."""
+    write(newer_lab, REQUIRES | {"src/go.sum": GO_SUM, "src/models/x.go": IMPORTS_ONLY})
+    passes(newer_lab, FIRST, option, GOMODCACHE=tmp_path / "cache")
+    assert not (tmp_path / "cache").exists()
 
 
 @pytest.mark.parametrize("option", ["", ISOLATED])
