@@ -50,8 +50,11 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
         else:
             make = _program_worlds(request)
         if is_apart:
+            # The course's tester has all clerks in its process, so a lab may number them with a package variable.
+            has_clerks_together = language is GO and not mode.apart and schedule >= 4
             world = PerServerWorld(
-                lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule))
+                lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule)),
+                first_clerk=test.servers if has_clerks_together else None,
             )
         else:
             world = make(seed_for_servers(seed, schedule))

@@ -65,6 +65,12 @@ OF_2026: _Changes = {
     ),
     "kvraft1/rsm/server.go": ("", "package rsm\n\ntype rsmSrv struct{ ts *Test }\n"),
 }
+COUNTS_ITS_CLERKS: _Changes = {
+    "kvraft/client.go": (
+        "\treturn &Clerk{servers: servers, id: id.Int64()}\n}",
+        "\tclerks++\n\treturn &Clerk{servers: servers, id: clerks + 0*id.Int64()}\n}\n\nvar clerks int64",
+    )
+}
 SIGNALS_WITHOUT_LOCK: _Changes = {
     "raft1/raft.go": (
         "\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\trf.changed.Broadcast()",
@@ -146,6 +152,19 @@ class TestRuns:
         request = request_for(changed(LAB, HABITS, tmp_path), SNAPSHOTS)
         for each in (request, replace(request, on_reference=True)):
             assert run(child, each).failure is None
+
+    @pytest.mark.parametrize(
+        ("mode", "kind"),
+        [({}, None), ({"apart": True}, "NotLinearizable"), ({"schedule": 3}, "NotLinearizable")],
+        ids=["usual", "apart", "schedule 3"],
+    )
+    def test_clerks_share_their_package_variables_although_servers_can_be_frozen(
+        self, child: RunnerClient, tmp_path: Path, mode: dict[str, int], kind: str | None
+    ) -> None:
+        """To be frozen, each server needs a process of its own. Clerks with equal ids would lose writes."""
+        request = request_for(changed(LAB, COUNTS_ITS_CLERKS, tmp_path), "TestAimedKV1", seed=2)
+        failure = run(child, replace(request, mode=replace(USUAL_MODE, **mode))).failure
+        assert (failure and failure.kind) == kind
 
     def test_a_server_of_2026_is_stopped_without_kill(self, child: RunnerClient, tmp_path: Path) -> None:
         request = request_for(changed(NEWER_LAB, OF_2026, tmp_path), "TestKilledDuringCallsStormKV")
