@@ -6,6 +6,7 @@ import pytest
 from stories import Story
 
 from raftkit.explain.history import RunHistory
+from raftkit.explain.service import wrong_answer
 from raftkit.explain.service._due_answers import first_wrong_answer
 from raftkit.explain.service._operations import operations_of
 from raftkit.model import Basis, Blame, Failure, Layer
@@ -69,6 +70,22 @@ def test_a_command_at_two_indexes_is_a_duplicate_only_if_a_read_has_it_twice(rea
     number = calls.begin("get")
     calls.answer(calls.reply(calls.deliver(calls.send(3 + number, 0, "get")), value=read))
     assert calls.end(number, read).failure().explanation.cause == cause
+
+
+def test_the_call_of_the_headline_is_told_rather_than_a_later_one() -> None:
+    """Six writes come before the first Get: too many to work out its due answers, but it has one of them twice."""
+    calls = Calls()
+    for value in "abcdef":
+        calls.call("append", f"{value};")
+    for result in ("a;a;b;c;d;e;f;", "a;a;b;c;d;e;f;f;"):
+        number = calls.begin("get")
+        calls.answer(calls.reply(calls.deliver(calls.send(3 + number, 0, "get")), value=result))
+        calls.end(number, result)
+    every = list(operations_of(RunHistory(calls.events)).values())
+    first, later = every[-2:]
+    assert first_wrong_answer(every).call is later
+    cause, told = wrong_answer(first, [first], every)
+    assert (cause.name, told) == ("executed_again", [every[0], first])
 
 
 @pytest.mark.parametrize("has_versions", [False, True])

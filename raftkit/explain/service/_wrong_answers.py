@@ -25,9 +25,23 @@ def wrong_answer(
 
     Best is a write that the answer has twice, denies or lacks. Next best is what the answer should have been.
     """
-    on_key = [each for each in every if each.called.key == blocked.called.key]
-    wrong = first_wrong_answer(on_key)
-    call = wrong.call if wrong else blocked
+    wrong = first_wrong_answer([each for each in every if each.called.key == blocked.called.key])
+    if wrong and wrong.call.returned and blocked.ended_before(wrong.call.returned):
+        # That search misses some answers. The headline is about the earlier call, so its cause is the better one.
+        cause, calls = _cause_of(blocked, None, shown, every)
+        if cause is not NO_CAUSE:
+            return cause, calls
+    return _cause_of(wrong.call if wrong else blocked, wrong, shown, every)
+
+
+def _cause_of(
+    call: ClerkOperation,
+    wrong: WrongAnswer | None,
+    shown: Sequence[ClerkOperation],
+    every: Sequence[ClerkOperation],
+) -> tuple[Cause, list[ClerkOperation]]:
+    """Return why one call has got its answer. ``wrong`` has the answers that were due, if they are known."""
+    on_key = [each for each in every if each.called.key == call.called.key]
     writes = _recognisable_writes(call, on_key)
     for cause, write in _denied_writes(call, shown, on_key):
         return cause, [write]
@@ -39,7 +53,7 @@ def wrong_answer(
         answer = call.last_answer
         servers = (answer.target,) if answer else ()
         return Cause("wrong_answer", servers, wrong.text), [call]
-    return NO_CAUSE, _with_last_write(blocked, shown)
+    return NO_CAUSE, _with_last_write(call, shown)
 
 
 def _with_last_write(call: ClerkOperation, shown: Sequence[ClerkOperation]) -> list[ClerkOperation]:
