@@ -1,6 +1,7 @@
 """``raftkit test --race`` on Go labs: races of the kinds that students write are reported, and nothing else."""
 
 import json
+import re
 from dataclasses import replace
 from pathlib import Path
 from shutil import which
@@ -20,6 +21,11 @@ pytestmark = [
 ]
 RACE = replace(USUAL_MODE, race=True)
 LOCKED = "\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n"
+SHARES_ITS_LOG = (
+    "log.go",
+    "append([]Entry{}, l.Entries[first-l.Base:last+1-l.Base]...)",
+    "l.Entries[first-l.Base : last+1-l.Base]",
+)
 
 
 def test_a_getter_without_the_lock_is_reported_and_a_seed_repeats_that(tmp_path: Path, run: Run) -> None:
@@ -40,12 +46,21 @@ def test_a_getter_without_the_lock_is_reported_and_a_seed_repeats_that(tmp_path:
 
 def test_a_log_that_a_message_shares_is_reported(tmp_path: Path, run: Run) -> None:
     """The read is in gob, most of which is not watched."""
-    copy = "append([]Entry{}, l.Entries[first-l.Base:last+1-l.Base]...)"
-    lab = edited(tmp_path, ("log.go", copy, "l.Entries[first-l.Base : last+1-l.Base]"))
-    failure = run(lab, "TestRejoin2B", mode=RACE).failure
+    failure = run(edited(tmp_path, SHARES_ITS_LOG), "TestRejoin2B", mode=RACE).failure
     assert failure is not None
     assert "use l.Entries at" in failure.summary
     assert failure.advice.startswith("give the message its own copy")
+
+
+def test_a_seed_finds_the_same_race_in_every_folder(tmp_path: Path, run: Run) -> None:
+    """The length of a lab's path moves the addresses in its program. Many goroutines read these entries."""
+    found = set()
+    for length in (1, 10, 20, 30, 40):
+        result = run(edited(tmp_path / ("x" * length), SHARES_ITS_LOG), "TestRejoin2B", mode=RACE)
+        assert result.failure is not None
+        later, earlier = re.findall(r"by goroutine (\d+)", result.failure.details)
+        found.add((later, earlier, result.trace_digest))
+    assert len(found) == 1
 
 
 @pytest.mark.parametrize("test", ["TestConcurrentStarts2B", "TestPersist22C", "TestSnapshotInstallCrash2D"])

@@ -65,6 +65,28 @@ func raftkitRenewTimerContext(context *uintptr, t *timer) {
 	}
 }
 
+// -- The same race in every folder
+
+// raftkitHashOfType hashes a key that is a type, or that holds types, without regard to their addresses.
+//
+// The detector remembers four accesses to a word, and the number of steps that a goroutine has made decides which one it
+// forgets. Packages reflect and gob look up types in a sync.Map, where that number depends on the key's hash. And the
+// address of a type depends on the paths that are linked in, so one seed would find a race in one folder but not in another.
+func raftkitHashOfType(key *eface, seed uintptr) (hash uintptr, isType bool) {
+	if key._type == nil {
+		return 0, false
+	}
+	switch toRType(key._type).string() {
+	case "*reflect.rtype", "*abi.Type":
+		if key.data != nil {
+			return memhash(unsafe.Pointer(&(*_type)(key.data).Hash), seed, 4), true
+		}
+	case "reflect.cacheKey", "reflect.layoutKey": // a program has so few of these that they may all collide
+		return seed, true
+	}
+	return 0, false
+}
+
 // -- Reports
 
 // RaftkitOnRace is called after the first report, in a new goroutine. The server made the later access; -1 if unknown.
