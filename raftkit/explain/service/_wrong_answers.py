@@ -27,7 +27,8 @@ def wrong_answer(
     """
     wrong = first_wrong_answer([each for each in every if each.called.key == blocked.called.key])
     if wrong and wrong.call.returned and blocked.ended_before(wrong.call.returned):
-        # That search misses some answers. The headline is about the earlier call, so its cause is the better one.
+        # `first_wrong_answer` can pass over a call, such as a read after many writes, and find a later one.
+        # The headline names `blocked`, so the report explains that call if it can.
         cause, calls = _cause_of(blocked, None, shown, every)
         if cause is not NO_CAUSE:
             return cause, calls
