@@ -1,3 +1,10 @@
+# What raftkit offered to its users in release 1.2.0 (7ac66ea7). test_surface.py holds today's to it.
+#
+# A word in braces is an option, a key, a value, a field or a name; what belongs to it stands behind it. "flag" takes
+# no value, "-j: {--jobs}" is a short form, <string> a type of YAML, x a name that is data.
+#
+# It was made with that commit's own Python environment, and is never made anew; a later release gets a file of its own:
+#     PYTHON/OF/7ac66ea7/bin/python tests/end_to_end/surface/surface.py
 
 commands:
   raftkit: {--version: {flag}, --install-completion: {flag}, --show-completion: {flag}}
