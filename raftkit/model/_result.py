@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
-from raftkit.model._failure import Failure, Remark
+from raftkit.model._failure import TOTAL_LIMIT, Failure, Remark
 from raftkit.model._run_mode import Clock
 from raftkit.model._time import SECOND
 from raftkit.model.slow_places import INCONCLUSIVE
@@ -118,6 +118,11 @@ class Result:
     def is_excused(self) -> bool:
         """Whether the test has failed in a way that the slow places of ``gotest --harsh`` can excuse."""
         return self.failure is not None and self.failure.kind == INCONCLUSIVE
+
+    @property
+    def is_over_total_limit(self) -> bool:
+        """Whether its verdict comes from the limit on all tests together, and not from the test itself."""
+        return self.failure is not None and self.failure.kind == TOTAL_LIMIT
 
     @property
     def lab_seconds(self) -> float:

@@ -46,6 +46,10 @@ def test_the_test_that_crosses_the_total_has_timed_out_and_none_after_it_counts(
         ]
 
 
+def test_a_test_that_fails_while_it_crosses_the_total_keeps_its_own_failure() -> None:
+    assert settle((0, 1, 2, 3), 60)[1:3] == [("b", Verdict.FAILED, 50.0), ("c", Verdict.NOT_RUN, 0.0)]
+
+
 def test_a_sum_that_just_reaches_the_total_has_not_crossed_it() -> None:
     assert settle((0, 1, 2, 3), 121)[-1] == ("d", Verdict.PASSED, 1.0)
 
