@@ -13,10 +13,10 @@ from stored_copies import STORED, lay_out
 from raftkit.cli.commands import run
 from raftkit.suite import suites_dir
 
-collect_ignore = ["v1", "v2", "v3", "v4", "v5", "v6"]  # their suites are data
+collect_ignore = ["v1", "v2", "v3", "v4", "v5", "v6", "v7"]  # their suites are data
 
-PROGRAMS_OF_V5 = ("class", "go", "forgets_its_log.py", "reference.py", "rubric.yaml")
-"""The data of v6 was made with these, and does not store them again."""
+PROGRAMS_OF_V5 = ("class", "files", "go", "forgets_its_log.py", "reference.py", "rubric.yaml")
+"""The data of v6 and v7 was made with these, and does not store them again."""
 
 Command = Callable[..., str]
 
@@ -32,7 +32,7 @@ def lab(release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Lay out the data of a release, and go there."""
     folder = tmp_path / "lab"
     lay_out(STORED / release / "lab", folder)
-    for name in PROGRAMS_OF_V5 if release == "v6" else ():
+    for name in PROGRAMS_OF_V5 if release in ("v6", "v7") else ():
         lay_out(STORED / "v5/lab" / name, folder / name)
     paths = {b"@LAB@": folder, b"@SUITES@": suites_dir(), b"@PACKAGES@": Path(sysconfig.get_path("purelib"))}
     for file in folder.rglob("*"):

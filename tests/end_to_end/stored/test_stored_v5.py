@@ -48,7 +48,9 @@ def entries(journal: Path) -> list[dict[str, Any]]:
 
 def runs(journal: Path) -> list[tuple[str, int, str, int]]:
     """The virtual time, in nanoseconds, tells whether a seed gave the same run."""
-    return sorted((run["test"], run["seed"], run["verdict"], run["lab_ns"]) for run in entries(journal))
+    return sorted(
+        (run["test"], run["seed"], run["verdict"], run.get("lab_ns", 0)) for run in entries(journal)
+    )
 
 
 @pytest.mark.parametrize("name", SHOWN, ids=lambda name: Path(name).name)

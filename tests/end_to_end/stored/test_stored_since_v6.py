@@ -1,0 +1,118 @@
+"""What the releases since 1.1.0 left is opened, repeated and continued, and their seeds give the same traces.
+
+The failures of v6 (1.1.0, e9c85381) have the histories of fields, and above Raft the call that has failed. Those of v7
+(1.2.0, 7ac66ea7) need a pause at a slow place, and its ``gotest --harsh`` has inconclusive runs. ``whole/`` has what the
+same commands wrote when they made all their runs, and the digests of runs under the release's schedule.
+"""
+
+import json
+from collections.abc import Callable
+from hashlib import sha256
+from pathlib import Path
+
+import pytest
+import yaml
+from stored_copies import STORED
+from test_stored_v5 import folder_of, runs
+
+from raftkit.worlds.sandbox import Level, isolation_here
+
+Command = Callable[..., str]
+SCHEDULES = {"v6": 3, "v7": 4}
+PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
+GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
+PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
+HARSH = "failed/TestManyElections2A-1"
+
+SHOWN = {
+    ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
+    ("v6", GO): ["lacks the committed entry at index 1", "persistence.go:36 in readPersist"],
+    ("v6", GOTEST): ["applied 12 at index 1, where 11 had been applied", "persistence.go:36 in readPersist"],
+    ("v6", SERVICE): ["took effect", "47 and 48"],
+    ("v7", PYTHON_PAUSE): ["term 2 has two leaders", "S0 was held for 624 ms"],
+    ("v7", GO_PAUSE): ["index out of range", "S3 was held for 49.1 ms"],
+    ("v7", HARSH): ["index out of range", "S4 was held for 418 ms"],
+}
+"""What the release said about each failure."""
+DIGESTS = {
+    (release, arguments): digests
+    for release in SCHEDULES
+    for arguments, digests in yaml.safe_load(
+        (STORED / release / "lab/whole/digests.yaml").read_text()
+    ).items()
+}
+"""By the release and the arguments of a command, the SHA-256 of each trace."""
+
+
+@pytest.mark.parametrize(("release", "name"), SHOWN)
+def test_a_failure_is_shown_and_drawn(lab: Path, said: Command, release: str, name: str) -> None:
+    folder = str(folder_of(lab, name))
+    told = " ".join(said("why", folder).split())
+    assert [text for text in SHOWN[release, name] if text not in told] == []
+    said("timeline", folder, "-o", "page.html")
+    assert SHOWN[release, name][0] in (lab / "page.html").read_text()
+    verdict = json.loads(Path(folder, "result.json").read_text())["verdict"]
+    assert f"── {verdict.upper()}  " in said("logs", folder, "-c", "0")
+
+
+@pytest.mark.parametrize(
+    ("release", "name", "field", "file"),
+    [
+        ("v6", PYTHON, "voted_for", "reference.py"),
+        ("v6", GO, "votedFor", "election.go"),
+        ("v6", GOTEST, "votedFor", "election.go"),
+        ("v7", HARSH, "role", "raft.go"),
+    ],
+)
+def test_the_changes_of_a_field_are_listed(
+    lab: Path, said: Command, name: str, field: str, file: str
+) -> None:
+    assert f"{file}:" in said("why", str(folder_of(lab, name)), "--field", field)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize(("release", "name"), SHOWN)
+def test_a_failure_is_repeated(lab: Path, raftkit: Command, name: str) -> None:
+    assert "\nREPEATED  the same trace: " in raftkit("replay", str(folder_of(lab, name)))
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize(("release", "arguments"), DIGESTS)
+def test_a_seed_gives_the_same_trace_under_its_schedule(
+    lab: Path, raftkit: Command, release: str, arguments: str
+) -> None:
+    raftkit(
+        *arguments.split(), "--schedule", str(SCHEDULES[release]), "--keep", "all", "-j", "1", "-o", "traces"
+    )
+    traces = lab.glob("traces/*/trace.jsonl")
+    digests = {each.parent.name: sha256(each.read_bytes()).hexdigest() for each in traces}
+    assert digests == DIGESTS[release, arguments]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize(("command", "name"), [("stress", "storms"), ("chaos", "drawn"), ("gotest", "tries")])
+@pytest.mark.parametrize("release", SCHEDULES)
+def test_an_interrupted_batch_goes_on(lab: Path, raftkit: Command, command: str, name: str) -> None:
+    journal, whole = lab / name / "journal.jsonl", runs(lab / f"whole/{name}.jsonl")
+    before = journal.read_text()
+    assert len(runs(journal)) < len(whole)
+    raftkit(command, "--resume", name, "-j", "1")
+    assert journal.read_text().startswith(before)
+    assert runs(journal) == whole
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="the course's tests run in isolation")
+@pytest.mark.parametrize("release", SCHEDULES)
+def test_an_interrupted_grading_goes_on(lab: Path, raftkit: Command, release: str) -> None:
+    before = (lab / "grades/journal.jsonl").read_text()
+    assert not json.loads((lab / "grades/grades.json").read_text())["is_complete"]
+    raftkit("grade", "class", "--rubric", "rubric.yaml", "--out", "grades", "-j", "1", "--resume")
+    assert (lab / "grades/journal.jsonl").read_text().startswith(before)
+    gradebook = json.loads((lab / "grades/grades.json").read_text())
+    assert (gradebook["is_complete"], gradebook["schedule"]) == (True, SCHEDULES[release])
+    assert (lab / "grades/grades.csv").read_text() == (lab / "whole/grades.csv").read_text()

@@ -1,0 +1,35 @@
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm --impl reference.py --seeds 1:
+  TestLateMessagesStorm-1: e34bf3dc62fdbfc0295ebef847127d65c69a4f8c66815f7100d564766acbc8c6
+  TestRejoin2B-1: 82a29f9859f7e75a4cd165fbd6c3e30a54fdc83e2e4c4d278094185ab3c19098
+  TestSnapshotCrashStorm-1: c6a608c58cbbd52b4098ab64d641d8e88114a27dd25b91ca63d5f1988861df62
+  TestUnreliableAgree2C-1: 7c15684e58da8c46a4034994bb99bbc7af9345051743b5e02edc6ae99021e79e
+stress TestSwarm6 TestAimedElections3 TestAimedElections4 --impl reference.py --seeds 1:
+  TestAimedElections3-1: 283d0fefcd0127754f86e3b57a2bb8eb0fa615b06c02d905c3698bd2583a5858
+  TestAimedElections4-1: 261bd45fc666a2d718ac7bbdfcfa279892e89ffebef90ba2433cd61f06d40022
+  TestSwarm6-1: d1505e11d90c5309fa138efcac2ac701dd9117df7432475f78e9d79e03e55007
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm --impl go --seeds 1:
+  TestLateMessagesStorm-1: ed5abe5352e3106c3f4a18b3846768b85e3374b8884fa156912ff79d94554db7
+  TestRejoin2B-1: 2d25e600717953100fdf5aabc5ff985d7682bcdc662d1f88c1073c805c231530
+  TestSnapshotCrashStorm-1: 81386b0f7b265dba25dd379069ad227ad2b8a2d7cbdd69278ee3b27943697b92
+  TestUnreliableAgree2C-1: c1efd9026a1e4a5821538af88b4cd077951befd426528e60a2af842252987857
+stress TestSwarm6 TestAimedElections3 TestAimedElections4 --impl go --seeds 1:
+  TestAimedElections3-1: 526a3c3234ea7768b1612a30b49c012063b5a40db1672e2493254b724932f72b
+  TestAimedElections4-1: 5c92095f5416dfe4553de3f042b9262190df89d4303bfcacb2ff18bd55dbb2c4
+  TestSwarm6-1: d4e0ffd620156edaf28d2292ca4865953975ca59df9b33d8c8fc07193877a638
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm --impl files --seeds 1:
+  TestLateMessagesStorm-1: 1c90fc12d1644c23d7ba41efb842fd18b2171d63c8066b7bd9b672d7ecb129ef
+  TestRejoin2B-1: 393683d94fb5dff2bf097f0a1205c668a9a49a185df01d134dfc7587a661e543
+  TestSnapshotCrashStorm-1: 24b8cc2cf40fea967909908e740f6c9f4d1aa4f655af43812e3820a5855e2e1f
+  TestUnreliableAgree2C-1: a519bf0e109a2fe1108cd66797ee4e09e04e5c48c2214d585bc02c40bb3ed41b
+stress TestSwarm6 TestAimedElections3 TestAimedElections4 --impl files --seeds 1:
+  TestAimedElections3-1: 9e5df4ad146ee68c093432316e67437a9fdb4bc320666cab9162e505878187fe
+  TestAimedElections4-1: 0d2aa055273c35579e3a9f1727fbd1c505ed5bb47902fe8ef78e92a741ec0992
+  TestSwarm6-1: 106c76ccdf9bda4203e0102f659761e82523a5e213378ffe23abd3e796525688
+stress TestUnreliableOneKey3A --impl reference.py --seeds 1:
+  TestUnreliableOneKey3A-1: 7a5f5c047f16cd324122346f50323f0b2b9b582eeb8dee44811cb39925cf0401
+stress TestOnePartition3A --impl go --seeds 1:
+  TestOnePartition3A-1: 78ae30a124f5eb946ddb8cdbe8a620f882ac70cd91a7a035eed4f30c5a9dc071
+chaos --harsh --impl reference.py --seeds 1:
+  TestChaos-1: 59d5e82ea87b75c3bf692a028f694e2e2250c4c7b8ff2508c9370e8438af5bcc
+chaos --harsh --impl go --seeds 1:
+  TestChaos-1: 235b8c4b3527b83c5b3dcca7bfcf1edd403ddce0471736c6a42f10d0c1a073ee
