@@ -23,7 +23,6 @@ from raftkit.cli import FORKING_COMMANDS
 
 LIBRARIES = (
     "_pytest.helpconfig",
-    "_pytest.junitxml",
     "_pytest.skipping",
     "rich.progress",
     "typer._adapters",

@@ -137,6 +137,7 @@ class ManyRuns:
         keyword: str = "",
         go_run: str = "",
         in_turn: bool = False,
+        total_limit: str = "",
     ) -> "BatchOptions":
         """Parse the options' texts, and add what the command's own arguments and options say."""
         from raftkit.runs.batch.options import BatchOptions, StopCondition
@@ -160,7 +161,7 @@ class ManyRuns:
             mode=replace(
                 mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks, schedule=self.schedule
             ),
-            limits=read_limits(self.test_limit, self.cpu_limit, self.memory_limit),
+            limits=read_limits(self.test_limit, self.cpu_limit, self.memory_limit, total_limit),
             output=self.output,
             keep="all" if self.archive else self.keep,
             json=self.json,

@@ -188,10 +188,11 @@ TotalLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS[
 MemoryLimitOption = Annotated[str, typer.Option(metavar="SIZE", help=RUN_OPTIONS["--memory-limit"])]
 
 
-def read_limits(test_limit: str, cpu_limit: str, memory_limit: str) -> Limits:
+def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit: str = "") -> Limits:
     """Understand what a test may use."""
     return Limits(
         test_ns=nanoseconds(parse_option("--test-limit", parse_duration, test_limit) or 120),
+        total_ns=nanoseconds(parse_option("--total-limit", parse_duration, total_limit) or 600),
         cpu_seconds=parse_option("--cpu-limit", parse_duration, cpu_limit) or 120,
         memory_bytes=parse_option("--memory-limit", parse_size, memory_limit) or 1 << 30,
     )

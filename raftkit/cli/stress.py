@@ -7,7 +7,7 @@ import typer
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.many_runs import ManySuiteRuns, SequentialOption, with_many_runs
 from raftkit.cli.naming import answer_as_asked, or_default
-from raftkit.cli.options import GoRunOption, KeywordOption
+from raftkit.cli.options import GoRunOption, KeywordOption, TotalLimitOption
 
 
 @with_many_runs
@@ -25,6 +25,7 @@ def stress(
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
     sequential: SequentialOption = False,
+    total_limit: TotalLimitOption = "600s",
 ) -> int:
     """Find flaky tests: run tests with many seeds on all cores, and show how often each one fails.
 
@@ -36,5 +37,5 @@ def stress(
 
     answer_as_asked(many.impl, *names or (), keyword, go_run)
     names = names or ([] if many.resume else or_default([], many.impl))
-    options = many.read(names, many.impl, many.mode, keyword, go_run, sequential)
+    options = many.read(names, many.impl, many.mode, keyword, go_run, sequential, total_limit)
     return run_batch(StressCommand(options), options)

@@ -1,4 +1,4 @@
-"""Where the results of a run are written: the user's JSON file, and the run's own folder."""
+"""What is written while tests run, so that a kill loses nothing: the JSON reports, and the folders of failures."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.after_verdict import DRAWING, failed_work
 from raftkit.runs.past.failure_folder import write_failure_folder
+from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.past.store import RunWriter
 from raftkit.support.files import AtomicFile
 from raftkit.support.machine_faults import fault_of
@@ -35,17 +36,14 @@ class ResultFiles:
         self._folder = RunWriter(folder)
         self._next_write = 0.0
         self._files: list[AtomicFile] = []
-        self._asked_for = AtomicFile(json) if json is not None else None
         self.warnings: list[str] = []
-        self.has_all = True
-        """Whether the user's file has got what was last known."""
-        if self._asked_for is not None:
+        if json is not None:
+            self._files.append(asked_for := AtomicFile(json))
             try:
-                self._asked_for.check()
+                asked_for.check()
             except OSError as error:
                 if not fault_of(error):  # a full disk is no wrong option: the first write reports it
                     raise
-            self._files.append(self._asked_for)
         try:
             self._folder.open()
         except OSError as error:
@@ -53,23 +51,21 @@ class ResultFiles:
                 f"the folder for this run cannot be made: {relative_path(str(folder))}: {error.strerror}"
             )
         else:
-            self._files.append(AtomicFile(folder / "run.json"))
+            self._files.append(AtomicFile(folder / RUN_FILE))
 
-    def write(self, report: Callable[[], bytes], *, at_last: bool) -> None:
+    def write(self, report: Callable[[], bytes]) -> None:
         """Write everything down that is known.
 
         In a run of many thousands a write takes milliseconds; then it is not done after each test, and
         a kill may lose the last moments of the run.
         """
         began = time.monotonic()
-        if began < self._next_write and not at_last:
+        if began < self._next_write:
             return
         data = report()
         for file in self._files:
-            if at_last or not file.is_special:
-                is_written = self._try(file.path, partial(file.write, data))
-                if file is self._asked_for:
-                    self.has_all = is_written
+            if not file.is_special:
+                self._try(file.path, partial(file.write, data))
         cost = time.monotonic() - began
         self._next_write = began + WRITING_SHARE * cost if len(data) > LONG_BYTES else 0.0
 
@@ -91,12 +87,10 @@ class ResultFiles:
         """Return a path in the run's folder as it is shown to people."""
         return self._folder.shown(path)
 
-    def _try(self, path: Path, write: Callable[[], None]) -> bool:
+    def _try(self, path: Path, write: Callable[[], None]) -> None:
         try:
             write()
-            return True
         except OSError as error:
             warning = f"results could not be written to {relative_path(str(path))}: {error.strerror}"
             if warning not in self.warnings:
                 self.warnings.append(warning)
-            return False

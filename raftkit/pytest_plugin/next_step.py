@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.course.names import service_part
-from raftkit.model import KV, STORM, Clock, DiskModel, Limits
+from raftkit.model import KV, STORM, Clock, DiskModel
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.support.option_values import seeds_text
 
@@ -34,8 +34,7 @@ def next_step(options: Options, implementation: str, *, has_disk_tests: bool = F
     if options.mode.clock is Clock.REAL:  # stress has no real clock
         seeds = ["--seeds", f"1..{10 * len(options.seeds)}"]
         return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
-    limits = replace(options.limits, total_ns=Limits().total_ns)  # nor has it a total limit
-    return next_line("many seeds", ["stress", *same, *run_options(limits, options.mode), *A_WHILE])
+    return next_line("many seeds", ["stress", *same, *run_options(options.limits, options.mode), *A_WHILE])
 
 
 def _lacks_power_losses(options: Options, implementation: str) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import tempfile
 from argparse import SUPPRESS
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 from pathlib import Path
@@ -46,8 +46,6 @@ STORM_SEEDS = 4
 """With how many seeds storms run after the lab's tests, where no more are named."""
 RAFT_STORM_SEEDS = 2
 """The same for the part ``storm`` in a default run, where the aimed storms find more for their time."""
-PLANNED = pytest.StashKey[Mapping[str, int]]()
-"""The runs of each part. ``raftkit test`` knows them before pytest has collected anything."""
 FIRST_PASSED, FIRST_FAILED = "first-passed", "first-failed"
 """What the controller tells workers whose storms wait: all tests before them have passed, or one has not."""
 _PLAN = pytest.StashKey["SharedDecisions"]()

@@ -1,22 +1,24 @@
 """A run on the console: the lab's lines in suite order, then a table or the defects, and the verdict."""
 
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from zlib import crc32
 
 from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
+from raftkit.report import lab_output
 from raftkit.report.defects import Defect, defect_key, find_defects
+from raftkit.report.ending import Counts, Ending, count_texts
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.github import publish_run
-from raftkit.report.lab_output import LEGEND, ending, heading
+from raftkit.report.lab_output import LEGEND, heading
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult, can_be_debugged
 from raftkit.report.short_failure import has_cause
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
-from raftkit.report.totals import Planned, RunVerdict, Totals, UncheckedSummary, by_part, totals
+from raftkit.report.unchecked import UncheckedSummary
 from raftkit.support.text import sanitize_line
 
 # -- Log lines
@@ -46,67 +48,61 @@ def topic_style(topic: str) -> str:
 # -- The final table and the last line
 
 
-WORDS = {
-    RunVerdict.PASSED: "PASS",
-    RunVerdict.FAILED: "FAIL",
-    RunVerdict.INCONCLUSIVE: "INCONCLUSIVE",
-    RunVerdict.INTERRUPTED: "INTERRUPTED",
-    RunVerdict.INCOMPLETE: "INCOMPLETE",
-    RunVerdict.EMPTY: "NOTHING RUN",
-}
+Planned = Mapping[str, int]
+"""How many results each part has if the run does not end early."""
 
 
 def table(results: Sequence[Result], planned: Planned) -> list[str]:
     """Return a row a part, and a total when there is more than one part."""
-    parts = by_part(results, planned)
-    rows = [*parts, totals("all", results, sum(planned.values()))] if len(parts) > 1 else parts
-    width = max([len("part"), *(len(sanitize_line(shown_part(row.name))) for row in rows)])
+    rows = [
+        (
+            sanitize_line(shown_part(part)),
+            [each for each in results if each.part == part],
+            planned.get(part, 0),
+        )
+        for part in dict.fromkeys(result.part for result in results)
+    ]
+    if len(rows) > 1:
+        rows.append(("all", list(results), sum(planned.values())))
+    width = max([len("part"), *(len(name) for name, _, _ in rows)])
     header = f"{'part':<{width}}  {'passed':>9}  {'virtual s':>9}  {'real s':>7}  {'CPU s':>7}"
-    return [header, *(_row(row, width) for row in rows)]
+    return [header, *(_row(name.ljust(width), own, count) for name, own, count in rows)]
 
 
-def _row(row: Totals, width: int) -> str:
-    passed = f"{row.passed}/{row.tests + row.missing - row.not_applicable}"
+def _row(name: str, results: Sequence[Result], planned: int) -> str:
+    ending = Ending.of(results, planned)
+    counts = ending.counts
+    passed = f"{counts.passed}/{counts.made + counts.not_run - counts.not_applicable}"
     return (
-        f"{sanitize_line(shown_part(row.name)):<{width}}  {passed:>9}  {row.lab_seconds:9.1f}"
-        f"  {row.wall_seconds:7.2f}  {row.cpu_seconds:7.2f}  {verdict_word(row.verdict, row.passed)}"
+        f"{name}  {passed:>9}  {sum(each.lab_seconds for each in results):9.1f}"
+        f"  {sum(each.wall_seconds for each in results):7.2f}"
+        f"  {sum(each.cpu_seconds for each in results):7.2f}  {ending.word}"
     )
 
 
-def verdict_word(verdict: RunVerdict, passed: int) -> str:
-    """Tests that were all not applicable have not failed, but they have not passed either."""
-    return WORDS[RunVerdict.EMPTY if verdict is RunVerdict.PASSED and not passed else verdict]
-
-
 def last_line(
-    verdict: RunVerdict,
+    ending: Ending,
     results: Sequence[Result],
     implementation: str,
     seeds: str,
     wall_seconds: float,
     cpu_seconds: float = 0.0,
     missing: Collection[str] = (),
-    planned: int = 0,
 ) -> str:
     """Return the last line of a run: verdict, counts, implementation, seed, seconds.
 
     ``cpu_seconds`` is the processor time of the whole command, which includes that of the tests. Tests that
-    need the ``missing`` parts of the implementation were left out, and are not among the ``planned`` ones.
+    need the ``missing`` parts of the implementation were left out, and are not counted.
     """
-    whole = totals("all", results, planned)
-    cpu_seconds = max(cpu_seconds, whole.cpu_seconds)
-    counts = [f"{whole.passed} passed"]
-    counts += [f"{failed} failed"] if (failed := whole.failed - whole.over_limit) else []
-    excused = sum(result.is_excused for result in results)
-    counts += [f"{inconclusive} inconclusive"] if (inconclusive := whole.inconclusive + excused) else []
-    counts += [f"{whole.not_run} not run"] if whole.not_run else []
+    lab_seconds = sum(result.lab_seconds for result in results)
+    cpu_seconds = max(cpu_seconds, sum(result.cpu_seconds for result in results))
+    counts = count_texts(ending.counts.shown)
     kinds = {result.failure.kind for result in results if result.failure is not None}
     parts = " and ".join(part for kind, part in MISSING_PARTS.items() if kind in kinds or part in missing)
-    counts += [f"{whole.not_applicable - excused} not applicable"] if whole.not_applicable > excused else []
     counts += [f"not applicable: {parts}"] if parts else []
     return (
-        f"{verdict_word(verdict, whole.passed)}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
-        f"  {whole.lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {cpu_seconds:.1f} s CPU"
+        f"{ending.word}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
+        f"  {lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {cpu_seconds:.1f} s CPU"
     )
 
 
@@ -119,7 +115,6 @@ _STYLES = {
 }
 INDENT = "    "
 """Before each line of a failure."""
-_RUN_STYLES = {"PASS": "bold green", "FAIL": "bold red"}
 
 
 def _how_to_read_on(shown: ReportedResult, run: str) -> list[str]:
@@ -206,7 +201,7 @@ class Console:
         if self._headed != result.id:
             self._screen.line(heading(result.part, result.title))
         self._headed = result.id if is_last else ""
-        self._screen.line(ending(result), _STYLES.get(result.verdict, "bold red"))
+        self._screen.line(lab_output.ending(result), _STYLES.get(result.verdict, "bold red"))
         if result.verdict is Verdict.NOT_APPLICABLE and result.failure is not None:
             self._screen.line(f"    {sanitize_line(result.failure.summary)}")
         elif is_new and (in_full or self._in_full) and not is_explained_later:
@@ -247,7 +242,7 @@ class Console:
 
     def summary(
         self,
-        verdict: RunVerdict,
+        ending: Ending,
         results: Sequence[Result],
         seeds: str,
         wall_seconds: float,
@@ -267,21 +262,20 @@ class Console:
         self._screen.close()
         if not self.is_quiet and any(result.servers for result in results):
             self._screen.line(LEGEND, "dim")
-        planned = sum(self._planned.values())
         last = last_line(
-            verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing, planned
+            ending, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )
         remarks = RemarksTold(result.remarks for result in results).lines()
         unchecked = UncheckedSummary(result.not_judged for result in results).lines()
         publish_run(last, [*table(results, self._planned), *unchecked, *remarks], defects)
         if self._failures:
-            last = _in_one_row(last, self._screen.width)
-            self._print_defects(results, defects, run, [*next_step.splitlines(), last])
+            last = in_one_row(last, self._screen.width)
+            self._print_defects(results, ending.counts, defects, run, [*next_step.splitlines(), last])
         else:
             self._print_notes(results)
         for line in next_step.splitlines():
             self._screen.line(line)
-        self._screen.line(last, _RUN_STYLES.get(last.partition(" ")[0], "bold yellow"))
+        self._screen.line(last, ending.style)
 
     def _print_notes(self, results: Sequence[Result]) -> None:
         """Print the table, what was not judged, and the remarks."""
@@ -296,11 +290,11 @@ class Console:
             self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
 
     def _print_defects(
-        self, results: Sequence[Result], defects: Sequence[Defect], run: str, below: list[str]
+        self, results: Sequence[Result], counts: Counts, defects: Sequence[Defect], run: str, below: list[str]
     ) -> None:
         """Print the reports. Above them stands what may change the next step: which parts pass, and blind checks."""
         screen = self._screen
-        if len(by_part(results, self._planned)) > 1 and not self.is_quiet:
+        if len({result.part for result in results}) > 1 and not self.is_quiet:
             for line in ["", *table(results, self._planned)]:
                 screen.line(line)
         notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
@@ -314,7 +308,7 @@ class Console:
         for line in ["", *notes, ""] if notes else [""]:
             screen.line(line, "yellow")
         more = _how_to_read_on(defects[0].shown, run)
-        for line in [*closing_lines(defects, [*more, *below], screen.width, self._height), *more]:
+        for line in [*closing_lines(defects, counts, [*more, *below], screen.width, self._height), *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
 
     def _show_seed(self, seed: int) -> None:
@@ -324,7 +318,7 @@ class Console:
             self._screen.line(f"--- seed {seed}", "bold")
 
 
-def _in_one_row(line: str, width: int | None) -> str:
+def in_one_row(line: str, width: int | None) -> str:
     """Leave out the last columns of the last line, so that a terminal's last row begins with the verdict."""
     while width and len(line) > width and "  " in line:
         line = line.rpartition("  ")[0]

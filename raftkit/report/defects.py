@@ -13,7 +13,7 @@ from pathlib import PurePath
 from typing import Any
 
 from raftkit.course.names import LAB_TESTS
-from raftkit.model import NEVER_SYNCS, TOTAL_LIMIT, CodeBasis, Failure, Verdict
+from raftkit.model import NEVER_SYNCS, CodeBasis, Failure, Verdict
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause, headline, own_frames
 from raftkit.support.text import without_numbers
@@ -45,7 +45,7 @@ class Defect:
     @property
     def is_total_limit(self) -> bool:
         """Whether it is only the run's time that has ended. Other defects often use that time up."""
-        return self.shown.failure.kind == TOTAL_LIMIT
+        return self.shown.result.is_over_total_limit
 
     @property
     def is_unwritten(self) -> bool:

@@ -3,15 +3,15 @@
 It is replaced atomically, so that a reader, a kill or a full disk never meets half of one.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Any
 
 import msgspec
 
 from raftkit import __version__
 from raftkit.model import SECOND, Clock, Result
+from raftkit.report.ending import Ending
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.totals import RunVerdict, totals
 from raftkit.support.files import encode_json
 
 SCHEMA_VERSION = 1
@@ -23,32 +23,31 @@ def json_report(
     *,
     implementation: str,
     seeds: Sequence[int],
-    verdict: RunVerdict,
+    ending: Ending,
     wall_seconds: float,
-    results: Iterable[Result],
+    results: Collection[Result],
     tests: Iterable[bytes],
-    planned: int = 0,
     more: dict[str, Any] | None = None,
 ) -> bytes:
     """Return the report. ``seed`` is the first of ``seeds``; ``tests`` come from :func:`encode_test`.
 
     ``more`` has the fields that only one command writes.
     """
-    whole = totals("all", results, planned)
+    counts = ending.counts
     head = {
         **VERSIONS,
         "implementation": implementation,
         "seed": seeds[0],
         "seeds": list(seeds),
-        "verdict": verdict.value,
-        "passed": whole.passed,
-        "failed": whole.failed,
-        "inconclusive": whole.inconclusive,
-        "not_applicable": whole.not_applicable,
-        "not_run": whole.not_run,
-        "lab_seconds": whole.lab_seconds,
+        **ending.as_json(),
+        # Programs rely on how these four are summed, which differs from `counts`.
+        "passed": counts.passed,
+        "failed": counts.failed + counts.over_limit,
+        "inconclusive": counts.inconclusive,
+        "not_applicable": counts.not_applicable + counts.excused,
+        "lab_seconds": sum(result.lab_ns for result in results) / SECOND,
         "wall_seconds": round(wall_seconds, 6),
-        "cpu_seconds": round(whole.cpu_seconds, 6),
+        "cpu_seconds": round(sum(result.cpu_seconds for result in results), 6),
     }
     body = b",\n".join(tests)
     return encode_json(head | (more or {}))[:-2] + b',\n  "tests": [\n' + body + b"\n  ]\n}\n"

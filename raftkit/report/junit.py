@@ -1,12 +1,20 @@
-"""Writes JUnit XML for batches and for gradings. For ``raftkit test``, pytest writes it."""
+"""Writes JUnit XML for the commands that run tests, and for gradings."""
 
+import platform
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime, timedelta
 from typing import Literal
 from xml.etree import ElementTree as xml
 
+from raftkit.model import Verdict
+from raftkit.model.exit_codes import Exit
+from raftkit.report.ending import Ending, count_texts
+from raftkit.report.failure_layout import failure_text
+from raftkit.report.reported_result import ReportedResult
 from raftkit.support.text import sanitize_line, sanitize_lines
+from raftkit.support.workflow_commands import escape_commands
 
 _NO_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 """What XML cannot hold in any form."""
@@ -31,10 +39,60 @@ class JunitCase:
     outcome: JunitOutcome | None
 
 
-def junit_xml(title: str, cases: Sequence[JunitCase], note: str = "") -> bytes:
-    """Return a report with one test suite. All texts may be untrusted."""
+NOT_RUN = JunitOutcome("skipped", "not run: the command ended before this test")
+
+
+def junit_outcome(record: ReportedResult) -> JunitOutcome | None:
+    """Return how a result appears in a report."""
+    result = record.result
+    if result.verdict is Verdict.PASSED:
+        return None
+    if result.verdict in (Verdict.NOT_RUN, Verdict.NOT_APPLICABLE):
+        return JunitOutcome("skipped", result.reason)
+    # With `--junit /dev/stdout`, what the lab has printed reaches the job's log.
+    text = escape_commands(failure_text(record))
+    return JunitOutcome("error" if result.verdict.is_inconclusive else "failure", result.reason, text)
+
+
+def command_junit_xml(title: str, cases: Sequence[JunitCase], ending: Ending, seconds: float) -> bytes:
+    """Return the report of a command that has taken so many seconds.
+
+    CI systems read only the cases. So if none of them shows that the command has not passed, as after Ctrl-C, one
+    more case says so.
+    """
+    is_red = any(case.outcome and case.outcome.tag != "skipped" for case in cases)
+    if ending.exit_code is not Exit.PASSED and not is_red:
+        message = f"{ending.word}: {', '.join(count_texts(ending.counts.shown))}"
+        text = escape_commands(ending.refusal or "\n".join(ending.troubles))
+        outcome = JunitOutcome("error", message, text)
+        cases = [*cases, JunitCase(classname="raftkit", name="the whole run", seconds=0, outcome=outcome)]
+    began = datetime.now().astimezone() - timedelta(seconds=seconds)
+    return junit_xml(
+        title,
+        cases,
+        f"verdict: {ending.verdict}",
+        attributes={"time": f"{seconds:.3f}", "timestamp": began.isoformat(), "hostname": platform.node()},
+        properties={"verdict": ending.verdict, **ending.counts.shown},
+    )
+
+
+def junit_xml(
+    title: str,
+    cases: Sequence[JunitCase],
+    note: str = "",
+    *,
+    attributes: Mapping[str, str] | None = None,
+    properties: Mapping[str, object] | None = None,
+) -> bytes:
+    """Return a report with one test suite. Its title, its cases and the note may be untrusted."""
     root = xml.Element("testsuites")
     suite = xml.SubElement(root, "testsuite", name=_text(sanitize_line(title)), tests=str(len(cases)))
+    suite.set("time", f"{sum(case.seconds for case in cases):.3f}")
+    suite.attrib.update(attributes or {})
+    if properties:
+        listed = xml.SubElement(suite, "properties")
+        for name, value in properties.items():
+            xml.SubElement(listed, "property", name=name, value=str(value))
     for case in cases:
         element = xml.SubElement(
             suite,

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from raftkit.course.names import rename_tests
 from raftkit.report.defects import Defect
+from raftkit.report.ending import Counts
 from raftkit.report.folding import fit
 from raftkit.report.log_view import cells
 from raftkit.report.short_failure import (
@@ -65,6 +66,7 @@ def defect_report(defect: Defect, width: int | None, detail: Detail) -> list[str
 
 def closing_lines(
     defects: Sequence[Defect],
+    counts: Counts,
     below: Sequence[str],
     width: int | None = None,
     height: int | None = None,
@@ -79,7 +81,7 @@ def closing_lines(
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
 
     def last(detail: Detail, listed: int) -> list[str]:
-        return [*_overview(defects, listed, width), *report(defects[0], width, detail)]
+        return [*_overview(defects, counts, listed, width), *report(defects[0], width, detail)]
 
     return [*lines, *shrunk(last, width, rows)]
 
@@ -103,27 +105,30 @@ def count_rows(lines: Sequence[str], width: int) -> int:
     return sum(max(1, -(-cells.width(row) // width)) for row in rows)
 
 
-def _overview(defects: Sequence[Defect], most: int, width: int) -> Iterator[str]:
+def _counts_text(defects: Sequence[Defect], counts: Counts) -> str:
+    """Return ``2 defects, 8 failed tests``, with the numbers of the last line."""
+    found = sum(not (defect.is_inconclusive or defect.is_total_limit) for defect in defects)
+    results = (each.result for defect in defects for each in (*defect.records, *defect.likely))
+    tests = {result.id for result in results if result.verdict.is_failure}
+    unit = (
+        "failed test" if len(tests) == counts.failed else "failed run"
+    )  # a test can fail with several seeds
+    text = f"{pluralize(found, 'defect')}, {pluralize(counts.failed, unit)}" if found else "no defect found"
+    if inconclusive := counts.shown["inconclusive"]:
+        text += f", {inconclusive:,} inconclusive"
+    if counts.over_limit or any(defect.is_total_limit for defect in defects):
+        text += "; the run reached its total limit"
+    return text
+
+
+def _overview(defects: Sequence[Defect], counts: Counts, most: int, width: int) -> Iterator[str]:
     """The counts, and a list of at most so many rows. A single defect needs no list."""
-    counted = [defect for defect in defects if not defect.is_total_limit]
-    verdicts = {
-        (each.result.id, each.result.verdict) for one in counted for each in (*one.records, *one.likely)
-    }
-    failed = {test for test, verdict in verdicts if verdict.is_failure}
-    others = len({test for test, _ in verdicts} - failed)
-    found = sum(not defect.is_inconclusive for defect in counted)
-    counts = (
-        f"{pluralize(found, 'defect')}, {pluralize(len(failed), 'failed test')}"
-        if found
-        else "no defect found"
-    )
-    counts += f", {others} inconclusive" if others else ""
-    counts += "; the run reached its total limit" if len(counted) < len(defects) else ""
+    text = _counts_text(defects, counts)
     if len(defects) == 1:
         code = defects[0].shown.failure.code
-        yield shorten(f"{counts}: {headline(defects[0].shown)}", width) if code and code.headline else counts
+        yield shorten(f"{text}: {headline(defects[0].shown)}", width) if code and code.headline else text
         return
-    yield counts
+    yield text
     listed = defects if len(defects) <= most else defects[: most - 1]
     yield from _table(listed, width)
     if len(listed) < len(defects):

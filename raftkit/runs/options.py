@@ -33,7 +33,7 @@ RUN_OPTIONS = {
     "synced can be lost. With posix, it loses power on a file system that guarantees even less: for "
     "example, a new file can vanish unless its folder was synced.",
     "--schedule": "The version of raftkit's scheduler. A seed repeats a run only with the same version, so use "
-    "1, 2 or 3 for a seed that you found with an older raftkit.",
+    "a lower one for a seed that you found with an older raftkit.",
     "--check-determinism": "Run every test twice with the same seed, and check that all events are the same.",
 }
 

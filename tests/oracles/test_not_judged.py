@@ -9,7 +9,7 @@ from history import History
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
-from raftkit.report.totals import MOST_TOLD, UncheckedSummary
+from raftkit.report.unchecked import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir

@@ -9,12 +9,12 @@ import pytest
 from raftkit.model import Code, CodeBasis, Explanation, Failure, NotJudged, Result, SourceLine, Verdict
 from raftkit.report.console import Console
 from raftkit.report.defects import find_defects
+from raftkit.report.ending import Ending
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.folding import fit
 from raftkit.report.log_view import cells
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import short_report
-from raftkit.report.totals import RunVerdict
 
 UNKNOWN = Explanation(source="", rule="")
 
@@ -63,7 +63,8 @@ def printed(records: list[ReportedResult], width: int | None = 80, height: int |
     console = Console(screen, implementation="src/raft1", seeds=[1], quiet=False, height=height)
     for record in records:
         console.result(record)
-    console.summary(RunVerdict.FAILED, [record.result for record in records], "seed 1", 1.0)
+    results = [record.result for record in records]
+    console.summary(Ending.of(results), results, "seed 1", 1.0)
     return screen.rows
 
 
@@ -243,7 +244,7 @@ def test_no_line_says_pass_if_no_test_was_applicable(other: Verdict, word: str) 
     ]
     screen = Terminal(None)
     Console(screen, implementation="x", seeds=[1], quiet=False).summary(
-        RunVerdict.PASSED, results, "seed 1", 1.0
+        Ending.of(results), results, "seed 1", 1.0
     )
     assert screen.rows[-1].startswith(f"{word}  ")
     assert screen.rows[-3].endswith(f"  {word}")
@@ -252,7 +253,7 @@ def test_no_line_says_pass_if_no_test_was_applicable(other: Verdict, word: str) 
 def test_the_total_limit_is_no_defect_and_comes_last() -> None:
     limit = failed("TestB2B", "TotalLimit", Verdict.TIMED_OUT, explanation=None)
     rows = printed([limit, failed("TestC2C", code=code(9))])
-    assert "1 defect, 1 failed test; the run reached its total limit" in rows
+    assert "1 defect, 2 failed tests; the run reached its total limit" in rows
     assert "limit 2" in rows
     assert "no defect found; the run reached its total limit" in printed([limit])
 

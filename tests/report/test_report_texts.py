@@ -19,12 +19,12 @@ from raftkit.model import (
     Verdict,
 )
 from raftkit.report.console import Console, log_line, topic_style
+from raftkit.report.ending import Ending, RunVerdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.log_view import events_to_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult, repeat_command
-from raftkit.report.totals import RunVerdict, totals
 from raftkit.trace import RpcAnswered, RpcReplied, RpcSent
 
 GOLDEN = Path(__file__).parent / "golden"
@@ -144,7 +144,7 @@ def test_a_run_on_the_console(quiet: bool) -> None:
     ]
     for each in results:
         console.result(record(each))
-    console.summary(RunVerdict.FAILED, results, "seed 7", 1.25)
+    console.summary(Ending.of(results), results, "seed 7", 1.25)
 
     expect("quiet" if quiet else "console", "\n".join(screen.lines) + "\n")
 
@@ -178,14 +178,16 @@ def test_quiet_shows_remarks() -> None:
     remark = Remark(kind="Habit", summary="a habit", expected="e", observed="o", advice="a", at_ns=1)
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=True)
-    console.summary(RunVerdict.PASSED, [result(remarks=(remark,))], "seed 7", 1.25)
+    console.summary(Ending.of([result()]), [result(remarks=(remark,))], "seed 7", 1.25)
     assert (screen.lines[0], screen.lines[-1][:4]) == ("remark: a habit", "PASS")
 
 
 def test_what_a_run_left_out_stands_above_its_last_line() -> None:
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=False)
-    console.summary(RunVerdict.PASSED, [result()], "seed 7", 1.25, "storms were not run: raftkit test storm")
+    console.summary(
+        Ending.of([result()]), [result()], "seed 7", 1.25, "storms were not run: raftkit test storm"
+    )
     *_, note, last = screen.lines
     assert (note, last[:14]) == ("storms were not run: raftkit test storm", "PASS  1 passed")
 
@@ -212,10 +214,10 @@ def test_what_was_not_run_counts_against_a_run_and_what_could_not_be_judged_does
     passed, not_run = result(), result(verdict=Verdict.NOT_RUN)
     vacuous, ours = result(verdict=Verdict.VACUOUS), result(verdict=Verdict.ERROR)
 
-    assert totals("all", [passed]).verdict is RunVerdict.PASSED
-    assert totals("all", [passed, not_run, ours]).verdict is RunVerdict.FAILED
-    assert totals("all", [passed, vacuous]).verdict is RunVerdict.INCONCLUSIVE
-    assert totals("all", []).verdict is RunVerdict.EMPTY
+    assert Ending.of([passed]).verdict is RunVerdict.PASSED
+    assert Ending.of([passed, not_run, ours]).verdict is RunVerdict.FAILED
+    assert Ending.of([passed, vacuous]).verdict is RunVerdict.INCONCLUSIVE
+    assert Ending.of([]).verdict is RunVerdict.EMPTY
 
 
 def test_a_log_line_has_fixed_columns_and_a_topic_its_colour() -> None:

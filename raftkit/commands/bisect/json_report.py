@@ -20,7 +20,8 @@ def bisect_report(bisect: Bisect) -> dict[str, Any]:
         "seeds": str(bisect.progress.spec.seeds),
         "verdict": bisect.verdict.value,
         "folder": str(bisect.progress.folder),
-        **bisect.progress.not_run_fields(),
+        "not_run": bisect.progress.ending.counts.not_run,
+        "tests_not_run": bisect.progress.tests_not_run,
         "all": _test(found.all),
         "tests": [{"test": name} | _test(test) for name, test in found.tests.items()],
         "kinds": [

@@ -5,10 +5,10 @@ from dataclasses import dataclass
 
 from raftkit.commands.bisect.compare import Comparison, KindComparison, VersionChange
 from raftkit.model import Blame
-from raftkit.report.totals import RunVerdict
+from raftkit.report.ending import RunVerdict
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.planner import Chunk
+from raftkit.runs.batch.planner import Chunk, PlannedRun
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.past.text import blame_in
 
@@ -31,7 +31,7 @@ class Bisect:
         if self.neighbours and progress.planner.is_complete and not progress.was_interrupted:
             chunks = list(self._neighbourhoods())
             if chunks:
-                progress.planner.extra = sum(len(chunk.cases) for chunk in chunks)
+                progress.planner.extra = sum(map(len, chunks))
                 loop.run(chunks)
 
     def _neighbourhoods(self) -> Iterator[Chunk]:
@@ -42,7 +42,7 @@ class Bisect:
             result = compared.tests[test.name]
             for _, seed in sorted([*result.fixed, *result.still])[:MOST_SEEDS]:
                 for which in (0, 1):
-                    yield Chunk(which, place, tuple((seed, salt) for salt in salts))
+                    yield [PlannedRun(which, place, seed, salt) for salt in salts]
 
     def compared(self) -> Comparison:
         """Compare, from the journal."""
@@ -65,4 +65,6 @@ class Bisect:
             return RunVerdict.FAILED
         if any(test.broke and not (test.fixed or test.still) for test in found.tests.values()):
             return RunVerdict.FAILED
-        return RunVerdict.INCONCLUSIVE if found.all.open or self.progress.troubles else RunVerdict.PASSED
+        return (
+            RunVerdict.INCONCLUSIVE if found.all.open or self.progress.ending.troubles else RunVerdict.PASSED
+        )

@@ -12,6 +12,7 @@ from raftkit.commands.stress.worker import StressWorker
 from raftkit.contract import locate
 from raftkit.model import Limits
 from raftkit.model.exit_codes import Exit
+from raftkit.report.ending import EXITS
 from raftkit.report.terminal import print_error, say
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.runs.batch.batch_folder import begin, lock_run, run_folder
@@ -26,6 +27,7 @@ from raftkit.runs.batch.source_changes import are_same
 from raftkit.runs.batch.spec import BatchError, BatchSpec
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.task import BatchTask, TaskFiles
+from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.shown_build import make_first_build
 from raftkit.suite import Test
 from raftkit.support.files import check_writable
@@ -55,14 +57,20 @@ def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
         BatchLoop(progress, pool, TaskFiles.of(progress.spec), [view], StopCondition()) as loop,
     ):
         compared.run(loop)
+    if progress.refusal:
+        raise BatchError(progress.refusal)
     if not progress.was_interrupted:
         blamed = [kind.folder for kind in compared.compared().kinds.values() if compared.blame(kind)]
         with after_verdict(SEARCH_FOR_CAUSES, progress.warn):
             watch_folders(progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores()))
     if options.json:
-        JsonSummary(options.json, progress, lambda: bisect_report(compared)).finish(progress)
+        progress.reports.add(options.json, JsonSummary(lambda: bisect_report(compared)).content)
+    progress.reports.add(
+        progress.folder / RUN_FILE, lambda: progress.run_report(verdict=compared.verdict), is_asked_for=False
+    )
+    progress.reports.write()
     say(bisect_ending(compared))
-    return loop.exit_code(compared.verdict)
+    return EXITS[compared.verdict]
 
 
 def _plan(

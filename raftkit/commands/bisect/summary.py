@@ -12,10 +12,11 @@ from raftkit.commands.bisect.compare import (
     VersionChange,
 )
 from raftkit.commands.bisect.run import Bisect
-from raftkit.report.totals import RunVerdict
+from raftkit.report.ending import RunVerdict
 from raftkit.runs.batch.counts import Line, rate_text
+from raftkit.runs.batch.run_folder import repeat_test
 from raftkit.runs.batch.statistics import Interval, percent
-from raftkit.runs.batch.summary import failure_title, last_lines, repeat_command
+from raftkit.runs.batch.summary import failure_title, last_lines
 from raftkit.support.option_values import seeds_text
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
@@ -79,7 +80,9 @@ def _kind(bisect: Bisect, kind: KindComparison) -> Iterator[Line]:
     version = 1 if after else 0
     case = kind.first[version]
     if case is not None:
-        yield f"      repeat   {repeat_command(bisect.progress, *case, version)}", ""
+        spec, (test, seed) = bisect.progress.spec, case
+        repeat = repeat_test(spec.test(test), spec.versions[version], seed, spec.limits, spec.mode)
+        yield f"      repeat   {repeat}", ""
 
 
 def _word(before: int, after: int) -> str:

@@ -9,7 +9,6 @@ from raftkit.report.console import Console, ProgressLine
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import open_screen
-from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.defects import for_screen, reported_run
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_view import output_lines
@@ -61,9 +60,9 @@ class OneSeedView(View):
         for record in records:
             self._console.explained(record, in_full=not record.trace)
         steps = [text for text, _ in left_lines(progress)]
-        steps += [next_step] if progress.tally.all.passed else []
+        steps += [next_step] if next_step else []
         self._console.summary(
-            progress.verdict,
+            progress.ending,
             [record.result for record in records],
             progress.spec.seeds_text,
             command_seconds(),
@@ -81,7 +80,8 @@ class JsonFile(ResultFile):
     """The file of ``--json``: every run, as ``raftkit test`` reports it. It is also written while tests run."""
 
     def __init__(self, path: Path, progress: RunProgress) -> None:
-        super().__init__(path, progress)
+        self._path = path
+        self._progress = progress
         self._runs: dict[tuple[int, int], tuple[Result, bytes]] = {}
         self._written = progress.seconds
 
@@ -90,24 +90,25 @@ class JsonFile(ResultFile):
         record = reported_run(progress.folder, progress.spec, entry)
         self._runs[progress.planner.position(entry.test, entry.seed)] = record.result, encode_test(record)
         if (
-            progress.seconds - self._written > WRITE_SECONDS
+            progress.is_under_way
+            and progress.seconds - self._written > WRITE_SECONDS
             and not (file := AtomicFile(self._path)).is_special
         ):
             with suppress(OSError):  # the last write reports it
-                file.write(self.content(RunVerdict.INCOMPLETE))
+                file.write(self.content())
             self._written = progress.seconds
 
-    def content(self, verdict: RunVerdict | None = None) -> bytes:
+    def content(self) -> bytes:
         progress, runs = self._progress, [self._runs[key] for key in sorted(self._runs)]
         return json_report(
             implementation=progress.spec.versions[0].named,
             seeds=sorted({seed for seed, _ in self._runs}) or [progress.spec.seeds.at(0)],
-            verdict=verdict or progress.verdict,
+            ending=progress.ending,
             wall_seconds=progress.seconds,
             results=[result for result, _ in runs],
             tests=[encoded for _, encoded in runs],
             more={
-                **progress.not_run_fields(),
+                "tests_not_run": progress.tests_not_run,
                 "folder": str(progress.folder),
                 "groups": [group_report(progress, each) for each in progress.tally.groups],
             },

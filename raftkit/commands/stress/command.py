@@ -29,7 +29,7 @@ from raftkit.runs.batch.session import (
     BatchCommand,
 )
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
-from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests
+from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests, selection_of
 from raftkit.runs.batch.task import BatchTask, TaskWorker
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.runs.past.history import SavedRun
@@ -76,6 +76,7 @@ class StressCommand(BatchCommand):
             keep=options.keep or "few",
             in_turn=options.in_turn,
             mode=options.mode,
+            selection=tuple(selection_of(tests)) if self.chaos is None else None,
         )
 
     def worker(self, spec: BatchSpec) -> Callable[..., TaskWorker[BatchTask]]:
@@ -85,7 +86,7 @@ class StressCommand(BatchCommand):
         return first_lines(progress, jobs)
 
     def json_file(self, path: Path, progress: RunProgress) -> ResultFile:
-        return JsonSummary(path, progress, lambda: stress_report(progress))
+        return JsonSummary(lambda: stress_report(progress))
 
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
         watch_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)

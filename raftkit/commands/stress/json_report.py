@@ -15,11 +15,11 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         **VERSIONS,
         "implementation": progress.spec.versions[0].named,
         "seeds": str(progress.spec.seeds),
-        "verdict": progress.verdict.value,
+        **progress.ending.as_json(),
         "confidence": CONFIDENCE,
         "wall_seconds": round(progress.seconds, 3),
         "folder": str(progress.folder),
-        **progress.not_run_fields(),
+        "tests_not_run": progress.tests_not_run,
         "all": _count(progress.tally.all),
         "tests": [{"test": name} | _count(count) for name, count in progress.tally.tests.items()],
         "groups": [group_report(progress, group) for group in progress.tally.groups],
@@ -30,7 +30,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
 
 def _count(count: RunCount) -> dict[str, Any]:
     return {
-        "runs": count.done,
+        "runs": count.made,
         "passed": count.passed,
         "failed": count.failed,
         "vacuous": count.vacuous,

@@ -1,20 +1,17 @@
 """The command that tests harder, after ``raftkit stress`` or ``raftkit chaos`` has passed."""
 
-from collections import defaultdict
-from contextlib import suppress
 from dataclasses import replace
 
 from raftkit.contract import edition_of, locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
-from raftkit.model import DISK, DiskModel
+from raftkit.model import DISK, DiskModel, Limits
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.runner.left_out import can_seek_races
 from raftkit.runs.batch.offered_parts import lacks_power_losses
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.subjects import selection_of
 from raftkit.runs.options import run_options
-from raftkit.runs.past.test_names import run_names
-from raftkit.suite import find_tests, suites_dir
 
 LEAST_SEEDS = 100
 """After 3 seeds, "ten times as many" would still miss most bugs that show in one run of 50."""
@@ -40,21 +37,14 @@ def next_step(spec: BatchSpec, runs: int) -> str:
         if Ability.INLINE in can and not is_restricted and not mode.isolate and mode.clock_factor == 1:
             return next_line("a fault at each message", ["explore", *impl])
         return next_line("more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
-    names = _names(spec.tests)
+    names = selection_of(spec.tests)
     if any(test.part == DISK for test in spec.tests) and lacks_power_losses(version.spec, mode):
         with_power = run_options(spec.limits, replace(mode, disk=DiskModel.POWER))
         return next_line("power losses", ["stress", *names, *impl, *with_power, *A_WHILE])
     if any(test.part == last_part for test in spec.tests):
-        return next_line("random faults", ["chaos", *same, *A_WHILE])
+        limits = replace(spec.limits, total_ns=Limits().total_ns)  # chaos has no such option
+        return next_line("random faults", ["chaos", *impl, *run_options(limits, mode), *A_WHILE])
     if can_seek_races(location, mode) and not mode.race:
         with_races = run_options(spec.limits, replace(mode, race=True))
         return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])
     return next_line("more seeds", ["stress", *names, *same, *more_seeds])
-
-
-def _names(tests: tuple[PlannedTest, ...]) -> list[str]:
-    sizes: dict[str, int] = defaultdict(int)
-    for suite in {test.suite for test in tests}:
-        with suppress(RaftkitError):  # the file has changed meanwhile: its tests are then named one by one
-            sizes[suite] = len(find_tests([suite], suites_dir=suites_dir()))
-    return run_names(((test.suite, test.id) for test in tests), sizes)

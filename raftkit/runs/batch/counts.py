@@ -71,8 +71,9 @@ class RunCount:
         return self.passed + self.failed + self.vacuous + self.errors + self.not_applicable + self.not_run
 
     @property
-    def has_run(self) -> bool:
-        return self.done > self.not_run
+    def made(self) -> int:
+        """All runs but those behind the total limit."""
+        return self.done - self.not_run
 
     @property
     def rate(self) -> Interval:
@@ -81,11 +82,11 @@ class RunCount:
 
     @property
     def mean_lab_seconds(self) -> float:
-        return self.lab_ns / 1e9 / self.done if self.done else 0.0
+        return self.lab_ns / 1e9 / self.made if self.made else 0.0
 
     @property
     def mean_cpu_seconds(self) -> float:
-        return self.cpu_seconds / self.done if self.done else 0.0
+        return self.cpu_seconds / self.made if self.made else 0.0
 
 
 def counts_table(found: Iterable[tuple[str, RunCount]], width: int | None = None) -> list[Line]:
@@ -112,7 +113,7 @@ def _rows(counts: list[tuple[str, RunCount]], *, with_times: bool) -> Iterator[L
         open_cells = f"{format_count(count.vacuous):>9}{format_count(count.errors):>8}" if has_open else ""
         times = f"{count.mean_lab_seconds:>16.1f}{count.slowest_ns / 1e9:>9.1f}" if with_times else ""
         text = (
-            f"{sanitize_line(name):<{width}}{format_count(count.done):>9}{format_count(count.failed):>8}{open_cells}"
+            f"{sanitize_line(name):<{width}}{format_count(count.made):>9}{format_count(count.failed):>8}{open_cells}"
             f"{times}   {rate_text(count.rate, gap='  ')}"
         )
         yield text, "red" if count.failed else ""

@@ -22,21 +22,23 @@ def reported_run(folder: Path, spec: BatchSpec, entry: Entry) -> ReportedResult:
     """Return a run of the batch in a folder, as reports take it."""
     test = spec.test(entry.test)
     own = folder / entry.folder if entry.folder and (folder / entry.folder).is_dir() else None
-    result = entry.result or _stored_result(entry, test, own)
+    result = stored_result(entry, test, own)
     is_explained = result.failure is not None and has_cause(result.failure)
     return ReportedResult(
         result=result,
         trace=relative_path(str(own / TRACE_FILE)) if own and (own / TRACE_FILE).exists() else "",
         folder=entry.folder if own else "",
         implementation=spec.versions[0].spec,
-        repeat=repeat_run(spec, test, spec.versions[0], entry.seed),
+        repeat=repeat_run(spec, entry),
         files=saved_files(own) if own else (),
         group=entry.broke.key if entry.broke and not is_explained else (),
     )
 
 
-def _stored_result(entry: Entry, test: PlannedTest, folder: Path | None) -> Result:
-    """Of a failure without a folder, only the signature is left."""
+def stored_result(entry: Entry, test: PlannedTest, folder: Path | None = None) -> Result:
+    """Return the result of a run in a journal. Of a failure without a folder, only the signature may be left."""
+    if entry.result:
+        return entry.result
     failure = failure_in(folder) if folder else None
     if failure is None and entry.broke:
         failure = Failure(kind=entry.broke.kind, summary=entry.broke.summary)
@@ -48,6 +50,8 @@ def _stored_result(entry: Entry, test: PlannedTest, folder: Path | None) -> Resu
         seed=entry.seed,
         reason=failure.summary if failure else entry.verdict.replace("_", " "),
         failure=failure,
+        lab_ns=entry.lab_ns,
+        slow_ns=entry.slow_ns,
     )
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from raftkit.model import Verdict
 from raftkit.report.remarks import RemarksTold
-from raftkit.report.totals import UncheckedSummary
+from raftkit.report.unchecked import UncheckedSummary
 from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry

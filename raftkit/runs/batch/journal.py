@@ -11,7 +11,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
-from raftkit.model import SECOND, NotJudged, Remark, Result, Verdict
+from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, Verdict
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.spec import BatchSpec
 
@@ -29,6 +29,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         test: The test's name in this batch.
         version: Which implementation, where there are several.
         salt: Which neighbour of the seed; 0 for the seed itself.
+        slow_ns: As in ``Result``.
         memory_mb: The size of the runner child after the run, in MiB.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
@@ -43,6 +44,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     version: int = 0
     salt: int = 0
     lab_ns: int = 0
+    slow_ns: int = 0
     wall_seconds: float = 0.0
     cpu_seconds: float = 0.0
     memory_mb: int = 0
@@ -66,6 +68,11 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     def has_failed(self) -> bool:
         """Whether the implementation broke something."""
         return self.verdict.is_failure and self.verdict is not Verdict.NOT_RUN
+
+    @property
+    def is_over_total_limit(self) -> bool:
+        """Whether its verdict comes from the limit on all tests together, and not from the test itself."""
+        return self.verdict is Verdict.NOT_RUN or (self.broke is not None and self.broke.kind == TOTAL_LIMIT)
 
     @property
     def lacks_cause(self) -> bool:

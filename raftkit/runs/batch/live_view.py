@@ -13,12 +13,12 @@ from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import View
+from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.summary import (
     failure_title,
     first_test,
     progress_text,
     publish_batch,
-    repeat_command,
     summary_lines,
 )
 from raftkit.support.text import format_count, format_duration, sanitize_line, sanitize_lines, shorten
@@ -108,7 +108,7 @@ class _TableView(View):
             group, entry = progress.news.pop(0)
             style = "yellow" if group.verdict.is_inconclusive else "red"
             self.line(failure_title(entry.broke or group.broke), style)
-            self.line(f"    {repeat_command(progress, entry.test, entry.seed, entry.version)}", "dim")
+            self.line(f"    {repeat_run(progress.spec, entry)}", "dim")
 
     def summary(self, progress: RunProgress, next_step: str) -> None:
         publish_batch(progress)

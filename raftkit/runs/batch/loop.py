@@ -8,9 +8,7 @@ from typing import Self
 
 from raftkit.errors import MachineFault
 from raftkit.model import MACHINE_FAULT
-from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import is_silenced
-from raftkit.report.totals import EXITS, RunVerdict
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runs.batch.cores_and_signals import defer_interrupt
 from raftkit.runs.batch.dask import ClusterError
@@ -23,7 +21,6 @@ from raftkit.runs.batch.reporters import BatchReporter
 from raftkit.runs.batch.result_writer import record_run
 from raftkit.runs.batch.run_folder import case_folder, remove_run_folder
 from raftkit.runs.batch.source_changes import changed_files
-from raftkit.runs.batch.spec import BatchError
 from raftkit.runs.batch.task import BatchTask, TaskFiles
 from raftkit.runs.batch.total_limit import in_test_order
 from raftkit.support.machine_faults import fault_of
@@ -34,11 +31,7 @@ WRITE_SECONDS = 5.0
 
 
 class BatchLoop:
-    """Makes the missing runs of a batch on a pool.
-
-    Attributes:
-        trouble: The error of raftkit or of the machine that ended the loop; empty if there was none.
-    """
+    """Makes the missing runs of a batch on a pool."""
 
     def __init__(
         self,
@@ -58,13 +51,15 @@ class BatchLoop:
         self._first_result_at: float | None = None
         self._next_show = SHOW_SECONDS
         self._next_write = 0.0
-        self.trouble = ""
+        self._has_machine_fault = False
 
     def __enter__(self) -> Self:
+        self._progress.is_under_way = True
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *details: object) -> bool:
         """Close the pool, and remove the folders of runs that were cut off. Ctrl-C ends only the loop."""
+        self._progress.is_under_way = False
         try:
             self._pool.close()
             while self._unrecorded:
@@ -76,11 +71,7 @@ class BatchLoop:
         return kind is KeyboardInterrupt
 
     def run(self, chunks: Iterable[Chunk] | None = None) -> None:
-        """Make these runs, by default all that are missing, unless the stop condition or an interrupt comes first.
-
-        Raises:
-            BatchError: The implementation cannot be loaded.
-        """
+        """Make these runs, by default all that are missing, unless the stop condition or an interrupt comes first."""
         if chunks is None:
             chunks = self._progress.planner.chunks(self._progress.cpu_seconds)
         with defer_interrupt(self._progress.interrupt):
@@ -89,36 +80,31 @@ class BatchLoop:
             except RunCancelled:
                 pass
             except (OSError, ClusterError, MachineFault) as error:
-                self.trouble = str(fault_of(error) or error)
-                self._progress.troubles.append(f"error: {self.trouble}")
+                self._progress.troubles.append(f"error: {fault_of(error) or error}")
             self._write()
             self._show()
-
-    def exit_code(self, verdict: RunVerdict) -> Exit:
-        """An error of the machine goes before the failures that were found until then."""
-        return Exit.FAULT if self.trouble else EXITS[verdict]
 
     def _tasks(self, chunks: Iterable[Chunk]) -> Iterator[BatchTask]:
         spec = self._progress.spec
         for chunk in chunks:
-            test = spec.tests[chunk.test]
-            for seed, salt in chunk.cases:
+            for run in chunk:
+                test = spec.tests[run.test]
                 folder = os.path.join(
-                    self._progress.folder, case_folder(test.name, seed, salt, chunk.version)
+                    self._progress.folder, case_folder(test.name, run.seed, run.salt, run.version)
                 )
                 self._unrecorded.add(folder)
                 yield BatchTask(
-                    implementation=spec.versions[chunk.version].spec,
-                    version=chunk.version,
+                    implementation=spec.versions[run.version].spec,
+                    version=run.version,
                     test=test,
-                    seed=seed,
-                    salt=salt,
+                    seed=run.seed,
+                    salt=run.salt,
                     limits=spec.limits,
                     mode=spec.mode,
                     folder=folder,
                     keep=spec.keep,
                     sources=self._files,
-                    chunk_size=len(chunk.cases),
+                    chunk_size=len(chunk),
                 )
 
     def _record(self, tasks: Iterable[BatchTask]) -> None:
@@ -128,9 +114,10 @@ class BatchLoop:
             closing(self._pool.outcomes(tasks, self._poll)) as outcomes,
         ):
             earlier = earlier_runs(progress.folder, spec)
-            for outcome in in_test_order(outcomes, spec, earlier) if spec.is_gotest else outcomes:
+            for outcome in in_test_order(outcomes, spec, earlier) if spec.has_total_limit else outcomes:
                 if outcome.refused:
-                    raise BatchError(outcome.refused)
+                    progress.refusal = outcome.refused
+                    return
                 if outcome.is_lost and outcome.task.salt:
                     continue  # a neighbour only adds to a rate
                 entry = record_run(journal, spec, outcome)
@@ -141,7 +128,7 @@ class BatchLoop:
                 if self._first_result_at is None:
                     self._first_result_at = progress.seconds
                 if entry.broke is not None and entry.broke.kind == MACHINE_FAULT:
-                    self.trouble = entry.broke.summary  # further runs would end in the same way
+                    self._has_machine_fault = True  # further runs would end in the same way
 
     def _poll(self) -> bool:
         """Update the view when that is due, and return whether the pool must begin no further run.
@@ -163,13 +150,15 @@ class BatchLoop:
         until, first = self._until, self._first_result_at
         has_failed = until.failure and any(tally.all.failed for tally in progress.tallies)
         is_late = until.seconds is not None and until.seconds <= (0.0 if first is None else now - first)
-        progress.is_stopping = has_failed or is_late or bool(progress.troubles or self.trouble)
-        if progress.is_stopping and progress.spec.is_gotest:
-            raise RunCancelled  # a test in real time may take minutes
+        cannot_pass = has_failed or bool(progress.troubles) or self._has_machine_fault
+        progress.is_stopping = cannot_pass or is_late
+        # A test in real time may take minutes. Before a pass it must end all the same: it may be the one that hangs.
+        if cannot_pass and progress.spec.is_gotest:
+            raise RunCancelled
         return progress.is_stopping
 
     def _write(self) -> None:
-        self._progress.write_run(RunVerdict.INCOMPLETE)
+        self._progress.write_run()
         spec = self._progress.spec
         if spec.is_gotest or self._progress.troubles:  # gotest has built its program, so the user may edit
             return

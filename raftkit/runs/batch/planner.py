@@ -1,12 +1,13 @@
 """Puts the missing runs in order, and cuts them into chunks.
 
-All tests advance together and begin with small chunks, so that each test has run after a few seconds. A Dask worker
-gets a whole chunk at once, so a chunk is large enough to hide the cost of sending it, and small enough to share out.
+All tests run with one seed before the next begins, because the total limit lets a result wait for the earlier tests
+of its seed. A Dask worker gets a whole chunk at once, so a chunk is large enough to hide the cost of sending it, and
+small enough to share out.
 """
 
 from collections.abc import Callable, Iterator
 from heapq import merge
-from itertools import chain, islice
+from itertools import chain, repeat
 from typing import NamedTuple
 
 from raftkit.runs.batch.seeds import DoneSeeds
@@ -18,27 +19,28 @@ CHUNK_CPU_SECONDS = 1.0
 """Beside one second of work, the few milliseconds for sending a chunk do not matter."""
 LARGEST_CHUNK = 64
 CHUNKS_A_JOB = 4
-"""The seeds of a test make at least this many chunks for each job."""
+"""The runs of a batch make at least this many chunks for each job."""
 
 CpuSeconds = Callable[[int], float]
 """What a run of a test takes, by the test's place; 0 if it has not run yet."""
 
 
-class Chunk(NamedTuple):
-    """Some runs of one test.
+class PlannedRun(NamedTuple):
+    """One run of one test.
 
     Attributes:
         version: The place of the implementation.
         test: The place of the test.
-        cases: Seed and salt of each run.
+        salt: Which neighbour of the seed; 0 for the seed itself.
     """
 
     version: int
     test: int
-    cases: tuple[tuple[int, int], ...]
+    seed: int
+    salt: int = 0
 
 
-_Ordered = tuple[float, int, int, Chunk]
+Chunk = list[PlannedRun]
 
 
 class Planner:
@@ -78,29 +80,32 @@ class Planner:
         """Return where a report lists a run: by its seed, and then in the order of the tests."""
         return seed, self._places[test]
 
-    def chunks(self, cpu_seconds: CpuSeconds) -> Iterator[Chunk]:
+    def missing(self) -> Iterator[PlannedRun]:
         """Yield the missing runs in the order in which they begin; without end if the seeds have none."""
-        streams = [self._stream(version, place, cpu_seconds) for version, place in self._done]
-        ordered = chain(*streams) if self._spec.in_turn else merge(*streams, key=lambda item: item[:3])
-        return (chunk for *_, chunk in ordered)
+        seeds = self._spec.seeds
+        streams = [
+            zip(done.missing(seeds.size), repeat(place), repeat(version))
+            for (version, place), done in self._done.items()
+        ]
+        for index, place, version in chain(*streams) if self._spec.in_turn else merge(*streams):
+            yield PlannedRun(version, place, seeds.at(index))
 
-    def _stream(self, version: int, place: int, cpu_seconds: CpuSeconds) -> Iterator[_Ordered]:
-        """Yield the chunks of one test: 1, 1, 2, 4, ... seeds, up to the largest size."""
-        seeds, given = self._spec.seeds, 0
-        missing = self._done[version, place].missing(seeds.size)
-        while indexes := list(islice(missing, min(max(1, given), self._largest(place, cpu_seconds(place))))):
-            yield (
-                given,
-                place,
-                version,
-                Chunk(version, place, tuple((seeds.at(index), 0) for index in indexes)),
-            )
-            given += len(indexes)
+    def chunks(self, cpu_seconds: CpuSeconds) -> Iterator[Chunk]:
+        """Yield the missing runs in chunks. These grow with the seeds, because at first the costs are only guessed."""
+        chunk, seconds, given = Chunk(), 0.0, 0
+        largest = self._largest_chunk()
+        for run in self.missing():
+            chunk.append(run)
+            seconds += cpu_seconds(run.test) or self._spec.tests[run.test].cost * ORDINARY_CPU_SECONDS
+            if seconds >= CHUNK_CPU_SECONDS or len(chunk) >= min(largest, given // len(self._done)):
+                yield chunk
+                chunk, seconds, given = Chunk(), 0.0, given + len(chunk)
+        if chunk:
+            yield chunk
 
-    def _largest(self, place: int, cpu_seconds: float) -> int:
+    def _largest_chunk(self) -> int:
         if self._spec.is_gotest:
-            return 1  # seed after seed, because a result waits for the earlier tests with its seed
-        cpu_seconds = cpu_seconds or self._spec.tests[place].cost * ORDINARY_CPU_SECONDS
-        worth = max(1, min(LARGEST_CHUNK, round(CHUNK_CPU_SECONDS / cpu_seconds)))
-        size = self._spec.seeds.size
-        return worth if size is None else min(worth, max(1, size // (CHUNKS_A_JOB * self._jobs)))
+            return 1  # a test in real time may take minutes, and hardly any processor time
+        if self.size is None:
+            return LARGEST_CHUNK
+        return min(LARGEST_CHUNK, self.size // (CHUNKS_A_JOB * self._jobs))

@@ -40,7 +40,7 @@ class Pool(Protocol[TaskT]):
         Args:
             tasks: Read only as far as tasks can begin soon, so it may be endless.
             should_stop: Called in the caller's thread, at least four times a second. When it returns True, no
-                further task begins. Tasks that have begun may still be yielded.
+                further task begins. Tasks that have begun are finished, unless it raises.
 
         Raises:
             OSError: A trace cannot be written.

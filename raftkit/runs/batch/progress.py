@@ -1,14 +1,20 @@
 """The progress of a batch: its folder, its spec, the runs that are done, and their failures."""
 
 import contextlib
+import os
+import sys
 import time
+from collections import Counter
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from raftkit.model import Verdict
+from raftkit.report.ending import Counts, Ending
 from raftkit.report.json_report import VERSIONS
-from raftkit.report.totals import RunVerdict
+from raftkit.report.report_files import ReportFiles
+from raftkit.report.terminal import is_silenced
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group, Tally
 from raftkit.runs.batch.journal import Entry, earlier_runs
@@ -16,7 +22,7 @@ from raftkit.runs.batch.planner import Planner
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.past.history import RUN_FILE
-from raftkit.support.files import AtomicFile
+from raftkit.support.files import AtomicFile, encode_json
 from raftkit.support.processes.stats import command_cpu_seconds
 
 MOST_LISTED = 100
@@ -24,7 +30,7 @@ MOST_LISTED = 100
 
 
 class RunProgress:
-    """Counts the runs of a batch, and gives its verdict."""
+    """Counts the runs of a batch, and gathers the facts of its ending."""
 
     def __init__(self, folder: Path, spec: BatchSpec, jobs: int) -> None:
         self.folder = folder
@@ -36,7 +42,10 @@ class RunProgress:
         self.began = time.monotonic()
         self.was_interrupted = False
         self.troubles: list[str] = []
-        """What has ended the run early or lost its results, in lines for people. Such a run has not passed."""
+        """What has ended the run early, in lines for people. Such a run has not passed."""
+        self.refusal = ""
+        self.is_under_way = False
+        self.reports = ReportFiles(lambda: self.ending)
         self.warnings: list[str] = []
         self.is_stopping = False
         """Whether no further run begins."""
@@ -49,6 +58,7 @@ class RunProgress:
         """Whether the folder stays when the command ends."""
         self.single_runs: dict[str, Entry] = {}
         """The run of each test, if the batch is like ``go test``."""
+        self._verdicts = Counter[Verdict]()
         self._listed: list[Entry] = []
         self._earlier_cpu_seconds = 0.0
 
@@ -73,13 +83,13 @@ class RunProgress:
 
     @property
     def done(self) -> int:
-        return sum(tally.all.done for tally in self.tallies) + self.neighbours.all.done
+        return self._verdicts.total()
 
     @property
     def tests_not_run(self) -> list[str]:
         """The tests that have not run with any seed; in a comparison, those that lack one of the versions."""
         return [
-            name for name in self.tally.tests if not all(tally.tests[name].has_run for tally in self.tallies)
+            name for name in self.tally.tests if not all(tally.tests[name].made for tally in self.tallies)
         ]
 
     @property
@@ -88,15 +98,6 @@ class RunProgress:
         if self.planner.size is None:
             return sum(not count.done for count in self.tally.tests.values())
         return self.planner.size - self.done
-
-    @property
-    def not_run(self) -> int:
-        """The missing runs, and those whose seed had reached the total limit before."""
-        return self.missing + sum(tally.all.not_run for tally in self.tallies)
-
-    def not_run_fields(self) -> dict[str, Any]:
-        """Return the fields of a JSON report that say what did not run."""
-        return {"not_run": self.not_run, "tests_not_run": self.tests_not_run}
 
     @property
     def seconds_left(self) -> float | None:
@@ -136,11 +137,12 @@ class RunProgress:
 
     def add(self, entry: Entry) -> bool:
         """Count a run; return False if it was counted before, or is not part of this batch."""
+        if not (entry.salt or self.planner.note(entry.version, entry.test, entry.seed)):
+            return False
+        self._verdicts[entry.verdict] += 1
         if entry.salt:
             self.neighbours.add(entry, self.seconds)
             return True
-        if not self.planner.note(entry.version, entry.test, entry.seed):
-            return False
         self.update(entry)
         if entry.result is not None:  # it would be outdated once the failure in its folder has a cause
             entry = msgspec.structs.replace(entry, result=None)
@@ -170,17 +172,18 @@ class RunProgress:
     # --- the run as others see it ---
 
     @property
-    def verdict(self) -> RunVerdict:
-        """The verdict, as of now."""
-        whole = [tally.all for tally in self.tallies]
-        if self.was_interrupted:
-            return RunVerdict.INTERRUPTED
-        if any(count.failed for count in whole):
-            return RunVerdict.FAILED
-        if not self.done:
-            return RunVerdict.EMPTY
-        inconclusive = self.troubles or any(count.vacuous or count.errors for count in whole)
-        return RunVerdict.INCONCLUSIVE if inconclusive or self.tests_not_run else RunVerdict.PASSED
+    def ending(self) -> Ending:
+        """How the batch stands."""
+        return Ending(
+            counts=Counts.of(self._verdicts, excused=len(self.tally.all.excused_seeds), missing=self.missing),
+            lacks_tests=bool(self.tests_not_run),
+            troubles=(*self.troubles, *(f"error: {text}" for text in self.reports.lost)),
+            refusal=self.refusal,
+            was_signalled=self.was_interrupted,
+            has_lost_output=is_silenced(sys.stdout),
+            is_endless=self.planner.size is None,
+            is_under_way=self.is_under_way,
+        )
 
     @property
     def first_failures(self) -> list[Entry]:
@@ -192,26 +195,32 @@ class RunProgress:
         alone = [Group({test: 1}, [entry]) for test, entry in self.single_runs.items() if entry.broke]
         return BatchDefects(self.folder, self.spec, alone or self.tally.groups[:GROUPS_IN_SUMMARY])
 
-    def write_run(self, verdict: RunVerdict) -> None:
-        """Write ``run.json``, by which ``raftkit runs`` and ``raftkit logs`` know it."""
+    def write_run(self) -> None:
+        """Write ``run.json`` before the end, in case the command is killed."""
+        with contextlib.suppress(OSError):
+            AtomicFile(self.folder / RUN_FILE).write(self.run_report())
+
+    def run_report(self, **corrections: Any) -> bytes:
+        """Return ``run.json``, by which ``raftkit runs`` and ``raftkit logs`` know the batch."""
         count = self.tally.all
         report: dict[str, Any] = {
             **VERSIONS,
             "implementation": self.spec.versions[0].named,
             "seeds": str(self.spec.seeds),
-            "verdict": verdict.value,
+            **self.ending.as_json(),
             "passed": count.passed,
             "failed": count.failed,
             "inconclusive": count.vacuous + count.errors,
-            **self.not_run_fields(),
+            "tests_not_run": self.tests_not_run,
             "lab_seconds": count.lab_ns / 1e9,
             "wall_seconds": round(self.seconds, 3),
             "tests": [self._listing(entry) for entry in self._listed],
         }
-        if verdict is not RunVerdict.INCOMPLETE:
+        if self.is_under_way:
+            report["pid"] = os.getpid()
+        else:
             report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
-        with contextlib.suppress(OSError):
-            AtomicFile(self.folder / RUN_FILE).write_value(report)
+        return encode_json(report | corrections) + b"\n"
 
     def _listing(self, entry: Entry) -> dict[str, Any]:
         test = self.spec.test(entry.test)

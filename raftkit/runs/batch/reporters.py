@@ -1,23 +1,24 @@
 """Those who hear of the runs of a batch: the terminal, the page, and the files of ``--json`` and ``--junit``."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from raftkit.model import Verdict
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.junit import JunitCase, JunitOutcome, junit_xml
+from raftkit.report.junit import NOT_RUN, JunitCase, JunitOutcome, command_junit_xml, junit_outcome
 from raftkit.report.terminal import say
 from raftkit.runs.batch.defects import reported_run
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_page import LOOKS_SECONDS, LivePage, PageProblem, PageProgress
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.summary import failure_title, tests_of
-from raftkit.support.files import AtomicFile, encode_json
+from raftkit.support.files import encode_json
 from raftkit.support.paths import run_argument
-from raftkit.support.workflow_commands import escape_commands
+
+MOST_SKIPPED = 10_000
+"""Missing runs that a JUnit report lists one by one: ``-n 1000000 --for 1m`` must not fill a disk."""
 
 
 class BatchReporter:
@@ -90,27 +91,15 @@ class PageReporter(BatchReporter):
 class ResultFile(BatchReporter, ABC):
     """A file that the user has named for the results."""
 
-    def __init__(self, path: Path, progress: RunProgress) -> None:
-        self._path = path
-        self._progress = progress
-
     @abstractmethod
     def content(self) -> bytes:
         """Return the whole file."""
-
-    def finish(self, progress: RunProgress) -> None:
-        """Write the file. If that fails, the batch has not passed."""
-        try:
-            AtomicFile(self._path).write(self.content())
-        except OSError as error:
-            progress.troubles.append(f"error: {self._path} could not be written: {error.strerror}")
 
 
 class JsonSummary(ResultFile):
     """A JSON report that counts the runs, and does not list them."""
 
-    def __init__(self, path: Path, progress: RunProgress, report: Callable[[], dict[str, Any]]) -> None:
-        super().__init__(path, progress)
+    def __init__(self, report: Callable[[], dict[str, Any]]) -> None:
         self._report = report
 
     def content(self) -> bytes:
@@ -120,8 +109,8 @@ class JsonSummary(ResultFile):
 class JunitFile(ResultFile):
     """The file of ``--junit``: a case for each run. With several seeds it is named ``TestBackup2B[7]``."""
 
-    def __init__(self, path: Path, progress: RunProgress) -> None:
-        super().__init__(path, progress)
+    def __init__(self, progress: RunProgress) -> None:
+        self._progress = progress
         self._entries: dict[tuple[int, int], Entry] = {}
 
     def add(self, entry: Entry, printed: str = "") -> None:
@@ -129,32 +118,32 @@ class JunitFile(ResultFile):
 
     def content(self) -> bytes:
         progress = self._progress
-        cases = [self._case(self._entries[position]) for position in sorted(self._entries)]
-        skipped = JunitOutcome("skipped", "not run: the run ended before this test")
-        cases += [
-            JunitCase(classname=test.part, name=test.name, seconds=0, outcome=skipped)
-            for test in progress.spec.tests
-            if not progress.tally.tests[test.name].done
-        ]
-        return junit_xml(Path(progress.spec.versions[0].spec).name, cases, f"verdict: {progress.verdict}")
+        entries = (self._entries[position] for position in sorted(self._entries))
+        cases = [self._case(each.test, each.seed, self._outcome(each), each.wall_seconds) for each in entries]
+        title = Path(progress.spec.versions[0].spec).name
+        return command_junit_xml(title, [*cases, *self._missing()], progress.ending, progress.seconds)
 
-    def _case(self, entry: Entry) -> JunitCase:
-        return JunitCase(
-            classname=self._progress.spec.test(entry.test).part,
-            name=entry.test if self._progress.spec.seeds.size == 1 else f"{entry.test}[{entry.seed}]",
-            seconds=entry.wall_seconds,
-            outcome=None if entry.verdict is Verdict.PASSED else self._outcome(entry),
+    def _missing(self) -> Iterator[JunitCase]:
+        """Yield a case for each missing run or, if there are too many, for each test that has no run at all."""
+        progress, tests = self._progress, self._progress.spec.tests
+        if progress.planner.size is not None and progress.missing <= MOST_SKIPPED:
+            return (self._case(tests[run.test].name, run.seed, NOT_RUN) for run in progress.planner.missing())
+        return (
+            self._case(name, None, NOT_RUN) for name, count in progress.tally.tests.items() if not count.done
         )
 
-    def _outcome(self, entry: Entry) -> JunitOutcome:
+    def _case(
+        self, test: str, seed: int | None, outcome: JunitOutcome | None, seconds: float = 0
+    ) -> JunitCase:
+        spec = self._progress.spec
+        name = test if seed is None or spec.seeds.size == 1 else f"{test}[{seed}]"
+        return JunitCase(classname=spec.test(test).part, name=name, seconds=seconds, outcome=outcome)
+
+    def _outcome(self, entry: Entry) -> JunitOutcome | None:
+        if entry.verdict is Verdict.PASSED:
+            return None  # most runs pass, and need no look at their folder
         record = reported_run(self._progress.folder, self._progress.spec, entry)
-        if entry.verdict in (Verdict.NOT_RUN, Verdict.NOT_APPLICABLE):
-            return JunitOutcome("skipped", record.result.reason)
         if record.trace:  # only some timelines are drawn in advance
             picture = f"picture: raftkit timeline {run_argument(self._progress.folder, entry.folder)}"
             record = replace(record, trace=f"{record.trace}   {picture}")
-        # With `--junit /dev/stdout`, what the lab has printed reaches the job's log.
-        text = escape_commands(failure_text(record))
-        return JunitOutcome(
-            "error" if entry.verdict.is_inconclusive else "failure", record.result.reason, text
-        )
+        return junit_outcome(record)

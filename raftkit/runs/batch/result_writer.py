@@ -11,7 +11,7 @@ from raftkit.model import Failure, Result, Verdict
 from raftkit.runner.recipe import recipe
 from raftkit.runs.batch.failure_signature import failure_signature
 from raftkit.runs.batch.journal import CAUSES_FILE, Entry, Journal
-from raftkit.runs.batch.run_folder import repeat_run, suite_of, write_run_folder
+from raftkit.runs.batch.run_folder import remove_run_folder, repeat_run, suite_of, write_run_folder
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
 from raftkit.runs.past.history import TRACE_FILE
@@ -42,10 +42,11 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
     """
     task, result = outcome.task, result_of(outcome)
     assert task.test is not None
-    if spec.is_gotest:  # a pass can leave a history, and a run that reaches the total limit has left nothing
-        has_folder = outcome.broke is not None or os.path.isdir(task.folder)
-    else:
-        has_folder = task.keeps_trace(result.verdict) and os.path.isdir(task.folder)
+    if result.verdict is Verdict.NOT_RUN:
+        remove_run_folder(task.folder)  # a worker has made the run, but it does not count
+    # A pass of gotest can leave a history, and a run that reaches the total limit has left nothing.
+    is_wanted = spec.is_gotest or task.keeps_trace(result.verdict)
+    has_folder = outcome.broke is not None or (is_wanted and os.path.isdir(task.folder))
     entry = Entry(
         version=task.version,
         test=task.test.name,
@@ -53,6 +54,7 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         salt=task.salt,
         verdict=result.verdict,
         lab_ns=result.lab_ns,
+        slow_ns=result.slow_ns,
         wall_seconds=round(result.wall_seconds, 6),
         cpu_seconds=round(result.cpu_seconds, 6),
         memory_mb=outcome.memory_mb,
@@ -89,4 +91,4 @@ def _complete_folder(folder: Path, spec: BatchSpec, entry: Entry, result: Result
         result = replace(result, trace_file=str(folder.absolute() / TRACE_FILE))
     test, version = spec.test(entry.test), spec.versions[entry.version]
     run = recipe(version, suite_of(test, entry.seed, folder), entry.seed, spec.limits, spec.mode)
-    write_run_folder(folder, result, run, repeat_run(spec, test, version, entry.seed))
+    write_run_folder(folder, result, run, repeat_run(spec, entry))

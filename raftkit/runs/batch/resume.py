@@ -7,8 +7,10 @@ from pathlib import Path
 import msgspec
 import typer
 
+from raftkit.report.terminal import say
 from raftkit.runner.recipe import use_recorded_go
 from raftkit.runs.batch.batch_folder import lock_run
+from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.seeds import Seeds
@@ -53,7 +55,21 @@ def reopen(command: str, options: BatchOptions, stack: ExitStack) -> tuple[Path,
     for note in use_recorded_go(spec.versions[0]):
         raise BatchError(f"{note}\n  try: install that version, or begin a new run, without --resume")
     _refuse_changed_code(spec)
-    return folder, msgspec.structs.replace(spec, seeds=seeds, keep=options.keep or spec.keep)
+    return folder, msgspec.structs.replace(
+        spec, seeds=_with_recorded(seeds, folder), keep=options.keep or spec.keep
+    )
+
+
+def _with_recorded(seeds: Seeds, folder: Path) -> Seeds:
+    """Extend the seeds to all that the journal has, because a smaller ``-n`` must not erase a failure."""
+    if seeds.listed or seeds.count is None:
+        return seeds
+    entries = JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True)
+    begun = max((entry.seed - seeds.first + 1 for entry in entries), default=0)
+    if begun <= seeds.count:
+        return seeds
+    say([(f"note: this run has results of {begun:,} seeds already, and keeps all of them", "yellow")])
+    return Seeds(first=seeds.first, count=begun)
 
 
 def resume(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:

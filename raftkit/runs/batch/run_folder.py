@@ -4,17 +4,20 @@ import contextlib
 import os
 import shlex
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
-from raftkit.model import Clock, Limits, Result, RunMode
+from raftkit.model import SECOND, Clock, Limits, Result, RunMode
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.runner.recipe import SUITE_COPY, Implementation, Recipe
+from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.chaos import draw_suite
 from raftkit.runs.options import gotest_options, one_test_limits, run_options
 from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.test_names import test_name
+from raftkit.support.option_values import duration_text
 from raftkit.support.paths import RESULT_FILE, suites_dir
 
 
@@ -35,13 +38,33 @@ def repeat_test(
 
 def repeat_gotest(test: str, package: str, seed: int, limits: Limits, mode: RunMode) -> str:
     """Return the ``raftkit gotest`` command that repeats a run. In real time no seed does, so it takes patience."""
+    return _gotest_command(
+        [test, "--impl", package, *gotest_options(one_test_limits(limits), mode)], seed, mode
+    )
+
+
+def _gotest_command(arguments: list[str], seed: int, mode: RunMode) -> str:
     chance = ["--until-fail"] if mode.clock is Clock.REAL else ["--seed", str(seed)]
-    options = gotest_options(one_test_limits(limits), mode)
-    return shlex.join(["raftkit", "gotest", test, "--impl", package, *options, *chance])
+    return shlex.join(["raftkit", "gotest", *arguments, *chance])
 
 
-def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
-    """Return the command that makes a run again."""
+def _repeat_seed(spec: BatchSpec, seed: int) -> str:
+    """Return the command that runs all tests of a batch with one seed."""
+    names = [test.command for test in spec.tests] if spec.selection is None else spec.selection
+    named = spec.versions[0].named
+    if not spec.is_gotest:
+        return repeat_command(names, named, seed, run_options(spec.limits, spec.mode))
+    # The default depends on the lab, so even 600 s are spelled out.
+    total = ["--total-limit", duration_text(spec.limits.total_ns / SECOND)]
+    others = gotest_options(replace(spec.limits, total_ns=Limits().total_ns), spec.mode)
+    return _gotest_command([*names, "--impl", named, *total, *others], seed, spec.mode)
+
+
+def repeat_run(spec: BatchSpec, entry: Entry) -> str:
+    """Return the command that makes a run again. No test crosses the total limit alone, so that takes all of them."""
+    test, implementation, seed = spec.test(entry.test), spec.versions[entry.version], entry.seed
+    if entry.is_over_total_limit:
+        return _repeat_seed(spec, seed)
     if spec.is_gotest:
         return repeat_gotest(test.id, implementation.named, seed, spec.limits, spec.mode)
     if test.chaos is None:

@@ -62,6 +62,8 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         keep: ``few`` traces of each kind of failure, of all ``failing`` runs, or of ``all`` runs.
         in_turn: Whether one test runs with all its seeds before the next.
         is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
+        selection: The arguments that choose these tests, for the command that repeats a failure by the total limit.
+            It is None for ``chaos`` and ``bisect``, and in batches of releases up to 1.2.0.
     """
 
     versions: tuple[Implementation, ...]
@@ -72,6 +74,12 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     in_turn: bool = False
     mode: RunMode = msgspec.field(default_factory=RunMode)
     is_gotest: bool = False
+    selection: tuple[str, ...] | None = None
+
+    @property
+    def has_total_limit(self) -> bool:
+        """Whether the times of each seed are summed. Older journals of ``stress`` lack what that needs."""
+        return self.is_gotest or self.selection is not None
 
     @property
     def titles(self) -> list[str]:

@@ -1,14 +1,17 @@
 """Finds what a batch of runs is about: the implementation, and tests with unique names."""
 
 import os
+from collections import defaultdict
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from raftkit.contract import default_implementation, locate, name_for_tests
 from raftkit.errors import RaftkitError
 from raftkit.runner.recipe import Implementation, implementation
 from raftkit.runs.batch.spec import PlannedTest
-from raftkit.suite import Test, suites_dir
+from raftkit.runs.past.test_names import run_names
+from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 
 
@@ -36,6 +39,15 @@ def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
             has_clerks=bool(test.clerks),
         )
     return tuple(found.values())
+
+
+def selection_of(tests: tuple[PlannedTest, ...]) -> list[str]:
+    """Return the fewest names by which a command chooses these tests."""
+    sizes: dict[str, int] = defaultdict(int)
+    for suite in {test.suite for test in tests}:
+        with suppress(RaftkitError):  # the file has changed meanwhile: its tests are then named one by one
+            sizes[suite] = len(find_tests([suite], suites_dir=suites_dir()))
+    return run_names(((test.suite, test.id) for test in tests), sizes)
 
 
 def name_of_raft(named: str | None, command: str) -> str:

@@ -10,8 +10,9 @@ import msgspec
 
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
-from raftkit.report.console import verdict_word
+from raftkit.report.console import in_one_row
 from raftkit.report.defects import Defect
+from raftkit.report.ending import count_texts
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
@@ -62,11 +63,6 @@ def tests_of(group: Group) -> str:
     return ", ".join(shown) + (f" and {pluralize(len(counts) - 4, 'other test')}" if len(counts) > 4 else "")
 
 
-def repeat_command(progress: RunProgress, test: str, seed: int, version: int = 0) -> str:
-    """The command that repeats a run."""
-    return repeat_run(progress.spec, progress.spec.test(test), progress.spec.versions[version], seed)
-
-
 def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
     """Return a group for a JSON report."""
     return {
@@ -78,7 +74,7 @@ def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
         "count": group.count,
         "tests": group.tests,
         "seeds": [{"test": entry.test, "seed": entry.seed} for entry in group.first],
-        "repeat": repeat_command(progress, group.first[0].test, group.first[0].seed),
+        "repeat": repeat_run(progress.spec, group.first[0]),
         "folders": [entry.folder for entry in group.kept],
     }
 
@@ -88,7 +84,7 @@ def progress_text(progress: RunProgress) -> str:
     done, size = progress.done, progress.planner.size
     of = f" of {format_count(size)}" if size is not None else ""
     failed = sum(tally.all.failed for tally in progress.tallies)
-    open_ = sum(tally.all.vacuous + tally.all.errors for tally in progress.tallies)
+    open_ = progress.ending.counts.inconclusive
     parts = [f"{format_count(done)}{of} runs", f"{format_count(failed)} failed"]
     parts += [f"{format_count(open_)} inconclusive"] if open_ else []
     if progress.seconds > 1 and done > progress.before:
@@ -103,7 +99,6 @@ RATES_AT_END = 2
 """Tests whose rates the last screen repeats."""
 LISTED_SEEDS = 6
 """Of one test's inconclusive runs. The JSON has all."""
-_STYLES = {"PASS": "bold green", "FAIL": "bold red"}
 
 
 def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
@@ -112,20 +107,20 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     if progress.done:
         yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
         yield "", ""
-    verdict = progress.verdict
-    names = sanitize_line(progress.spec.titles[0])
-    word = verdict_word(verdict, tally.all.passed)
-    *lines, last = last_lines(progress, word, names, _STYLES.get(word, "bold yellow"))
-    lines += [(next_step, "")] if word == "PASS" and next_step else []
+    ending = progress.ending
+    *lines, last = last_lines(progress, ending.word, sanitize_line(progress.spec.titles[0]), ending.style)
+    lines += [(next_step, "")] if next_step else []
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
     notes, found = list(_notes(progress)), progress.find_defects()
     if not found.defects:
         yield from (*rate, *notes, *lines, last)
         return
     yield from [*notes, ("", "")] if notes else ()
-    below = [*rate, *lines, last]
+    below = [*rate, *lines, (in_one_row(last[0], width), ending.style)]
     report = partial(_defect_lines, progress, found)
-    for text in closing_lines(found.defects, [text for text, _ in below], width, report=report):
+    for text in closing_lines(
+        found.defects, ending.counts, [text for text, _ in below], width, report=report
+    ):
         yield text, "red" if text[5:8] == " × " else line_style(text)
     yield from below
 
@@ -135,8 +130,7 @@ def publish_batch(progress: RunProgress) -> None:
     if not is_github_actions():
         return
     tally, found = progress.tally, progress.find_defects()
-    word = verdict_word(progress.verdict, tally.all.passed)
-    *others, (last, _) = last_lines(progress, word, progress.spec.titles[0], "")
+    *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
     overview = [text for text, _ in (*counts_table(tally.tests.items()), *_notes(progress), *others)]
     publish_run(last, overview, found.defects, partial(_defect_lines, progress, found))
 
@@ -193,18 +187,15 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
 
 
 def _runs_text(progress: RunProgress) -> str:
-    """``2 runs, 27 of 29 tests not run``; if each test has had some of its seeds, ``58 runs, 232 not run``."""
-    runs = pluralize(progress.done + progress.missing - progress.not_run, "run")
-    if excused := sum(len(each.excused_seeds) for each in progress.tally.tests.values()):
-        runs += f", {format_count(excused)} inconclusive"
-    if tests := progress.tests_not_run:
-        return f"{runs}, {len(tests)} of {pluralize(len(progress.spec.tests), 'test')} not run"
-    return f"{runs}, {format_count(progress.not_run)} not run" if progress.not_run else runs
+    """Return ``58 runs, 3 failed, 232 not run``. The runs that are not named have passed."""
+    counts = progress.ending.counts
+    _, *others = count_texts(counts.shown)
+    return ", ".join([pluralize(counts.made, "run"), *others])
 
 
 def left_lines(progress: RunProgress) -> Iterator[Line]:
     """Yield what went wrong, and how to go on, if a run is not complete."""
-    yield from ((sanitize_lines(text), "bold yellow") for text in progress.troubles)
+    yield from ((sanitize_lines(text), "bold yellow") for text in progress.ending.troubles)
     yield from ((text, "yellow") for text in progress.warnings)
     left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
     if left and len(progress.spec.versions) == 1 and progress.is_kept:
@@ -238,7 +229,7 @@ def _defect_lines(
     if kept is first and (drawn := drawn_in(progress.folder / first.folder)):
         lines = wrap(sanitize_line(drawn), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
         rows += [("" if number else "setup", line) for number, line in enumerate(lines)]
-    rows += [("repeat", repeat_command(progress, first.test, first.seed))]
+    rows += [("repeat", repeat_run(progress.spec, first))]
     has_debugger = can_be_debugged(progress.spec.versions[0].spec, progress.spec.mode.clock)
     if kept and progress.is_kept and detail.has_extras:
         folder = run_argument(progress.folder, kept.folder)

@@ -1,18 +1,34 @@
 """Settles the runs of each seed in the order of the tests, for the total limit."""
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
 
 import msgspec
 
-from raftkit.model import TOTAL_LIMIT, Result, Verdict
+from raftkit.model import Result, Verdict
+from raftkit.runner.total_limit import TotalLimit
+from raftkit.runs.batch.defects import stored_result
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.result_order import ResultOrder
 from raftkit.runs.batch.result_writer import result_of
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
 
 Outcome = TaskOutcome[BatchTask]
+
+
+@dataclass(slots=True)
+class _Seed:
+    """The runs of one seed, by the places of their tests."""
+
+    limit: TotalLimit
+    open_places: list[int]
+    waiting: dict[int, Outcome] = field(default_factory=dict)
+
+    def settle(self, place: int) -> Outcome:
+        outcome = self.waiting.pop(place)
+        return _with_total_limit(outcome, self.limit.judge(result_of(outcome)))
 
 
 def in_test_order(
@@ -23,35 +39,38 @@ def in_test_order(
     If runs are cancelled or break off, those that have ended behind them come last.
 
     Args:
-        earlier: The runs of earlier sessions. Their times count, too.
+        earlier: The runs of earlier sessions. Their verdicts stand, so their times count first.
     """
     places = {test.name: place for place, test in enumerate(spec.tests)}
-    orders: dict[int, ResultOrder] = {}
-    waiting: dict[tuple[int, int], Outcome] = {}
+    seeds = defaultdict[int, _Seed](lambda: _Seed(TotalLimit(spec.limits.total_ns), list(places.values())))
+    for entry in earlier:
+        seed, place = seeds[entry.seed], places[entry.test]
+        if place in seed.open_places:
+            seed.open_places.remove(place)
+            seed.limit.judge(stored_result(entry, spec.tests[place]))
+        if not seed.open_places:
+            del seeds[entry.seed]
 
-    def settle(result: Result) -> Iterator[Outcome]:
-        order = orders.setdefault(result.seed, ResultOrder(spec.limits.total_ns))
-        for place in order.add(places[result.id], result):
-            if outcome := waiting.pop((result.seed, place), None):
-                yield _with_total_limit(outcome, order.final[place])
-        if len(order.final) == len(places):
-            del orders[result.seed]
+    def settle_rest() -> list[Outcome]:
+        return [seed.settle(place) for seed in seeds.values() for place in sorted(seed.waiting)]
 
-    for result in (entry.result for entry in earlier if entry.result):
-        yield from settle(result)
     try:
         for outcome in outcomes:
-            result = result_of(outcome)
-            waiting[result.seed, places[result.id]] = outcome
-            yield from settle(result)
+            assert outcome.task.test is not None
+            seed = seeds[outcome.task.seed]
+            seed.waiting[places[outcome.task.test.name]] = outcome
+            while seed.open_places and seed.open_places[0] in seed.waiting:
+                yield seed.settle(seed.open_places.pop(0))
+            if not seed.open_places:
+                del seeds[outcome.task.seed]
     except Exception:
-        yield from map(waiting.pop, sorted(waiting))
+        yield from settle_rest()
         raise
-    yield from map(waiting.pop, sorted(waiting))
+    yield from settle_rest()
 
 
 def _with_total_limit(outcome: Outcome, settled: Result) -> Outcome:
-    if settled.failure is None or settled.failure.kind != TOTAL_LIMIT:
+    if settled.failure is None or not settled.is_over_total_limit:
         return outcome
     broke = (
         None if settled.verdict is Verdict.NOT_RUN else FailureSignature.of(settled.failure, settled.lab_ns)

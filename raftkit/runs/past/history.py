@@ -72,11 +72,15 @@ class RunReport(msgspec.Struct):
 
     implementation: str = "?"
     verdict: str = "?"
+    counts: dict[str, int] = msgspec.field(default_factory=dict)
+    """Those of the last line. Releases up to 1.2.0 have stored only the next three."""
     passed: int = 0
     failed: int = 0
     inconclusive: int = 0
     lab_seconds: float = 0.0
     wall_seconds: float = 0.0
+    pid: int = 0
+    """The process that makes a batch. After ``--resume``, it is not the one in the folder's name."""
     tests: list[TestReport] = msgspec.field(default_factory=list)
     defects: list[DefectReport] = msgspec.field(default_factory=list)
     """The one to start with comes first. A run that has not ended has none, and neither has one of an older version."""
@@ -85,6 +89,13 @@ class RunReport(msgspec.Struct):
     def count(self) -> int:
         """How many tests were run, listed or not."""
         return max(self.passed + self.failed + self.inconclusive, len(self.tests))
+
+    @property
+    def share_passed(self) -> tuple[int, int]:
+        """How many runs have passed, and of how many. As in the table of a run, the applicable ones count."""
+        if not self.counts:
+            return self.passed, self.count
+        return self.counts.get("passed", 0), sum(self.counts.values()) - self.counts.get("not_applicable", 0)
 
     @property
     def failures(self) -> list[TestReport]:

@@ -18,14 +18,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.model import Result
+from raftkit.report.ending import RunVerdict
 from raftkit.runs.past.history import RUN_NAME, SavedRun, past_runs
 from raftkit.support.paths import RUNS
 
 # -- Removes old runs
-
-
-_UNDER_WAY = "incomplete"
-"""The verdict that a run has until its end; also one that was killed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -65,16 +62,19 @@ def prune_runs(keep: int, runs: Path = RUNS) -> Pruned:
 
 def is_under_way(run: SavedRun) -> bool:
     """Whether the process that makes this run is still there."""
-    if run.report is not None and run.report.verdict != _UNDER_WAY:
+    if run.report is not None and run.report.verdict != RunVerdict.INCOMPLETE:
         return False
     name = RUN_NAME.fullmatch(run.id)
+    pid = (run.report.pid if run.report else 0) or (int(name["pid"]) if name else 0)
+    if pid <= 0:
+        return False
     try:
-        os.kill(int(name["pid"]), 0) if name else None
-    except ProcessLookupError:
+        os.kill(pid, 0)
+    except (ProcessLookupError, OverflowError):
         return False
     except OSError:  # it belongs to another user
-        return True
-    return name is not None
+        pass
+    return True
 
 
 def _size(path: Path) -> int:

@@ -13,6 +13,7 @@ from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
 from raftkit.report.decided import load_decided
+from raftkit.report.ending import RunVerdict, count_texts, verdict_word
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.last_screen import shrunk
 from raftkit.report.reported_result import ReportedResult, repeat_stored
@@ -53,7 +54,7 @@ def _row(run: SavedRun, last: str) -> tuple[str, ...]:
     report = run.report
     if report is None:
         return (name, _when(run), "?", "", "", _seed(run), "its run.json is missing or damaged")
-    passed = f"{report.passed}/{report.count}"
+    passed = "{}/{}".format(*report.share_passed)
     return (
         name,
         _when(run),
@@ -78,11 +79,9 @@ def _first(run: SavedRun, report: RunReport) -> str:
 
 
 def _verdict(run: SavedRun, report: RunReport) -> str:
-    if report.verdict == "incomplete":
+    if report.verdict == RunVerdict.INCOMPLETE:
         return "RUNNING" if is_under_way(run) else "KILLED"
-    if report.verdict == "passed" and not report.passed:  # no test was applicable
-        return "EMPTY"
-    return {"passed": "PASS", "failed": "FAIL"}.get(report.verdict, sanitize_line(report.verdict).upper())
+    return sanitize_line(verdict_word(report.verdict, report.share_passed[0]))
 
 
 def _when(run: SavedRun) -> str:
@@ -116,7 +115,8 @@ def run_text(run: SavedRun) -> Iterator[str]:
         )
     yield f"run      {run.id}  ({_when(run)})"
     yield f"impl     {sanitize_line(report.implementation)}"
-    yield f"verdict  {_verdict(run, report)}  {report.passed:,} of {report.count:,} passed"
+    counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
+    yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
     yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
     yield f"folder   {relative_path(str(run.path))}"
     if report.count > len(report.tests):

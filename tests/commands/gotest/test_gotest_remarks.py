@@ -93,7 +93,7 @@ def test_tests_that_the_time_left_out_have_not_passed(lab):
     report, last = json.loads((lab / "r.json").read_text()), done.stdout.splitlines()[-1]
     assert (done.returncode, report["verdict"], report["not_run"]) == (3, "inconclusive", 5)
     assert last.startswith("INCONCLUSIVE  ")
-    assert ", 5 of 6 tests not run  " in last
+    assert ", 5 not run  " in last
     skipped = xml.parse(lab / "r.xml").findall(".//testcase[skipped]")
     assert [case.get("name") for case in skipped] == report["tests_not_run"]
 

@@ -12,8 +12,8 @@ from raftkit.commands.gotest.report import OneSeedView
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.model import NotJudged, Verdict
 from raftkit.report.console import ProgressLine
+from raftkit.report.ending import RunVerdict
 from raftkit.report.folding import fit
-from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.failure_groups import Tally
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
@@ -120,7 +120,7 @@ def test_few_traces_are_kept_of_each_kind(progress, order):
 def test_the_verdict(tmp_path, verdicts, expected):
     progress = RunProgress(tmp_path, asked(tests=1), jobs=1)
     put(progress, *(entry(100 + n, verdict) for n, verdict in enumerate(verdicts)))
-    assert progress.verdict is expected
+    assert progress.ending.verdict is expected
 
 
 def test_the_table_takes_the_room_that_there_is(progress):
@@ -164,7 +164,7 @@ def test_groups_with_one_line_are_one_defect_and_why_begins_with_it(progress):
         )
         failed = entry(seed, Verdict.FAILED, "Test1", folder=folder.name)
         put(progress, structs.replace(failed, broke=FailureSignature(kind=kind, summary="x")))
-    progress.write_run(progress.verdict)
+    progress.write_run()
     lines = [line for line, _ in summary_lines(progress)]
     assert lines[lines.index("start with 1") + 1] == "    2 ×  One: x"
     assert "2 defects, 2 failed tests" in lines

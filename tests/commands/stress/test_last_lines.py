@@ -30,11 +30,11 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def test_tests_that_are_not_applicable_have_not_passed(folder: Path) -> None:
     """They have not failed either, so the exit code is 0."""
-    for test, word, listed in (("TestReads", "NOTHING RUN", "EMPTY"), ("TestShort", "PASS", "PASS")):
+    for test, word in (("TestReads", "NOTHING RUN"), ("TestShort", "PASS")):
         done = run_raftkit("stress", f"my.yaml::{test}", "-n", "1", "-j", "1")
         assert (done.returncode, done.stdout.splitlines()[-1].split("  ")[0]) == (0, word)
         assert ("\nnext" in done.stdout) is (word == "PASS")
-        assert listed in run_raftkit("runs").stdout.splitlines()[1].split()
+        assert f"  {word}  " in run_raftkit("runs").stdout.splitlines()[1]
 
 
 def test_a_comparison_whose_report_is_lost_has_not_passed(folder: Path) -> None:
@@ -63,7 +63,7 @@ tests:
         ("test -x --test-limit 2s", 1, "FAIL  1 passed, 1 failed, 1 not run  ", 1),
         ("test --total-limit 2s", 1, "FAIL  1 passed, 1 failed, 1 not run  ", 1),
         ("stress -n 1 --for 1h", 0, "PASS  3 runs  ", 0),
-        ("stress --sequential --for 1ms", 3, ", 2 of 3 tests not run  ", 2),
+        ("stress --sequential --for 1ms", 3, ", 2 not run  ", 2),
     ],
 )
 def test_the_last_line_and_the_report_count_what_did_not_run(folder, command, code, words, not_run):

@@ -56,7 +56,7 @@ def test_a_run_that_is_lost_with_its_workers_is_an_error_and_others_are_made(tmp
     assert sorted(entry.seed for entry in entries) == list(range(100, 110))
     [lost] = [entry for entry in entries if entry.verdict is Verdict.ERROR]
     assert (lost.seed, lost.broke.summary) == (DEADLY, "the worker process died twice while it ran this test")
-    assert loop.trouble == ""
+    assert loop._progress.troubles == []
 
 
 def test_pool_loop_and_journal_make_few_calls_for_each_result(tmp_path):
@@ -79,7 +79,7 @@ def test_a_closed_output_ends_the_runs_under_way_and_removes_their_folders(tmp_p
     loop, entries = stress(tmp_path, EndlessWorker, runs=10)
     assert entries == []
     assert list(tmp_path.glob("Test*")) == []
-    assert loop._progress.verdict == "interrupted"
+    assert loop._progress.ending.verdict == "interrupted"
 
 
 def test_after_a_stop_the_run_under_way_is_finished_and_no_other_begins():

@@ -20,9 +20,9 @@ from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
 from raftkit.commands.zoo.matrix import cell
 from raftkit.model import Result, Verdict
+from raftkit.report.ending import Ending
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.totals import RunVerdict
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal
 from raftkit.runs.batch.progress import RunProgress
@@ -44,7 +44,7 @@ def json_fields() -> Tree:
     with tempfile.TemporaryDirectory() as folder:
         book = _book(Path(folder))
         stress, bisect = stress_report(book), bisect_report(Bisect(book, ("x", "y"), neighbours=1))
-        book.write_run(RunVerdict.FAILED)
+        book.write_run()
         stress_run = json.loads((book.folder / "run.json").read_bytes())
     run = _run()
     return {
@@ -129,7 +129,7 @@ def _run() -> Any:
     report = json_report(
         implementation="x",
         seeds=[1],
-        verdict=RunVerdict.FAILED,
+        ending=Ending.of([record.result]),
         wall_seconds=1.0,
         results=[record.result],
         tests=[encode_test(record)],

@@ -15,7 +15,7 @@ def unknown(place: int) -> float:
 
 
 def cases(chunks):
-    return [(chunk.version, chunk.test, seed) for chunk in chunks for seed, _ in chunk.cases]
+    return [(run.version, run.test, run.seed) for chunk in chunks for run in chunk]
 
 
 @pytest.mark.parametrize(
@@ -46,23 +46,22 @@ def test_what_is_done_is_not_planned_again():
 def test_tests_go_forward_together_with_small_first_steps():
     """After a few seconds every test has been seen."""
     chunks = list(Planner(asked(tests=2, seeds=Seeds(first=0, count=1000)), jobs=2).chunks(unknown))
-    assert [(chunk.test, len(chunk.cases)) for chunk in chunks[:8]] == [
-        (0, 1), (1, 1), (0, 1), (1, 1), (0, 2), (1, 2), (0, 4), (1, 4),
-    ]  # fmt: skip
-    assert max(len(chunk.cases) for chunk in chunks) <= LARGEST_CHUNK
+    assert cases(chunks) == [(0, test, seed) for seed in range(1000) for test in (0, 1)]
+    assert [len(chunk) for chunk in chunks[:8]] == [1, 1, 1, 1, 2, 3, 4, 6]
+    assert max(len(chunk) for chunk in chunks) <= LARGEST_CHUNK
 
 
 def test_in_turn_means_one_test_after_the_other():
     chunks = Planner(asked(tests=2, in_turn=True), jobs=1).chunks(unknown)
-    tests = [chunk.test for chunk in chunks]
+    tests = [test for _, test, _ in cases(chunks)]
     assert tests == sorted(tests)
 
 
 def test_slow_tests_get_short_chunks_and_few_seeds_are_shared_out():
     wanted = asked(tests=1, seeds=Seeds(first=0, count=1000))
-    assert {len(chunk.cases) for chunk in Planner(wanted, jobs=2).chunks(lambda place: 5.0)} == {1}
+    assert {len(chunk) for chunk in Planner(wanted, jobs=2).chunks(lambda place: 5.0)} == {1}
     few = Planner(asked(tests=1, seeds=Seeds(first=0, count=16)), jobs=2).chunks(unknown)
-    assert max(len(chunk.cases) for chunk in few) == 2
+    assert max(len(chunk) for chunk in few) == 2
 
 
 def test_a_run_without_end_is_planned_while_it_runs():
@@ -72,8 +71,8 @@ def test_a_run_without_end_is_planned_while_it_runs():
     planner.note(0, "Test0", 2)
     seeds = []
     for chunk in islice(planner.chunks(unknown), 4):
-        seeds += [seed for seed, _ in chunk.cases]
-        assert all(planner.note(0, "Test0", seed) for seed, _ in chunk.cases)
+        seeds += [run.seed for run in chunk]
+        assert all(planner.note(0, "Test0", run.seed) for run in chunk)
     assert seeds == [0, 1, 3, 4, 5, 6, 7, 8]
     assert not planner.is_complete
 

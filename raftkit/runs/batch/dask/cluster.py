@@ -71,11 +71,12 @@ class DaskCluster:
         return max(1, sum(self._threads().values()))
 
     def answers(
-        self, work: Work, tasks: Iterable[tuple[Bundle, _Task]], should_stop: Callable[[], bool]
+        self, work: Work, tasks: Iterable[tuple[Bundle, _Task]], poll: Callable[[], object]
     ) -> Generator[TaskAnswer[_Task]]:
         """Call ``work`` for each task on some worker, and yield the answers as they arrive.
 
-        ``tasks`` is read only as far as tasks can begin soon. Closing the generator cancels the tasks under way.
+        ``tasks`` is read only as far as tasks can begin soon. ``poll`` is called at least four times a second.
+        If it raises, or if the generator is closed, the tasks under way are cancelled.
 
         Raises:
             ClusterError: The cluster is gone, or ``work`` has raised an exception.
@@ -85,7 +86,8 @@ class DaskCluster:
         suspects: deque[tuple[Bundle, _Task]] = deque()  # lost with a worker; each is run again alone
         is_alone = False
         try:
-            while not should_stop():
+            while True:
+                poll()
                 if not under_way:
                     is_alone = bool(suspects)
                 if suspects:

@@ -1,11 +1,11 @@
 """The pool whose runs are made on a Dask cluster: what the client does, and what a Dask worker does for it."""
 
-from collections import Counter, deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import closing
 from dataclasses import dataclass
 from functools import partial
-from itertools import islice
+from itertools import islice, takewhile
 from pathlib import Path
 from typing import Generic
 
@@ -54,8 +54,8 @@ class DaskPool(Generic[TaskT]):
     def outcomes(
         self, tasks: Iterable[TaskT], should_stop: Callable[[], bool] = never_cancel
     ) -> Generator[TaskOutcome[TaskT]]:
-        """Yield the outcome of each task as its chunk ends. After ``should_stop``, all runs are cancelled."""
-        waiting, lost = iter(tasks), deque[TaskT]()
+        """Yield outcomes as their chunks end. After ``should_stop``, the chunks that were sent are finished."""
+        waiting, lost = takewhile(lambda _: not should_stop(), tasks), deque[TaskT]()
         while True:
             refused: list[TaskOutcome[TaskT]] = []
             chunks = self._chunks(waiting, lost, refused)
@@ -68,7 +68,7 @@ class DaskPool(Generic[TaskT]):
                     else:
                         yield TaskOutcome(task=answer.task.tasks[0], is_lost=True)
             yield from refused
-            if not (refused or lost) or should_stop():
+            if not (refused or lost):
                 return
 
     def _chunks(
@@ -115,15 +115,15 @@ def run_chunk(bundle: Bundle, chunk: TaskChunk[TaskT]) -> bytes:
 def _make(
     worker: TaskWorker[TaskT], tasks: Iterable[TaskT], folder: WorkerFolder
 ) -> Iterator[EncodedOutcome]:
-    failures = Counter[tuple[str, str, str]]()
+    failed_seeds = defaultdict[tuple[str, str, str], list[int]](list)
     for task in tasks:
         with folder.scratch() as scratch:
             outcome = worker.make(_relocated(task, folder, scratch / "run"))
             run_folder: Path | None = scratch / "run"
             signature = outcome.result and failure_signature(outcome.result, outcome.task.implementation)
             if signature and task.keep == "few":
-                failures[signature.key] += 1
-                if failures[signature.key] > KEPT_OF_A_GROUP:
+                failed_seeds[signature.key].append(task.seed)
+                if sum(seed < task.seed for seed in failed_seeds[signature.key]) >= KEPT_OF_A_GROUP:
                     run_folder = None  # the client would delete it
             yield encode_outcome(folder, outcome, run_folder)
 

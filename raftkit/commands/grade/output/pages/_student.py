@@ -11,7 +11,7 @@ from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, s
 from raftkit.commands.grade.output.pages._templates import write_page
 from raftkit.errors import RaftkitError
 from raftkit.report.timeline import write_report
-from raftkit.report.totals import UncheckedSummary
+from raftkit.report.unchecked import UncheckedSummary
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.support.explaining_limits import (
     is_too_long,

@@ -1,98 +1,11 @@
-"""What a run comes to: counts and seconds, a part and in all, and the verdict on the whole."""
+"""Sums up what the oracles could not judge. It is said once for many runs, because a pass says nothing about it."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass, field
-from enum import StrEnum
 from typing import Any
 
-from raftkit.model import NotJudged, Result, Verdict, unknown_methods_text
-from raftkit.model.exit_codes import Exit
+from raftkit.model import NotJudged, unknown_methods_text
 from raftkit.support.text import pluralize, sanitize_line
-
-
-class RunVerdict(StrEnum):
-    """How a run ended."""
-
-    PASSED = "passed"
-    FAILED = "failed"
-    INCONCLUSIVE = "inconclusive"
-    """Nothing failed, but something could not be judged."""
-    INTERRUPTED = "interrupted"
-    INCOMPLETE = "incomplete"
-    """It still runs, or its process was killed."""
-    EMPTY = "empty"
-    """There was nothing to run."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Totals:
-    """Sums over results.
-
-    Attributes:
-        missing: Tests that were planned and have no result, because the run has ended early.
-        over_limit: Tests whose result says that the total limit was reached before they began.
-    """
-
-    name: str
-    tests: int
-    passed: int
-    inconclusive: int
-    not_applicable: int
-    missing: int
-    over_limit: int
-    lab_seconds: float
-    wall_seconds: float
-    cpu_seconds: float
-
-    @property
-    def failed(self) -> int:
-        """How many neither passed nor stayed open, and were applicable; those over the limit count as failed."""
-        return self.tests - self.passed - self.inconclusive - self.not_applicable
-
-    @property
-    def not_run(self) -> int:
-        return self.missing + self.over_limit
-
-    @property
-    def verdict(self) -> RunVerdict:
-        """The verdict on these tests."""
-        if not self.tests:
-            return RunVerdict.EMPTY
-        if self.failed:
-            return RunVerdict.FAILED
-        return RunVerdict.INCONCLUSIVE if self.inconclusive or self.missing else RunVerdict.PASSED
-
-
-def totals(name: str, results: Iterable[Result], planned: int = 0) -> Totals:
-    """Sum up the results of so many ``planned`` tests."""
-    found = list(results)
-    return Totals(
-        name=name,
-        tests=len(found),
-        passed=sum(result.verdict is Verdict.PASSED for result in found),
-        inconclusive=sum(result.verdict.is_inconclusive for result in found),
-        not_applicable=sum(result.verdict is Verdict.NOT_APPLICABLE for result in found),
-        missing=max(0, planned - len(found)),
-        over_limit=sum(result.verdict is Verdict.NOT_RUN for result in found),
-        lab_seconds=sum(result.lab_ns for result in found) / 1e9,
-        wall_seconds=sum(result.wall_seconds for result in found),
-        cpu_seconds=sum(result.cpu_seconds for result in found),
-    )
-
-
-Planned = Mapping[str, int]
-"""How many results each part has if the run does not end early."""
-
-
-def by_part(results: Sequence[Result], planned: Planned) -> list[Totals]:
-    """Sum up each part, in the order in which the parts first appear."""
-    parts = dict.fromkeys(result.part for result in results)
-    return [totals(part, (r for r in results if r.part == part), planned.get(part, 0)) for part in parts]
-
-
-# -- What the oracles could not judge
-# It is summarised once for many runs, because a pass says nothing about it.
-
 
 MOST_TOLD = 8
 """Different things seen instead; an implementation could say another one in every run."""
@@ -194,13 +107,3 @@ class UncheckedSummary:
         methods = dict.fromkeys(method for blind in self._known.values() for method in blind.methods)
         others = [seen for seen, blind in self._known.items() if not blind.methods]
         return [unknown_methods_text(methods), *others] if methods else others
-
-
-EXITS = {
-    RunVerdict.PASSED: Exit.PASSED,
-    RunVerdict.FAILED: Exit.FAILED,
-    RunVerdict.INCONCLUSIVE: Exit.FAULT,
-    RunVerdict.INTERRUPTED: Exit.INTERRUPTED,
-    RunVerdict.INCOMPLETE: Exit.FAULT,
-    RunVerdict.EMPTY: Exit.NOTHING,
-}

@@ -1,0 +1,58 @@
+"""The runs that ``raftkit test`` has chosen. It knows them before pytest starts, so that none can go uncounted."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import pytest
+
+if TYPE_CHECKING:
+    from raftkit.report.ending import Ending
+    from raftkit.report.reported_result import ReportedResult
+    from raftkit.suite import Test
+
+CHOSEN = pytest.StashKey["ChosenRuns"]()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ChosenRuns:
+    """The tests, each with its seeds.
+
+    Attributes:
+        root: The folder from which reports name suites.
+        junit: The file of ``--junit``. pytest's own report would lack what is decided after a test, or without one.
+    """
+
+    tests: list[tuple[Test, list[int]]]
+    root: str
+    junit: Path | None
+
+    @property
+    def by_part(self) -> Counter[str]:
+        """How many runs each part has."""
+        return Counter(test.part for test, seeds in self.tests for _ in seeds)
+
+    def junit_xml(
+        self, records: Iterable[tuple[str, ReportedResult]], ending: Ending, seconds: float
+    ) -> bytes:
+        """Return a report with a case for each run, named as pytest names it. Each record comes with its suite."""
+        from raftkit.report.junit import NOT_RUN, JunitCase, command_junit_xml, junit_outcome
+
+        known = {(Path(suite), record.result.id, record.result.seed): record for suite, record in records}
+        cases = []
+        for test, seeds in self.tests:
+            suite = Path(test.suite).resolve()
+            for seed in seeds:
+                record = known.get((suite, test.id, seed))
+                case = JunitCase(
+                    classname=".".join(suite.relative_to(self.root).parts),
+                    name=test.id if len(seeds) == 1 else f"{test.id}[{seed}]",
+                    seconds=record.result.wall_seconds if record else 0,
+                    outcome=junit_outcome(record) if record else NOT_RUN,
+                )
+                cases.append(case)
+        return command_junit_xml("pytest", cases, ending, seconds)

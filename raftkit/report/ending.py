@@ -1,0 +1,186 @@
+"""Decides how ``test``, ``stress``, ``chaos`` or ``gotest`` has ended.
+
+A command only gathers facts in an :class:`Ending`. The last line, the exit code, JSON, JUnit and ``raftkit runs`` all
+take their verdict and their counts from it, so they cannot disagree.
+"""
+
+from collections import Counter
+from collections.abc import Collection
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Any, Self
+
+from raftkit.model import Result, Verdict
+from raftkit.model.exit_codes import Exit
+
+
+class RunVerdict(StrEnum):
+    """How a command ended."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    INCONCLUSIVE = "inconclusive"
+    """Nothing failed, but something could not be judged."""
+    INTERRUPTED = "interrupted"
+    INCOMPLETE = "incomplete"
+    """It still runs, or its process was killed."""
+    EMPTY = "empty"
+    """There was nothing to run."""
+
+
+EXITS = {
+    RunVerdict.PASSED: Exit.PASSED,
+    RunVerdict.FAILED: Exit.FAILED,
+    RunVerdict.INCONCLUSIVE: Exit.FAULT,
+    RunVerdict.INTERRUPTED: Exit.INTERRUPTED,
+    RunVerdict.INCOMPLETE: Exit.FAULT,
+    RunVerdict.EMPTY: Exit.NOTHING,
+}
+_WORDS: dict[str, str] = {
+    RunVerdict.PASSED: "PASS",
+    RunVerdict.FAILED: "FAIL",
+    RunVerdict.EMPTY: "NOTHING RUN",
+}
+
+
+def verdict_word(verdict: str, passed: int) -> str:
+    """Return the word for a verdict. Tests that were all not applicable have not failed, but not passed either."""
+    if verdict == RunVerdict.PASSED and not passed:
+        verdict = RunVerdict.EMPTY
+    return _WORDS.get(verdict, verdict.upper())
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Counts:
+    """What has become of the planned runs. Each of them is in exactly one count.
+
+    Attributes:
+        inconclusive: Vacuous runs, and errors of raftkit or of the machine.
+        excused: Failures that the slow places of ``gotest --harsh`` can excuse.
+        over_limit: Runs behind the one in which their seed reached the total limit.
+        missing: Runs without a result, because the command has ended early.
+    """
+
+    passed: int = 0
+    failed: int = 0
+    inconclusive: int = 0
+    excused: int = 0
+    not_applicable: int = 0
+    over_limit: int = 0
+    missing: int = 0
+
+    @classmethod
+    def of(cls, verdicts: Counter[Verdict], *, excused: int, missing: int) -> Self:
+        """Count runs by their verdicts. The ``excused`` ones are among those that are not applicable."""
+        over_limit = verdicts[Verdict.NOT_RUN]
+        return cls(
+            passed=verdicts[Verdict.PASSED],
+            failed=sum(count for verdict, count in verdicts.items() if verdict.is_failure) - over_limit,
+            inconclusive=sum(count for verdict, count in verdicts.items() if verdict.is_inconclusive),
+            excused=excused,
+            not_applicable=verdicts[Verdict.NOT_APPLICABLE] - excused,
+            over_limit=over_limit,
+            missing=missing,
+        )
+
+    @property
+    def made(self) -> int:
+        return self.passed + self.failed + self.inconclusive + self.excused + self.not_applicable
+
+    @property
+    def not_run(self) -> int:
+        return self.over_limit + self.missing
+
+    @property
+    def shown(self) -> dict[str, int]:
+        """The five counts that every report has, by their names in JSON."""
+        return {
+            "passed": self.passed,
+            "failed": self.failed,
+            "inconclusive": self.inconclusive + self.excused,
+            "not_run": self.not_run,
+            "not_applicable": self.not_applicable,
+        }
+
+
+def count_texts(shown: dict[str, int]) -> list[str]:
+    """Word the counts, as in ``["0 passed", "2 not run"]``. Only the passes are named even if there are none."""
+    return [
+        f"{count:,} {name.replace('_', ' ')}" for name, count in shown.items() if count or name == "passed"
+    ]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Ending:
+    """The facts from which a command's verdict follows.
+
+    Attributes:
+        lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
+        troubles: What has ended the command early, or puts its results in doubt, such as a lost report.
+        refusal: Why the implementation could not be loaded.
+        was_signalled: Whether Ctrl-C or another signal has come.
+        has_lost_output: Whether the terminal or the output pipe was closed.
+        is_endless: Whether the seeds have no end.
+        is_under_way: Whether the command is still making runs.
+    """
+
+    counts: Counts
+    lacks_tests: bool = False
+    troubles: tuple[str, ...] = ()
+    refusal: str = ""
+    was_signalled: bool = False
+    has_lost_output: bool = False
+    is_endless: bool = False
+    is_under_way: bool = False
+
+    @classmethod
+    def of(cls, results: Collection[Result], planned: int = 0) -> Self:
+        """Return the ending of so many ``planned`` runs, all of which a pass needs."""
+        counts = Counts.of(
+            Counter(result.verdict for result in results),
+            excused=sum(result.is_excused for result in results),
+            missing=max(0, planned - len(results)),
+        )
+        return cls(counts=counts, lacks_tests=bool(counts.missing))
+
+    @property
+    def verdict(self) -> RunVerdict:
+        counts = self.counts
+        if self.is_under_way:
+            return RunVerdict.INCOMPLETE
+        if self.refusal and not counts.made:
+            return RunVerdict.EMPTY
+        # Once every run has its verdict, a signal only cuts the search for causes short.
+        has_runs_left = counts.missing or self.is_endless or not counts.made
+        if self.has_lost_output or (self.was_signalled and has_runs_left):
+            return RunVerdict.INTERRUPTED
+        if counts.failed or counts.over_limit:
+            return RunVerdict.FAILED  # no later trouble takes a failure back
+        if counts.inconclusive or self.lacks_tests or self.troubles or self.refusal:
+            return RunVerdict.INCONCLUSIVE
+        return RunVerdict.PASSED if counts.made else RunVerdict.EMPTY
+
+    @property
+    def exit_code(self) -> Exit:
+        return Exit.USAGE if self.refusal else EXITS[self.verdict]
+
+    @property
+    def has_passed(self) -> bool:
+        """Whether something was tested, and all is well."""
+        return self.verdict is RunVerdict.PASSED and self.counts.passed > 0
+
+    @property
+    def word(self) -> str:
+        """What the last line begins with."""
+        return verdict_word(self.verdict, self.counts.passed)
+
+    @property
+    def style(self) -> str:
+        """The colour of the last line."""
+        if self.has_passed:
+            return "bold green"
+        return "bold red" if self.verdict is RunVerdict.FAILED else "bold yellow"
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the fields that all JSON reports share."""
+        return {"verdict": self.verdict.value, "counts": self.counts.shown, "not_run": self.counts.not_run}
