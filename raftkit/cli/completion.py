@@ -1,7 +1,6 @@
 """What the shell offers when Tab is pressed: tests, parts, past runs and fields; file names where nothing fits."""
 
 import re
-from pathlib import Path
 
 import typer
 
@@ -25,10 +24,10 @@ def complete_tests(incomplete: str) -> list[str]:
 
 def complete_runs(incomplete: str) -> list[str]:
     """Past runs, newest first; behind a slash the tests that left something."""
-    from raftkit.support.paths import RUNS
+    from raftkit.support.run_names import runs_folders
 
     run, slash, _ = incomplete.rpartition("/")
-    folder = Path(RUNS) / run
+    folder = runs_folders()[0] / run
     try:
         names = sorted((path.name for path in folder.iterdir() if path.is_dir()), reverse=not slash)
     except OSError:

@@ -195,6 +195,6 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
             if result.failure is not None:
                 failed += 1
                 repeat = repeat_command([test.id], named, seed, mode_options(mode))
-                record = ReportedResult(result=result, repeat=repeat, implementation=spec)
+                record = ReportedResult(result=result, repeat=repeat, argument=None, implementation=spec)
                 print_text(rename_tests(failure_text(record)))
     return Exit.FAILED if failed else Exit.PASSED

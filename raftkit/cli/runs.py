@@ -25,12 +25,11 @@ def runs(context: typer.Context) -> None:
 @app.command("list", short_help="List past runs, newest first.")
 def list_runs() -> None:
     """List past runs, the newest first. Each line shows a run's verdict, tests, seed, time and first failure."""
-    from raftkit.runs.past.history import past_runs
-    from raftkit.runs.past.lookup import last_run_id
+    from raftkit.runs.past.lookup import all_runs, last_run_id
     from raftkit.runs.past.text import runs_table
     from raftkit.support.paths import RUNS
 
-    found = past_runs()
+    found = all_runs()
     if not found:
         print_text(f"there are no runs in {RUNS}: `raftkit test` makes one")
         return
@@ -64,7 +63,7 @@ def show(
 def prune(
     keep: Annotated[int, typer.Option(metavar="N", min=0, help="How many of the newest runs to keep.")],
 ) -> int:
-    """Remove old runs, except runs that are still in progress."""
+    """Remove this folder's old runs, except those that are in progress."""
     from raftkit.model.exit_codes import Exit
     from raftkit.runs.past.store import prune_runs
 

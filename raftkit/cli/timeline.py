@@ -8,6 +8,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import trace_if_needed
+from raftkit.errors import RaftkitError
 from raftkit.report.terminal import print_text
 
 
@@ -53,7 +54,10 @@ def timeline(
     try:
         write_report(trace, result if is_in_run and result.exists() else None, page)
     except OSError as error:
-        raise typer.BadParameter(f"{page} cannot be written: {error.strerror}", param_hint="-o") from None
+        reason = f"{relative_path(str(page))} cannot be written: {error.strerror}"
+        if output:
+            raise typer.BadParameter(reason, param_hint="-o") from None
+        raise RaftkitError(f"{reason}\n  try: add -o FILE, to write the page elsewhere") from None
     print_text(relative_path(str(page)))
     if open_it:
         typer.launch(page.resolve().as_uri())

@@ -16,8 +16,8 @@ def why(
         typer.Argument(
             metavar="RUN",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of the last run (TestBackup2B), or a test of any run "
-            "(<run>/<test>-<seed>). Default: the failure that the last run listed first.",
+            help="A failure's id (k7x2m), a run ('last' or its id), a test of the last run (TestBackup2B), or a "
+            "test of any run (<run>/<test>-<seed>). Default: the failure that the last run listed first.",
             show_default=False,
         ),
     ] = "last",

@@ -83,10 +83,6 @@ class ResultFiles:
         except Exception as error:
             self.warnings.append(failed_work(DRAWING, error))
 
-    def shown(self, path: str) -> str:
-        """Return a path in the run's folder as it is shown to people."""
-        return self._folder.shown(path)
-
     def _try(self, path: Path, write: Callable[[], None]) -> None:
         try:
             write()

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 if TYPE_CHECKING:
-    from raftkit.report.ending import Ending
+    from raftkit.report.ending import CommandEnding
     from raftkit.report.reported_result import ReportedResult
     from raftkit.suite import Test
 
@@ -37,7 +37,7 @@ class ChosenRuns:
         return Counter(test.part for test, seeds in self.tests for _ in seeds)
 
     def junit_xml(
-        self, records: Iterable[tuple[str, ReportedResult]], ending: Ending, seconds: float
+        self, records: Iterable[tuple[str, ReportedResult]], ending: CommandEnding, seconds: float
     ) -> bytes:
         """Return a report with a case for each run, named as pytest names it. Each record comes with its suite."""
         from raftkit.report.junit import NOT_RUN, JunitCase, command_junit_xml, junit_outcome

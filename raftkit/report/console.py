@@ -7,14 +7,15 @@ from zlib import crc32
 from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report import lab_output
+from raftkit.report.advised_commands import more_text, with_argument
 from raftkit.report.defects import Defect, defect_key, find_defects
-from raftkit.report.ending import Counts, Ending, count_texts
+from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.github import publish_run
 from raftkit.report.lab_output import LEGEND, heading
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
-from raftkit.report.reported_result import ReportedResult, can_be_debugged
+from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
@@ -70,7 +71,7 @@ def table(results: Sequence[Result], planned: Planned) -> list[str]:
 
 
 def _row(name: str, results: Sequence[Result], planned: int) -> str:
-    ending = Ending.of(results, planned)
+    ending = CommandEnding.of(results, planned)
     counts = ending.counts
     passed = f"{counts.passed}/{counts.made + counts.not_run - counts.not_applicable}"
     return (
@@ -81,7 +82,7 @@ def _row(name: str, results: Sequence[Result], planned: int) -> str:
 
 
 def last_line(
-    ending: Ending,
+    ending: CommandEnding,
     results: Sequence[Result],
     implementation: str,
     seeds: str,
@@ -115,16 +116,6 @@ _STYLES = {
 }
 INDENT = "    "
 """Before each line of a failure."""
-
-
-def _how_to_read_on(shown: ReportedResult, run: str) -> list[str]:
-    """Name the commands that open a failure. Without a trace, a Go package's own test still has its output."""
-    if not (shown.trace or shown.files):
-        return []
-    second, purpose = ("timeline", "draws it") if shown.trace else ("logs", "shows its output")
-    if can_be_debugged(shown.implementation, shown.result.clock):
-        return [f"  more    `raftkit why{run}` (in full), `raftkit {second}{run}`, `raftkit debug{run}`"]
-    return [f"  more    `raftkit why{run}` shows it in full, and `raftkit {second}{run}` {purpose}"]
 
 
 class Console:
@@ -186,7 +177,7 @@ class Console:
         """
         result = record.result
         for warning in result.warnings:
-            self.warn(warning)
+            self.warn(with_argument(warning, record.argument))
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
         is_new = has_failed and self._add_failure(record)
         if is_explained_later:
@@ -214,7 +205,7 @@ class Console:
             return
         self._failures[place] = record
         for warning in record.result.warnings:
-            self.warn(warning)
+            self.warn(with_argument(warning, record.argument))
         is_new = defect_key(record) not in map(defect_key, self._failures[:place])
         if is_new and (in_full or self._in_full):
             self._screen.line(heading(record.result.part, record.result.title))
@@ -242,7 +233,7 @@ class Console:
 
     def summary(
         self,
-        ending: Ending,
+        ending: CommandEnding,
         results: Sequence[Result],
         seeds: str,
         wall_seconds: float,
@@ -250,13 +241,11 @@ class Console:
         cpu_seconds: float = 0.0,
         *,
         defects: Sequence[Defect] = (),
-        run: str = "",
     ) -> None:
         """Print the table or the defects, the next step, and the verdict. That stays the last line: scripts read it.
 
         Args:
             defects: Those of the results, if the caller has put them in order already.
-            run: What must follow ``raftkit why`` to open this run.
         """
         defects = defects or find_defects(self._failures)
         self._screen.close()
@@ -270,7 +259,7 @@ class Console:
         publish_run(last, [*table(results, self._planned), *unchecked, *remarks], defects)
         if self._failures:
             last = in_one_row(last, self._screen.width)
-            self._print_defects(results, ending.counts, defects, run, [*next_step.splitlines(), last])
+            self._print_defects(results, ending.counts, defects, [*next_step.splitlines(), last])
         else:
             self._print_notes(results)
         for line in next_step.splitlines():
@@ -290,7 +279,7 @@ class Console:
             self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
 
     def _print_defects(
-        self, results: Sequence[Result], counts: Counts, defects: Sequence[Defect], run: str, below: list[str]
+        self, results: Sequence[Result], counts: Counts, defects: Sequence[Defect], below: list[str]
     ) -> None:
         """Print the reports. Above them stands what may change the next step: which parts pass, and blind checks."""
         screen = self._screen
@@ -307,7 +296,7 @@ class Console:
             notes.append(f"the implementation printed {printed:,} lines; -v shows them")
         for line in ["", *notes, ""] if notes else [""]:
             screen.line(line, "yellow")
-        more = _how_to_read_on(defects[0].shown, run)
+        more = [f"  more    {text}"] if (text := more_text(defects[0].shown)) else []
         for line in [*closing_lines(defects, counts, [*more, *below], screen.width, self._height), *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
 

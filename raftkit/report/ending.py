@@ -1,7 +1,7 @@
 """Decides how ``test``, ``stress``, ``chaos`` or ``gotest`` has ended.
 
-A command only gathers facts in an :class:`Ending`. The last line, the exit code, JSON, JUnit and ``raftkit runs`` all
-take their verdict and their counts from it, so they cannot disagree.
+A command only gathers facts in a :class:`CommandEnding`. The last line, the exit code, JSON, JUnit and
+``raftkit runs`` all take their verdict and their counts from it, so they cannot disagree.
 """
 
 from collections import Counter
@@ -111,7 +111,7 @@ def count_texts(shown: dict[str, int]) -> list[str]:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Ending:
+class CommandEnding:
     """The facts from which a command's verdict follows.
 
     Attributes:
@@ -145,6 +145,7 @@ class Ending:
 
     @property
     def verdict(self) -> RunVerdict:
+        """The first that applies: an interruption goes before a failure, and that before any doubt."""
         counts = self.counts
         if self.is_under_way:
             return RunVerdict.INCOMPLETE

@@ -2,13 +2,13 @@
 
 import os
 import re
-import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.report.advised_commands import advised_commands, with_argument
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.folding import wrap_words
@@ -46,8 +46,8 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
           expected   at most one leader in a term (Raft §5.2)
           observed   S0 led from t=2.298s; S2 led from t=2.314s
           repeat     raftkit test TestReElection2A --impl impls/mine --seed 8675309
-          smaller    raftkit shrink .raftkit/runs/last/TestReElection2A-8675309
-          trace      .raftkit/runs/last/TestReElection2A-8675309/trace.jsonl   picture: report.html in the same folder
+          smaller    raftkit shrink k7x2m
+          trace      .raftkit/runs/…/TestReElection2A-8675309/trace.jsonl   picture: report.html in the same folder
           try        compare voted_for of S1 before and after its restart at t=2.301s
     """
     room = _room(width)
@@ -56,20 +56,20 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     also_seen = failure.explanation.also_seen if failure.explanation else ()
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
-        ("note", _prose(failure.watch_note, room)),
+        ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
         ("where", _places(where_text(failure.where), width)),
         ("setup", _prose(result.drawn, room)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
         *(("also seen", _prose(text, room)) for text in also_seen),
-        *(("warning", _prose(text, room)) for text in result.warnings),
+        *(("warning", _prose(with_argument(text, record.argument), room)) for text in result.warnings),
         ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         ("course", record.gotest and f"{NOT_IN_COURSE}\n{record.gotest}"),
-        ("smaller", _shrinking(record)),
+        ("smaller", advised_commands(record).get("shrink", "")),
         ("trace", _places(_with_picture(record.trace), width)),
         *record.files,
-        ("try", _prose(failure.advice, room)),
+        ("try", _prose(with_argument(failure.advice, record.argument), room)),
     )
     head = f"{sanitize_line(failure.title)}: {sanitize_line(cut_lines(short_headline(failure.summary)))}"
     lines = _hanging(head, width, "    ")
@@ -108,7 +108,7 @@ def noticed_elsewhere(failure: Failure) -> str:
 
 def deferred_watch(record: ReportedResult) -> str:
     """Say how the line is found, if the failure has not been watched to save time."""
-    return f"`raftkit why {record.result.id}` runs the test again, and looks for the line"
+    return with_argument("`raftkit why` runs the test again, and looks for the line", record.argument)
 
 
 def blame_text(record: ReportedResult) -> str:
@@ -116,7 +116,7 @@ def blame_text(record: ReportedResult) -> str:
     blame = record.result.failure.blame if record.result.failure else None
     if blame is None or blame.is_final or blame.layer is not Layer.UNDECIDED:
         return blame.text if blame else ""
-    return f"{blame.text}. `raftkit why {record.result.id}` tries more seeds to decide this"
+    return with_argument(f"{blame.text}. `raftkit why` tries more seeds to decide this", record.argument)
 
 
 def assumptions(failure: Failure) -> str:
@@ -130,7 +130,9 @@ def assumptions(failure: Failure) -> str:
     )
 
 
-def decided_lines(decided: Decided, width: int | None = None, *, in_full: bool = True) -> list[str]:
+def decided_lines(
+    decided: Decided, width: int | None = None, *, in_full: bool = True, argument: str = ""
+) -> list[str]:
     """Return the block that says when chance decided a failure; ``in_full`` adds the events of that moment."""
     room = _room(width)
     lines = _row("decided", _prose(finding(decided), room)).split("\n")
@@ -141,7 +143,7 @@ def decided_lines(decided: Decided, width: int | None = None, *, in_full: bool =
             lines.append(f"{' ' * (TIME_WIDTH + 5)}{step.text}")
         else:
             lines += _moment_lines(step, room, width)
-    more = "" if in_full else " `raftkit why` shows the events."
+    more = "" if in_full else with_argument(" `raftkit why` shows the events.", argument)
     return [*lines, *_row("note", _prose(NOT_THE_BUG + more, room)).split("\n")]
 
 
@@ -188,16 +190,6 @@ def _moment_lines(moment: ExplanationStep, room: int, width: int | None) -> list
         return [f"    {line}" for line in _prose(moment.text, room).split("\n")]
     time = f"    {f't={seconds(moment.at_ns)}':<{TIME_WIDTH}} "
     return _hanging(time + sanitize_line(moment.text), width, " " * len(time))
-
-
-def _shrinking(record: ReportedResult) -> str:
-    """The command that makes a failure smaller, where it repeats and a folder of its own holds what that takes."""
-    folder, _, file = record.trace.rpartition("/")
-    if file != TRACE_FILE or record.result.verdict.is_inconclusive or record.result.clock is Clock.REAL:
-        return ""
-    if record.repeat.startswith("raftkit gotest"):  # a lab's own test has no steps to leave out
-        return ""
-    return shlex.join(["raftkit", "shrink", folder])
 
 
 def _with_picture(trace: str) -> str:

@@ -10,7 +10,7 @@ import msgspec
 
 from raftkit import __version__
 from raftkit.model import SECOND, Clock, Result
-from raftkit.report.ending import Ending
+from raftkit.report.ending import CommandEnding
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.files import encode_json
 
@@ -23,7 +23,7 @@ def json_report(
     *,
     implementation: str,
     seeds: Sequence[int],
-    ending: Ending,
+    ending: CommandEnding,
     wall_seconds: float,
     results: Collection[Result],
     tests: Iterable[bytes],

@@ -10,7 +10,7 @@ from xml.etree import ElementTree as xml
 
 from raftkit.model import Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.ending import Ending, count_texts
+from raftkit.report.ending import CommandEnding, count_texts
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.text import sanitize_line, sanitize_lines
@@ -54,7 +54,7 @@ def junit_outcome(record: ReportedResult) -> JunitOutcome | None:
     return JunitOutcome("error" if result.verdict.is_inconclusive else "failure", result.reason, text)
 
 
-def command_junit_xml(title: str, cases: Sequence[JunitCase], ending: Ending, seconds: float) -> bytes:
+def command_junit_xml(title: str, cases: Sequence[JunitCase], ending: CommandEnding, seconds: float) -> bytes:
     """Return the report of a command that has taken so many seconds.
 
     CI systems read only the cases. So if none of them shows that the command has not passed, as after Ctrl-C, one

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.report.ending import Ending
+from raftkit.report.ending import CommandEnding
 from raftkit.report.failure_layout import relative_path
 from raftkit.support.files import AtomicFile
 
@@ -14,7 +14,7 @@ class _Report:
     file: AtomicFile
     content: Callable[[], bytes]
     is_asked_for: bool
-    written: Ending | None = None
+    written: CommandEnding | None = None
 
 
 class ReportFiles:
@@ -25,12 +25,13 @@ class ReportFiles:
             passed without its report, so these belong to the troubles of its ending.
     """
 
-    def __init__(self, ending: Callable[[], Ending]) -> None:
+    def __init__(self, ending: Callable[[], CommandEnding]) -> None:
         self._ending = ending
         self._reports: list[_Report] = []
         self.lost: list[str] = []
 
     def add(self, path: Path, content: Callable[[], bytes], *, is_asked_for: bool = True) -> None:
+        """Add a file. Its loss changes the ending only if the user has asked for it."""
         self._reports.append(_Report(AtomicFile(path), content, is_asked_for))
         # What goes into a pipe cannot be corrected, so it is written last.
         self._reports.sort(key=lambda report: report.file.is_special)

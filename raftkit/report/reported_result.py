@@ -3,10 +3,12 @@
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
-from raftkit.model import SCHEDULE, Clock, Failure, Result
+from raftkit.model import SCHEDULE, Failure, Result
+from raftkit.support.run_names import (
+    command_from_here,
+)
 from raftkit.support.text import sanitize_line
 
 
@@ -18,6 +20,8 @@ class ReportedResult:
         repeat: The exact command that runs it again.
         trace: The trace's path as shown to people; empty when none was kept.
         folder: The name of its folder in the run's, if it is to have one.
+        argument: What follows ``raftkit why`` to open it. It is None if nothing is kept, and empty if the reader
+            must first repeat the run, as a student must after a grading.
         files: Other files to look at, each as a label and a path.
         group: Equal for failures of one cause, if the command knows that better than the failure's fields do.
         implementation: Its absolute spec, by which the files of ``failure.code`` are found; may be empty.
@@ -28,6 +32,7 @@ class ReportedResult:
     repeat: str
     trace: str = ""
     folder: str = ""
+    argument: str | None = ""
     files: tuple[tuple[str, str], ...] = ()
     group: tuple[str, ...] = ()
     implementation: str = ""
@@ -54,15 +59,10 @@ def next_line(purpose: str, arguments: Sequence[str]) -> str:
     return sanitize_line(f"next, {purpose}: {shlex.join(['raftkit', *arguments])}")
 
 
-def repeat_stored(repeat: str, recipe: Any) -> str:
-    """Return the command of a stored result, as it repeats that run today: an earlier schedule has to be named."""
+def repeat_stored(repeat: str, recipe: Any, started_in: str = "") -> str:
+    """Return the command of a stored result, as it repeats that run here and today: it names an earlier schedule."""
+    repeat = command_from_here(repeat, started_in)
     mode = recipe.get("mode") if isinstance(recipe, dict) else None
     schedule = mode.get("schedule", 1) if isinstance(mode, dict) else SCHEDULE
     is_usual = schedule == SCHEDULE or not repeat or "--schedule" in repeat
     return repeat if is_usual else f"{repeat} --schedule={schedule}"
-
-
-def can_be_debugged(spec: str, clock: Clock) -> bool:
-    """Whether to mention ``raftkit debug``. It needs virtual time, and cannot look into a program."""
-    is_program = Path(spec).is_file() and Path(spec).suffix not in (".py", ".go")
-    return clock is Clock.VIRTUAL and not is_program

@@ -20,6 +20,7 @@ from raftkit.model import (
 )
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.stack_text import StackFrame, stack_frames
+from raftkit.report.advised_commands import with_argument
 from raftkit.report.failure_layout import (
     NOT_IN_COURSE,
     blame_text,
@@ -86,9 +87,15 @@ def short_report(
     return [
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
-        *(line for text in warnings for line in _row("warning", text, room, min(detail.prose, 3))),
+        *(
+            line
+            for text in warnings
+            for line in _row("warning", with_argument(text, record.argument), room, min(detail.prose, 3))
+        ),
         *_row("setup", record.result.drawn, room, detail.prose),
-        *_row("assumes", ASSUMES if failure.learned else "", room, LONGEST_HEAD),
+        *_row(
+            "assumes", with_argument(ASSUMES, record.argument) if failure.learned else "", room, LONGEST_HEAD
+        ),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.gotest else []),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),
@@ -126,8 +133,8 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
         *_place(record, width, detail),
         *fact_lines(_facts(failure, detail), f"  {'fields':<{LABEL_WIDTH}} ", room),
         *_row("blame", blame_text(record) if has_telling_blame(failure) else "", room, detail.prose),
-        *_row("note", _note(failure), room, LONGEST_HEAD),
-        *_row("try", failure.advice, room, detail.prose),
+        *_row("note", with_argument(_note(failure), record.argument), room, LONGEST_HEAD),
+        *_row("try", with_argument(failure.advice, record.argument), room, detail.prose),
         *_row("test", _line_of_test(failure), room),
     ]
 
@@ -213,12 +220,17 @@ def lacks_cause(failure: Failure) -> bool:
 
 
 def cause_and_code(
-    failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
+    failure: Failure | None,
+    implementation: str,
+    margin: int,
+    width: int | None,
+    detail: Detail = WHOLE,
+    argument: str | None = "",
 ) -> list[str]:
     """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was watched."""
     if failure is None:
         return []
-    note = DEFERRED if failure.is_watch_deferred else _note(failure)
+    note = with_argument(DEFERRED if failure.is_watch_deferred else _note(failure), argument)
     if failure.is_watch_deferred and not failure.explanation:
         return _cut(f"{'':{margin}}{'note':<9}", note, _room(width), LONGEST_HEAD)
     is_watched = failure.code or failure.fields or failure.watch_note or _waits(failure)
@@ -237,7 +249,12 @@ def cause_and_code(
         for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), detail.prose)
     ]
     code = failure.code and around_marked(failure.code, detail.source)
-    advice = _cut(f"{'':{margin}}{'try':<9}", sanitize_line(failure.advice), _room(width), detail.prose)
+    advice = _cut(
+        f"{'':{margin}}{'try':<9}",
+        sanitize_line(with_argument(failure.advice, argument)),
+        _room(width),
+        detail.prose,
+    )
     test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_line_of_test(failure)), _room(width), 1)
     fields = fact_lines(_facts(failure, detail), f"{'':{margin}}{'fields':<9}", _room(width))
     return [

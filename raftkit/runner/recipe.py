@@ -158,7 +158,9 @@ def load_failure(folder: Path) -> SavedFailure:
         stored = msgspec.json.decode(file.read_bytes(), type=dict)
         run = with_stored_schedule(stored.get("recipe"))
         saved = msgspec.convert(stored | {"recipe": run}, SavedFailure)
-        return msgspec.structs.replace(saved, repeat=repeat_stored(saved.repeat, run))
+        return msgspec.structs.replace(
+            saved, repeat=repeat_stored(saved.repeat, run, str(stored.get("started_in", "")))
+        )
     except OSError as error:
         raise NoSuchRun(
             f"{file} cannot be read: {error.strerror}", advice="`raftkit runs` lists the runs that are here"

@@ -26,15 +26,6 @@ def new_run_folder(seed: int) -> Path:
     return RUNS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{seed}-{os.getpid()}"
 
 
-def run_argument(folder: Path, case: str = "") -> str:
-    """Return how a command names a run, or a test in it: by its id, or by its path if ``-o`` has put it elsewhere."""
-    if folder.parent.resolve() == RUNS.resolve():
-        folder = Path(folder.name)
-    elif folder.is_relative_to(Path.cwd()):
-        folder = folder.relative_to(Path.cwd())
-    return shlex.quote(str(folder / case))
-
-
 def states_file(trace_file: str | Path) -> Path:
     """Return where the servers' states of a run are kept. The file exists only if the run was watched."""
     return Path(trace_file).with_suffix(".states")

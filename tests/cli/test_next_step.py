@@ -45,7 +45,7 @@ def command_of(line: str) -> str:
         ({"fits": bool, "filter_options": ("-k", "a or b")}, "stress -k 'a or b' --impl reference --for 5m"),
         (
             {"names": ["2A"], "mode": replace(USUAL_MODE, isolate=True), "limits": Limits(total_ns=SECOND)},
-            "stress 2A --impl reference --isolate --for 5m",
+            "stress 2A --impl reference --total-limit 1s --isolate --for 5m",
         ),
         (
             {"names": ["2A"], "mode": replace(USUAL_MODE, clock=Clock.REAL)},

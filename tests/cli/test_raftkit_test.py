@@ -12,6 +12,8 @@ import pytest
 from waiting import wait_for, wait_until_ended
 
 from raftkit.cli.commands import run
+from raftkit.runs.past.lookup import find_run
+from raftkit.support.run_names import failure_id
 
 pytestmark = pytest.mark.slow
 
@@ -35,6 +37,7 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
     assert {output.returncode for output in outputs} == {1}
     assert outputs[0].stderr == outputs[1].stderr == ""
     assert without_real_seconds(outputs[0].stdout) == without_real_seconds(outputs[1].stdout)
+    name = failure_id(find_run().id, "TestSecond2A-7")
     assert without_real_seconds(outputs[0].stdout) == (
         "raftkit: raft.py   seed 7   (no --impl given)\n"
         "Test (2A): testfirst2a ...\n"
@@ -49,7 +52,7 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
         "Broken: it broke\n"
         "  try     mend it\n"
         "  repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n"
-        "  more    `raftkit why` (in full), `raftkit timeline`, `raftkit debug`\n"
+        f"  more    `raftkit why {name}`, `raftkit timeline {name}`, `raftkit debug {name}`\n"
         "FAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
     )
 
@@ -130,7 +133,7 @@ def test_the_screen_json_and_why_begin_with_the_same_defect(lab, raftkit) -> Non
         ["TestFirst2A"],
     ]
     assert why.startswith("TestSecond2A ")
-    assert re.search(r"  next +raftkit why \S+/TestFirst2A-7\n", why)
+    assert find_run(re.search(r"  next +raftkit why (\S+)\n", why)[1]).case == "TestFirst2A-7"
 
 
 def test_verbose_prints_log_lines_under_the_name_of_their_test(lab, raftkit) -> None:

@@ -47,7 +47,7 @@ def test_passes_and_failures_are_reported_in_pytest_s_way(pytester: pytest.Pytes
             "  where      2A.yaml:4  TestSecond2A, step 1, t=2.314s",
             "  expected   at most one leader in a term (Raft §5.2)",
             "  repeat     raftkit test 2A.yaml::TestSecond2A --impl */raft.py --seed 7",
-            "  smaller    raftkit shrink */TestSecond2A-7",
+            "  smaller    raftkit shrink ?????",
             "  trace      */TestSecond2A-7/trace.jsonl   picture: report.html in the same folder",
             "2A  *2/3 * FAIL",
             "FAIL  2 passed, 1 failed  */raft.py  seed 7  9.0 s virtual, *",
@@ -95,6 +95,7 @@ def test_the_total_limit_cuts_in_suite_order_and_the_rest_is_not_run(
     assert [test["verdict"] for test in report["tests"]] == ["passed", "timed_out", "not_run"]
     assert report["verdict"] == "failed"
     assert "TestThird2A" not in (folder / "order").read_text()  # not even started
+    result.assert_outcomes(passed=2, failed=1, skipped=1)  # so pytest's own reports are not green
     assert result.ret == 1
 
 

@@ -18,10 +18,7 @@ def test_last_leads_to_the_last_run(tmp_path: Path) -> None:
         folder = RunWriter(tmp_path / "runs" / name)
         folder.open()
 
-    trace = str(tmp_path / "runs" / name / "TestX-8" / "trace.jsonl")
     assert (tmp_path / "runs" / "last").resolve().name == name
-    assert folder.shown(trace) == str(tmp_path / "runs" / "last" / "TestX-8" / "trace.jsonl")
-    assert folder.shown("/elsewhere/trace.jsonl") == "/elsewhere/trace.jsonl"
 
 
 def test_old_runs_are_removed_and_nothing_else_is(tmp_path: Path) -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from raftkit import __version__
 from raftkit.model import SECOND, Failure, Result, Verdict
-from raftkit.report.ending import Ending
+from raftkit.report.ending import CommandEnding
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.files import AtomicFile
@@ -25,7 +25,7 @@ def report(*records: ReportedResult) -> bytes:
     return json_report(
         implementation="a",
         seeds=[7],
-        ending=Ending.of([record.result for record in records]),
+        ending=CommandEnding.of([record.result for record in records]),
         wall_seconds=1.5,
         results=[record.result for record in records],
         tests=[encode_test(record) for record in records],

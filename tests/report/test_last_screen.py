@@ -9,7 +9,7 @@ import pytest
 from raftkit.model import Code, CodeBasis, Explanation, Failure, NotJudged, Result, SourceLine, Verdict
 from raftkit.report.console import Console
 from raftkit.report.defects import find_defects
-from raftkit.report.ending import Ending
+from raftkit.report.ending import CommandEnding
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.folding import fit
 from raftkit.report.log_view import cells
@@ -64,7 +64,7 @@ def printed(records: list[ReportedResult], width: int | None = 80, height: int |
     for record in records:
         console.result(record)
     results = [record.result for record in records]
-    console.summary(Ending.of(results), results, "seed 1", 1.0)
+    console.summary(CommandEnding.of(results), results, "seed 1", 1.0)
     return screen.rows
 
 
@@ -91,7 +91,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "  code    raft.go:131 in f (a part is not written yet)",
         "  repeat  raftkit test C2C --seed 1",
         "  tests   2: C2C, D2C",
-        "  more    `raftkit why` (in full), `raftkit timeline`, `raftkit debug`",
+        "  more    `raftkit why`, `raftkit timeline`, `raftkit debug`",
         "FAIL  0 passed, 4 failed  src/raft1  seed 1",
     ]
     assert rows.index("defect 3") < rows.index("defect 2") < rows.index("3 defects, 4 failed tests")
@@ -244,10 +244,16 @@ def test_no_line_says_pass_if_no_test_was_applicable(other: Verdict, word: str) 
     ]
     screen = Terminal(None)
     Console(screen, implementation="x", seeds=[1], quiet=False).summary(
-        Ending.of(results), results, "seed 1", 1.0
+        CommandEnding.of(results), results, "seed 1", 1.0
     )
     assert screen.rows[-1].startswith(f"{word}  ")
     assert screen.rows[-3].endswith(f"  {word}")
+
+
+def test_the_top_counts_as_the_last_line_does_if_a_test_fails_with_two_seeds() -> None:
+    rows = printed([failed("TestC2C", code=code(9))] * 2)
+    assert any(row.startswith("1 defect, 2 failed runs") for row in rows)
+    assert "2 failed" in rows[-1]
 
 
 def test_the_total_limit_is_no_defect_and_comes_last() -> None:

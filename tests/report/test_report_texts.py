@@ -19,7 +19,7 @@ from raftkit.model import (
     Verdict,
 )
 from raftkit.report.console import Console, log_line, topic_style
-from raftkit.report.ending import Ending, RunVerdict
+from raftkit.report.ending import CommandEnding, RunVerdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.log_view import events_to_lines
@@ -75,6 +75,7 @@ def record(result: Result) -> ReportedResult:
     return ReportedResult(
         result=result,
         repeat=repeat_command([result.id], "impls/my raft", result.seed, []),
+        argument="k7x2m",
         trace=".raftkit/runs/last/TestFigure82C-7/trace.jsonl" if result.failure else "",
     )
 
@@ -144,7 +145,7 @@ def test_a_run_on_the_console(quiet: bool) -> None:
     ]
     for each in results:
         console.result(record(each))
-    console.summary(Ending.of(results), results, "seed 7", 1.25)
+    console.summary(CommandEnding.of(results), results, "seed 7", 1.25)
 
     expect("quiet" if quiet else "console", "\n".join(screen.lines) + "\n")
 
@@ -178,7 +179,7 @@ def test_quiet_shows_remarks() -> None:
     remark = Remark(kind="Habit", summary="a habit", expected="e", observed="o", advice="a", at_ns=1)
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=True)
-    console.summary(Ending.of([result()]), [result(remarks=(remark,))], "seed 7", 1.25)
+    console.summary(CommandEnding.of([result()]), [result(remarks=(remark,))], "seed 7", 1.25)
     assert (screen.lines[0], screen.lines[-1][:4]) == ("remark: a habit", "PASS")
 
 
@@ -186,7 +187,7 @@ def test_what_a_run_left_out_stands_above_its_last_line() -> None:
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=False)
     console.summary(
-        Ending.of([result()]), [result()], "seed 7", 1.25, "storms were not run: raftkit test storm"
+        CommandEnding.of([result()]), [result()], "seed 7", 1.25, "storms were not run: raftkit test storm"
     )
     *_, note, last = screen.lines
     assert (note, last[:14]) == ("storms were not run: raftkit test storm", "PASS  1 passed")
@@ -214,10 +215,10 @@ def test_what_was_not_run_counts_against_a_run_and_what_could_not_be_judged_does
     passed, not_run = result(), result(verdict=Verdict.NOT_RUN)
     vacuous, ours = result(verdict=Verdict.VACUOUS), result(verdict=Verdict.ERROR)
 
-    assert Ending.of([passed]).verdict is RunVerdict.PASSED
-    assert Ending.of([passed, not_run, ours]).verdict is RunVerdict.FAILED
-    assert Ending.of([passed, vacuous]).verdict is RunVerdict.INCONCLUSIVE
-    assert Ending.of([]).verdict is RunVerdict.EMPTY
+    assert CommandEnding.of([passed]).verdict is RunVerdict.PASSED
+    assert CommandEnding.of([passed, not_run, ours]).verdict is RunVerdict.FAILED
+    assert CommandEnding.of([passed, vacuous]).verdict is RunVerdict.INCONCLUSIVE
+    assert CommandEnding.of([]).verdict is RunVerdict.EMPTY
 
 
 def test_a_log_line_has_fixed_columns_and_a_topic_its_colour() -> None:

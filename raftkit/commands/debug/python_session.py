@@ -63,7 +63,9 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch]) -> Breakpoint
         result = run_test(replay.request)
     is_same = result is not None and result.trace_digest == replay.kept.trace_digest
     if not is_same:
-        show_notes("this run differs from the recorded one; `raftkit replay` shows the first difference")
+        show_notes(
+            "this run differs from the recorded one; with `replay` for `debug`, your command shows where"
+        )
     for search in searches:
         visits = counter.visits if search.file else counter.steps
         if (index := choose_visit(search, visits)) is not None:

@@ -174,7 +174,7 @@ def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named
     """Write the suite; print the story, and what failed as ``raftkit test`` does."""
     story = [sanitize_line(line) for line in broken.story.lines(search.bounds)]
     repeat = repeat_command([relative_path(str(path))], named, SEED, [])
-    record = ReportedResult(result=broken.result, repeat=repeat)
+    record = ReportedResult(result=broken.result, repeat=repeat, argument=None)
     headline, *rest = short_report(record, screen.width)
     comment = [*story, _headline(broken.result), "", "To repeat the failure:", f"  {repeat}"]
     text = "".join(f"# {part}".rstrip() + "\n" for line in comment for part in wrap(line, WIDTH) or [""])

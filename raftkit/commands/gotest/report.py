@@ -9,12 +9,12 @@ from raftkit.report.console import Console, ProgressLine
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import open_screen
-from raftkit.runs.batch.defects import for_screen, reported_run
+from raftkit.runs.batch.defects import for_screen
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_view import output_lines
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import ResultFile, View
-from raftkit.runs.batch.summary import group_report, left_lines, needed_argument
+from raftkit.runs.batch.summary import group_report, left_lines
 from raftkit.support.files import AtomicFile
 from raftkit.support.processes.stats import command_seconds
 
@@ -69,11 +69,10 @@ class OneSeedView(View):
             "\n".join(steps),
             progress.session_cpu_seconds,
             defects=progress.find_defects().defects,
-            run=needed_argument(progress),
         )
 
     def _record(self, entry: Entry) -> ReportedResult:
-        return for_screen(reported_run(self._progress.folder, self._progress.spec, entry))
+        return for_screen(self._progress.reported(entry))
 
 
 class JsonFile(ResultFile):
@@ -87,7 +86,7 @@ class JsonFile(ResultFile):
 
     def add(self, entry: Entry, printed: str = "") -> None:
         progress = self._progress
-        record = reported_run(progress.folder, progress.spec, entry)
+        record = progress.reported(entry)
         self._runs[progress.planner.position(entry.test, entry.seed)] = record.result, encode_test(record)
         if (
             progress.is_under_way

@@ -26,6 +26,9 @@ from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import ReplayPlan, plan_replay
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE
+from raftkit.support.run_names import (
+    run_argument,
+)
 from raftkit.trace import read_trace
 
 UNASKED_SECONDS = 7
@@ -51,7 +54,8 @@ def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: boo
         raise NoSuchRun(
             "--when-decided works only for a Raft in Python: raftkit cannot change the random numbers of "
             f"{location.language.title} during a run",
-            advice="`raftkit shrink` shows which parts of the test the failure needs",
+            advice=f"`raftkit shrink {run_argument(run.path, run.selected_test)}` shows which parts of the test "
+            "the failure needs",
         )
     if request.mode.isolate and not unlocked:
         raise NoSuchRun(
@@ -78,7 +82,7 @@ def show_when_decided(run: SavedRun, plan: ReplayPlan, screen: Screen, jobs: int
 
 def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
     """The same for a failure without a known cause that has just happened; only if that is cheap."""
-    run = SavedRun(folder.parent, folder.name)
+    run, argument = SavedRun(folder.parent, folder.name), run_argument(folder.parent, folder.name)
     with suppress(RaftkitError, OSError):
         plan = plan_search(run)
         if not (events := _unasked_events(run, plan)):
@@ -89,10 +93,12 @@ def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
             try:
                 decided = _search(run.trace, continuations, screen)
             except TooExpensive:
-                screen.line("the search needs more time; to run it in full: raftkit replay --when-decided")
+                screen.line(
+                    f"the search needs more time; to run it in full: raftkit replay {argument} --when-decided"
+                )
                 return
         _keep(folder, decided)
-        for line in ["", *decided_lines(decided, screen.width, in_full=False)]:
+        for line in ["", *decided_lines(decided, screen.width, in_full=False, argument=argument)]:
             screen.line(line)
 
 

@@ -10,7 +10,8 @@ from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchError, BatchSpec, load_spec
 from raftkit.runs.batch.summary import resume_command
-from raftkit.runs.past.store import STRESS_FILE, RunWriter
+from raftkit.runs.past.history import STRESS_FILE
+from raftkit.runs.past.store import RunWriter, list_as_last
 from raftkit.support.paths import RUNS, new_run_folder
 from raftkit.support.text import sanitize_line
 
@@ -72,11 +73,12 @@ def begin_locked(
 ) -> RunProgress:
     """Begin a batch in the folder ``output``, or else in a new one. If none can be made, ``spare`` will do."""
     try:
-        return begin(spec, lock_run(run_folder(output, spec.seeds), stack), jobs)
+        progress = begin(spec, lock_run(run_folder(output, spec.seeds), stack), jobs)
+        list_as_last(progress.folder, spec.seeds.at(0))
     except UnwritableFolder as error:
         if output or not spare:
             raise
         say([(f"warning: the results are not kept: {sanitize_line(error.reason)}", "yellow")])
-    progress = begin(spec, spare, jobs)
-    progress.is_kept = False
+        progress = begin(spec, spare, jobs)
+        progress.is_kept = False
     return progress

@@ -14,23 +14,28 @@ from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.text import failure_in, saved_files
+from raftkit.support.run_names import (
+    run_argument,
+)
 
 GROUPS_IN_SUMMARY = 20
 
 
-def reported_run(folder: Path, spec: BatchSpec, entry: Entry) -> ReportedResult:
-    """Return a run of the batch in a folder, as reports take it."""
+def reported_run(folder: Path, spec: BatchSpec, entry: Entry, is_kept: bool) -> ReportedResult:
+    """Return a run of the batch in a folder, as reports take it. Only a folder that ``is_kept`` is mentioned."""
     test = spec.test(entry.test)
     own = folder / entry.folder if entry.folder and (folder / entry.folder).is_dir() else None
     result = stored_result(entry, test, own)
     is_explained = result.failure is not None and has_cause(result.failure)
+    kept = own if is_kept else None
     return ReportedResult(
         result=result,
-        trace=relative_path(str(own / TRACE_FILE)) if own and (own / TRACE_FILE).exists() else "",
+        trace=relative_path(str(kept / TRACE_FILE)) if kept and (kept / TRACE_FILE).exists() else "",
         folder=entry.folder if own else "",
         implementation=spec.versions[0].spec,
         repeat=repeat_run(spec, entry),
-        files=saved_files(own) if own else (),
+        files=saved_files(kept) if kept else (),
+        argument=run_argument(folder, entry.folder) if kept else None,
         group=entry.broke.key if entry.broke and not is_explained else (),
     )
 
@@ -68,8 +73,8 @@ class BatchDefects:
     A group has one record for each of its tests, all with the same failure.
     """
 
-    def __init__(self, folder: Path, spec: BatchSpec, groups: list[Group]) -> None:
-        shown = [(group, _shown_failure(folder, spec, group)) for group in groups]
+    def __init__(self, folder: Path, spec: BatchSpec, groups: list[Group], is_kept: bool) -> None:
+        shown = [(group, _shown_failure(folder, spec, group, is_kept)) for group in groups]
         self._records = [
             (group, replace(record, result=replace(record.result, id=test.name, part=test.part)))
             for test in spec.tests
@@ -88,7 +93,7 @@ class BatchDefects:
         return whole
 
 
-def _shown_failure(folder: Path, spec: BatchSpec, group: Group) -> ReportedResult:
-    saved = (reported_run(folder, spec, entry) for entry in group.kept or group.first[:1])
+def _shown_failure(folder: Path, spec: BatchSpec, group: Group, is_kept: bool) -> ReportedResult:
+    saved = (reported_run(folder, spec, entry, is_kept) for entry in group.kept or group.first[:1])
     shown = min(saved, key=lambda record: not record.failure.code)
     return for_screen(shown) if spec.is_like_go_test else shown

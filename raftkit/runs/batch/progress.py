@@ -11,11 +11,12 @@ from typing import Any
 import msgspec
 
 from raftkit.model import Verdict
-from raftkit.report.ending import Counts, Ending
+from raftkit.report.ending import CommandEnding, Counts
 from raftkit.report.json_report import VERSIONS
 from raftkit.report.report_files import ReportFiles
+from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import is_silenced
-from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
+from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects, reported_run
 from raftkit.runs.batch.failure_groups import Group, Tally
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.planner import Planner
@@ -172,9 +173,9 @@ class RunProgress:
     # --- the run as others see it ---
 
     @property
-    def ending(self) -> Ending:
+    def ending(self) -> CommandEnding:
         """How the batch stands."""
-        return Ending(
+        return CommandEnding(
             counts=Counts.of(self._verdicts, excused=len(self.tally.all.excused_seeds), missing=self.missing),
             lacks_tests=bool(self.tests_not_run),
             troubles=(*self.troubles, *(f"error: {text}" for text in self.reports.lost)),
@@ -190,10 +191,16 @@ class RunProgress:
         """The first kept run of each group in the summary."""
         return [entry for group in self.tally.groups[:GROUPS_IN_SUMMARY] for entry in group.kept[:1]]
 
+    def reported(self, entry: Entry) -> ReportedResult:
+        """Return a run as reports take it."""
+        return reported_run(self.folder, self.spec, entry, self.is_kept)
+
     def find_defects(self) -> BatchDefects:
         """Return the defects of the first implementation, by what the kept folders say now."""
         alone = [Group({test: 1}, [entry]) for test, entry in self.single_runs.items() if entry.broke]
-        return BatchDefects(self.folder, self.spec, alone or self.tally.groups[:GROUPS_IN_SUMMARY])
+        return BatchDefects(
+            self.folder, self.spec, alone or self.tally.groups[:GROUPS_IN_SUMMARY], self.is_kept
+        )
 
     def write_run(self) -> None:
         """Write ``run.json`` before the end, in case the command is killed."""

@@ -9,13 +9,11 @@ from typing import Any
 from raftkit.model import Verdict
 from raftkit.report.junit import NOT_RUN, JunitCase, JunitOutcome, command_junit_xml, junit_outcome
 from raftkit.report.terminal import say
-from raftkit.runs.batch.defects import reported_run
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_page import LOOKS_SECONDS, LivePage, PageProblem, PageProgress
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.summary import failure_title, tests_of
 from raftkit.support.files import encode_json
-from raftkit.support.paths import run_argument
 
 MOST_SKIPPED = 10_000
 """Missing runs that a JUnit report lists one by one: ``-n 1000000 --for 1m`` must not fill a disk."""
@@ -142,8 +140,8 @@ class JunitFile(ResultFile):
     def _outcome(self, entry: Entry) -> JunitOutcome | None:
         if entry.verdict is Verdict.PASSED:
             return None  # most runs pass, and need no look at their folder
-        record = reported_run(self._progress.folder, self._progress.spec, entry)
+        record = self._progress.reported(entry)
         if record.trace:  # only some timelines are drawn in advance
-            picture = f"picture: raftkit timeline {run_argument(self._progress.folder, entry.folder)}"
+            picture = f"picture: raftkit timeline {record.argument}"
             record = replace(record, trace=f"{record.trace}   {picture}")
         return junit_outcome(record)

@@ -17,9 +17,12 @@ from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchError, BatchSpec, load_spec
 from raftkit.runs.batch.summary import resume_command
-from raftkit.runs.past.history import past_runs
-from raftkit.runs.past.store import LAST, STRESS_FILE, RunWriter
-from raftkit.support.paths import RUNS
+from raftkit.runs.past.history import STRESS_FILE
+from raftkit.runs.past.lookup import all_runs
+from raftkit.runs.past.store import LAST, list_as_last
+from raftkit.support.run_names import (
+    find_path,
+)
 
 FOLLOWED = (
     "--resume --runs --loop --for --until-fail --jobs --dask "
@@ -77,8 +80,7 @@ def resume(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
     _refuse_changed_code(spec)  # again, because a file may have been saved during a build
     if spec != load_spec(folder):
         spec.save(folder)
-    if folder.parent == RUNS.resolve():
-        RunWriter(folder).point_last_here()
+    list_as_last(folder, spec.seeds.at(0))
     progress = RunProgress(folder, spec, jobs)
     progress.resume()
     return progress
@@ -137,9 +139,9 @@ def _find_batch(name: str, command: str) -> Path:
 
 
 def _find_run(name: str, is_gotest: bool) -> Path:
-    if name and (Path(name) / STRESS_FILE).is_file():
-        return Path(name).resolve()
-    known = [run for run in past_runs() if (run.path / STRESS_FILE).is_file()]
+    if name and (find_path(name) / STRESS_FILE).is_file():
+        return find_path(name).resolve()
+    known = [run for run in all_runs() if (run.path / STRESS_FILE).is_file()]
     own = [run for run in known if _is_gotest(run.path) == is_gotest]
     fitting = [run for run in known if run.id.startswith(name)] if name else own
     if name and len(fitting) > 1:

@@ -19,6 +19,9 @@ from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.test_names import test_name
 from raftkit.support.option_values import duration_text
 from raftkit.support.paths import RESULT_FILE, suites_dir
+from raftkit.support.run_names import (
+    command_from_here,
+)
 
 
 def case_folder(test: str, seed: int, salt: int = 0, version: int = 0) -> str:
@@ -62,9 +65,12 @@ def _repeat_seed(spec: BatchSpec, seed: int) -> str:
 
 def repeat_run(spec: BatchSpec, entry: Entry) -> str:
     """Return the command that makes a run again. No test crosses the total limit alone, so that takes all of them."""
+    command = _repeat_seed(spec, entry.seed) if entry.is_over_total_limit else _repeat_alone(spec, entry)
+    return command_from_here(command, spec.started_in)
+
+
+def _repeat_alone(spec: BatchSpec, entry: Entry) -> str:
     test, implementation, seed = spec.test(entry.test), spec.versions[entry.version], entry.seed
-    if entry.is_over_total_limit:
-        return _repeat_seed(spec, seed)
     if spec.is_gotest:
         return repeat_gotest(test.id, implementation.named, seed, spec.limits, spec.mode)
     if test.chaos is None:

@@ -17,8 +17,9 @@ from raftkit.model import Clock, Limits, RunMode, with_stored_schedule
 from raftkit.runner.recipe import Implementation
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.chaos import ChaosOptions
-from raftkit.runs.past.store import STRESS_FILE
+from raftkit.runs.past.history import STRESS_FILE
 from raftkit.support.files import AtomicFile
+from raftkit.support.run_names import current_folder
 
 
 class BatchError(RaftkitError):
@@ -64,6 +65,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
         selection: The arguments that choose these tests, for the command that repeats a failure by the total limit.
             It is None for ``chaos`` and ``bisect``, and in batches of releases up to 1.2.0.
+        started_in: The folder from which the user has named the suites and the implementation.
     """
 
     versions: tuple[Implementation, ...]
@@ -75,6 +77,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     mode: RunMode = msgspec.field(default_factory=RunMode)
     is_gotest: bool = False
     selection: tuple[str, ...] | None = None
+    started_in: str = msgspec.field(default_factory=current_folder)
 
     @property
     def has_total_limit(self) -> bool:

@@ -10,13 +10,13 @@ import msgspec
 
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
+from raftkit.report.advised_commands import advised_commands, more_text
 from raftkit.report.console import in_one_row
 from raftkit.report.defects import Defect
 from raftkit.report.ending import count_texts
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
-from raftkit.report.reported_result import can_be_debugged
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
 from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
@@ -25,11 +25,14 @@ from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
+from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
-from raftkit.support.paths import RUNS, run_argument
 from raftkit.support.processes.stats import command_seconds
+from raftkit.support.run_names import (
+    run_argument,
+)
 from raftkit.support.text import (
     format_count,
     format_duration,
@@ -99,6 +102,7 @@ RATES_AT_END = 2
 """Tests whose rates the last screen repeats."""
 LISTED_SEEDS = 6
 """Of one test's inconclusive runs. The JSON has all."""
+_LABELS = {"why": "more", "logs": "look", "shrink": "smaller", "debug": "debug"}
 
 
 def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
@@ -198,17 +202,12 @@ def left_lines(progress: RunProgress) -> Iterator[Line]:
     yield from ((sanitize_lines(text), "bold yellow") for text in progress.ending.troubles)
     yield from ((text, "yellow") for text in progress.warnings)
     left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
-    if left and len(progress.spec.versions) == 1 and progress.is_kept:
+    versions = progress.spec.versions
+    if left and len(versions) == 1 and progress.is_kept and not changed_files(versions[0]):
         yield (
             f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
             "",
         )
-
-
-def needed_argument(progress: RunProgress) -> str:
-    """Return what must follow ``raftkit why``: `` hunt`` after ``-o hunt``, and nothing in the usual folder."""
-    is_elsewhere = progress.is_kept and progress.folder.parent != RUNS.resolve()
-    return f" {sanitize_line(run_argument(progress.folder))}" if is_elsewhere else ""
 
 
 def resume_command(folder: Path, spec: BatchSpec) -> str:
@@ -230,24 +229,16 @@ def _defect_lines(
         lines = wrap(sanitize_line(drawn), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
         rows += [("" if number else "setup", line) for number, line in enumerate(lines)]
     rows += [("repeat", repeat_run(progress.spec, first))]
-    has_debugger = can_be_debugged(progress.spec.versions[0].spec, progress.spec.mode.clock)
-    if kept and progress.is_kept and detail.has_extras:
-        folder = run_argument(progress.folder, kept.folder)
-        rows += [("look", f"raftkit logs {folder}")]
-        if progress.spec.is_gotest:
-            rows += [("more", f"raftkit why {folder}")]
-        elif not group.verdict.is_inconclusive:
-            rows += [("smaller", f"raftkit shrink {folder}")]
-        rows += [("debug", f"raftkit debug {folder}")] * has_debugger
-    elif kept and progress.is_kept:
-        run = needed_argument(progress)
-        rows += [
-            (
-                "more",
-                f"`raftkit why{run}` shows it in full" + f"; `raftkit debug{run}` stops there" * has_debugger,
-            )
-        ]
-    watched = watched_lines(progress.folder / kept.folder, 9, width, detail) if kept else []
+    if detail.has_extras:
+        commands = advised_commands(defect.shown)
+        rows += [(label, commands[name]) for name, label in _LABELS.items() if name in commands]
+    elif more := more_text(defect.shown, is_short=True):
+        rows += [("more", more)]
+    watched = (
+        watched_lines(progress.folder / kept.folder, 9, width, detail, is_kept=progress.is_kept)
+        if kept
+        else []
+    )
     return [
         shorten(title, width * detail.prose),
         *watched,

@@ -18,6 +18,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import SUITE_COPY, Recipe
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE, impls_dir, suites_dir
+from raftkit.support.run_names import current_folder
 from raftkit.support.text import sanitize_line
 
 SCRIPT_FILE = "repeat.sh"
@@ -41,7 +42,7 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
         shutil.copyfile(recipe.suite, folder / SUITE_COPY)
     head = {"schema_version": SCHEMA_VERSION}
     AtomicFile(folder / RESULT_FILE).write_value(
-        head | json_test(record) | {"recipe": msgspec.to_builtins(recipe)}
+        head | json_test(record) | {"started_in": current_folder(), "recipe": msgspec.to_builtins(recipe)}
     )
 
 

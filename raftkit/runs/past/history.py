@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -18,8 +17,13 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
 from raftkit.support.paths import RESULT_FILE, RUNS
+from raftkit.support.run_names import (
+    run_argument,
+)
 
 RUN_FILE, TRACE_FILE = "run.json", "trace.jsonl"
+STRESS_FILE = "stress.json"
+"""What a batch was asked for."""
 OUTPUT_FILE = "output.txt"
 """What a Go package's own test has printed."""
 RUN_NAME = re.compile(r"(?P<stamp>\d{8}T\d{6}Z)-(?P<seed>\d+)-(?P<pid>\d+)")
@@ -44,6 +48,7 @@ class TestReport(msgspec.Struct):
     cpu_seconds: float = 0.0
     trace_file: str = ""
     repeat: str = ""
+    started_in: str = ""
     folder: str = ""
     warnings: tuple[str, ...] = ()
     drawn: str = ""
@@ -175,7 +180,7 @@ class SavedRun:
         if elsewhere is not None and elsewhere.is_file():
             return elsewhere
         if self.is_gotest(case):
-            folder = shlex.quote(os.path.relpath(self.path / case))
+            folder = run_argument(self.path, case)
             advice = (
                 f"`raftkit why {folder}` shows the failure, and names its output and the tester's history"
             )
@@ -216,8 +221,11 @@ class SavedRun:
 
 
 def past_runs(runs: Path = RUNS) -> list[SavedRun]:
-    """Return all runs, newest first."""
-    names = [name for name in _folders(runs) if RUN_NAME.fullmatch(name)]
+    """Return all runs, newest first. The path of one that ``-o`` has put elsewhere is a link."""
+    names = [name for name in _folders(runs, with_links=True) if RUN_NAME.fullmatch(name)]
+    names = [
+        name for name in names if not (runs / name).is_symlink() or os.path.isfile(runs / name / STRESS_FILE)
+    ]
     return [SavedRun(runs / name) for name in sorted(names, key=lambda n: _age(runs / n), reverse=True)]
 
 
@@ -230,10 +238,10 @@ def _age(path: Path) -> tuple[str, int]:
     return path.name.partition("-")[0], written
 
 
-def _folders(path: Path) -> list[str]:
+def _folders(path: Path, *, with_links: bool = False) -> list[str]:
     try:
         with os.scandir(path) as entries:
-            return [entry.name for entry in entries if entry.is_dir(follow_symlinks=False)]
+            return [entry.name for entry in entries if entry.is_dir(follow_symlinks=with_links)]
     except OSError:
         return []
 

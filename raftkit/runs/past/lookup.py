@@ -1,4 +1,4 @@
-"""Finds the run that a command names: ``last``, a run's id or its beginning, a test in it, or a path."""
+"""Finds the run that a command names: ``last``, a run's id, a test in it, a failure's id, or a path."""
 
 import shlex
 from pathlib import Path
@@ -8,22 +8,28 @@ from raftkit.errors import NoSuchRun
 from raftkit.runs.past.history import OUTPUT_FILE, RUN_FILE, TRACE_FILE, SavedRun, past_runs
 from raftkit.runs.past.store import LAST
 from raftkit.support.paths import RESULT_FILE, RUNS, advice_on_code, is_code
+from raftkit.support.run_names import (
+    FAILURE_ID,
+    failure_id,
+    find_path,
+    runs_folders,
+)
 
 _FILE_ENDINGS = (".jsonl", ".json", ".log", ".txt", ".out")
 
 
-def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
+def find_run(name: str = LAST) -> SavedRun:
     """Return the run that people mean.
 
     Args:
         name: ``last``; a run's id, or a beginning that fits one alone; ``<run>/<test>-<seed>``, or
             ``<run>/<test>`` where that is enough, or ``<test>`` for the last run;
-            the path of a run's or a test's folder.
+            a failure's id; the path of a run's or a test's folder.
 
     Raises:
         NoSuchRun: There is none, or the beginning fits several.
     """
-    path = Path(name)
+    path = find_path(name)
     if path.is_dir() and (path / RUN_FILE).is_file():
         return SavedRun(path.resolve())
     if path.is_dir() and any((path / file).is_file() for file in (RESULT_FILE, TRACE_FILE)):
@@ -38,9 +44,11 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
     if (path.parent / RUN_FILE).is_file() and path.name.startswith("Test"):  # by the name in another edition
         run = SavedRun(path.resolve().parent)
         return SavedRun(run.path, _find_case(run, path.name))
+    if FAILURE_ID.fullmatch(name):
+        return _find_by_id(name)
     is_test = name.startswith("Test") and "/" not in name
     run_name, _, case = (f"{LAST}/{name}" if is_test else name).strip("/").partition("/")
-    run = _find(run_name, runs)
+    run = _find(run_name)
     return SavedRun(run.path, _find_case(run, case)) if case else run
 
 
@@ -62,7 +70,7 @@ def find_trace(name: str = LAST, *, or_output: bool = False) -> Path:
     Raises:
         NoSuchRun: There is none.
     """
-    path = Path(name)
+    path = find_path(name)
     if path.exists() and not path.is_dir():
         return path
     if path.suffix in _FILE_ENDINGS:
@@ -74,13 +82,36 @@ def find_trace(name: str = LAST, *, or_output: bool = False) -> Path:
     return run.trace
 
 
-def _find(name: str, runs: Path) -> SavedRun:
-    found = past_runs(runs)
+def all_runs() -> list[SavedRun]:
+    """Return the runs of this folder, and then those of the folders above it; each folder's newest first."""
+    return [run for runs in runs_folders() for run in past_runs(runs)]
+
+
+def _find_by_id(name: str) -> SavedRun:
+    fitting = [
+        SavedRun(run.path.resolve(), case)
+        for run in all_runs()
+        for case in run.cases
+        if failure_id(run.id, case) == name
+    ]
+    if not fitting:
+        raise NoSuchRun(
+            f"no run in this folder or above it has a failure {name}; it may have been removed",
+            advice="`raftkit runs` lists the runs",
+        )
+    if len(fitting) > 1:
+        some = ", ".join(str(run.path / run.case) for run in fitting[:3])
+        raise NoSuchRun(f"several failures have the id {name}; choose one: {some}")
+    return fitting[0]
+
+
+def _find(name: str) -> SavedRun:
+    found = all_runs()
     if not found:
-        raise NoSuchRun(f"there are no runs in {runs}", advice="raftkit test")
+        raise NoSuchRun(f"there are no runs in {RUNS}", advice="raftkit test")
     if name == LAST:
-        target = runs / LAST
-        return SavedRun(target.resolve()) if target.is_dir() else found[0]
+        target = found[0].path.with_name(LAST)
+        return SavedRun((target if target.is_dir() else found[0].path).resolve())
     fitting = [run for run in found if run.id == name] or [run for run in found if run.id.startswith(name)]
     if not fitting or not name:
         raise NoSuchRun(f"there is no run and no file {name!r}", advice="`raftkit runs` lists the runs")
@@ -89,7 +120,7 @@ def _find(name: str, runs: Path) -> SavedRun:
         raise NoSuchRun(
             f"{len(fitting)} runs begin with {name!r}: {some}", advice="write more characters of the run's id"
         )
-    return fitting[0]
+    return SavedRun(fitting[0].path.resolve())
 
 
 def _find_case(run: SavedRun, name: str) -> str:
@@ -108,7 +139,6 @@ def _find_case(run: SavedRun, name: str) -> str:
 
 def last_run_id() -> str:
     """Return the id of the last run, or nothing."""
-    try:
-        return _find(LAST, RUNS).id
-    except NoSuchRun:
-        return ""
+    runs = all_runs()
+    last = _find(LAST).path if runs else None
+    return next((run.id for run in runs if run.path.resolve() == last), "")

@@ -44,7 +44,8 @@ def _code_lines(done: Replay) -> list[_Line]:
     """The wrong step of the new run. The first run's is the same if neither the files nor the trace have changed."""
 
     width = open_screen().width
-    lines = cause_and_code(done.result.failure, done.request.implementation, 4, width)
+    # `why` opens the recorded failure, and this one may differ.
+    lines = cause_and_code(done.result.failure, done.request.implementation, 4, width, argument=None)
     is_same = done.is_repeated and not done.changes
     lines = lines or (watched_lines(done.trace.parent, 4, width) if is_same else [])
     return [(line, line_style(line)) for line in (*lines, "")]

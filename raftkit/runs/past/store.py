@@ -4,6 +4,7 @@
 
     .raftkit/runs/20260301T101500Z-7-4711/run.json
     .raftkit/runs/20260301T101500Z-7-4711/TestReElection2A-7/{trace.jsonl,result.json}
+    .raftkit/runs/20260301T101200Z-1-4690 -> ../../hunt      after -o hunt
     .raftkit/runs/last -> 20260301T101500Z-7-4711
 
 It is a convenience: when it cannot be written, the run goes on without it.
@@ -19,8 +20,8 @@ from pathlib import Path
 
 from raftkit.model import Result
 from raftkit.report.ending import RunVerdict
-from raftkit.runs.past.history import RUN_NAME, SavedRun, past_runs
-from raftkit.support.paths import RUNS
+from raftkit.runs.past.history import RUN_NAME, STRESS_FILE, SavedRun, past_runs
+from raftkit.support.paths import RUNS, new_run_folder
 
 # -- Removes old runs
 
@@ -49,9 +50,9 @@ def prune_runs(keep: int, runs: Path = RUNS) -> Pruned:
     for run in found[keep:]:
         if is_under_way(run):
             continue
-        held = _size(run.path)
+        held = 0 if run.path.is_symlink() else _size(run.path)
         try:
-            shutil.rmtree(run.path)
+            _remove(run.path)
         except OSError as error:
             refused.append(f"{run.path} could not be removed: {error.strerror}")
         else:
@@ -77,6 +78,14 @@ def is_under_way(run: SavedRun) -> bool:
     return True
 
 
+def _remove(run: Path) -> None:
+    """A folder that the user has named with ``-o`` only leaves the list."""
+    if run.is_symlink():
+        run.unlink()
+    else:
+        shutil.rmtree(run)
+
+
 def _size(path: Path) -> int:
     return sum(
         os.lstat(os.path.join(folder, file)).st_size for folder, _, files in os.walk(path) for file in files
@@ -89,10 +98,8 @@ def _drop_dangling(link: Path) -> None:
 
 
 RUNS_KEPT = 50
-"""Older runs are removed when a new one begins."""
+"""Older runs are removed when a new one begins, except for a batch that is under way."""
 LAST = "last"
-STRESS_FILE = "stress.json"
-"""What a stress run was asked for; one that is under way may be older than many others, and stays."""
 
 
 class RunWriter:
@@ -100,8 +107,6 @@ class RunWriter:
 
     def __init__(self, path: Path) -> None:
         self.path = path
-        self.has_last = False
-        """Whether ``last`` leads here."""
 
     def open(self) -> None:
         """Make the folder, point ``last`` at it, and remove what is too old.
@@ -109,17 +114,16 @@ class RunWriter:
         Raises:
             OSError: It cannot be made.
         """
-        from raftkit.runs.past.history import SavedRun  # they know us
-
         runs = self.path.parent
         self.path.mkdir(parents=True, exist_ok=True)
         with contextlib.suppress(OSError):
             (runs.parent / ".gitignore").write_text("*\n")
         self.point_last_here()
-        old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name) and not f.is_symlink())
+        old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name))
         for folder in old[:-RUNS_KEPT]:
             if not ((folder / STRESS_FILE).exists() and is_under_way(SavedRun(folder))):
-                shutil.rmtree(folder, ignore_errors=True)
+                with contextlib.suppress(OSError):
+                    _remove(folder)
 
     def point_last_here(self) -> None:
         """Replace the link in one step, so that there is always one."""
@@ -131,14 +135,22 @@ class RunWriter:
         except OSError:  # no links on this file system
             with contextlib.suppress(OSError):
                 temporary.unlink()
-            return
-        self.has_last = True
 
-    def shown(self, path: str) -> str:
-        """Return a path in this folder as it is shown: by way of ``last``, where that leads here."""
-        if self.has_last and Path(path).is_relative_to(self.path):
-            return str(self.path.parent / LAST / Path(path).relative_to(self.path))
-        return path
+
+def list_as_last(folder: Path, seed: int) -> None:
+    """Make the batch in a folder the last run. One that lies elsewhere gets a link among the runs, if it can."""
+    runs = RUNS.resolve()
+    if folder.parent.match(str(RUNS)) or folder.parent == runs:
+        RunWriter(folder).point_last_here()
+        return
+    with contextlib.suppress(OSError):
+        runs.mkdir(parents=True, exist_ok=True)
+        for earlier in past_runs(runs):
+            if earlier.path.resolve() == folder:
+                earlier.path.unlink()
+        link = new_run_folder(seed)
+        link.symlink_to(os.path.relpath(folder, runs))
+        RunWriter(link).open()
 
 
 # -- Trace files

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
@@ -12,6 +11,7 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
+from raftkit.report.advised_commands import with_argument
 from raftkit.report.decided import load_decided
 from raftkit.report.ending import RunVerdict, count_texts, verdict_word
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
@@ -23,7 +23,9 @@ from raftkit.runner.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
-from raftkit.support.paths import run_argument
+from raftkit.support.run_names import (
+    run_argument,
+)
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 
@@ -50,7 +52,8 @@ def runs_table(runs: Sequence[SavedRun], *, last: str = "", width: int | None = 
 
 
 def _row(run: SavedRun, last: str) -> tuple[str, ...]:
-    name = f"{run.id} *" if run.id == last else run.id
+    name = sanitize_line(run_argument(run.path.resolve())) if run.path.is_symlink() else run.id
+    name += " *" if run.id == last else ""
     report = run.report
     if report is None:
         return (name, _when(run), "?", "", "", _seed(run), "its run.json is missing or damaged")
@@ -140,12 +143,12 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
     record = _record(run, test)
     yield from failure_text(record, width).split("\n")
     if record.result.failure and record.trace:
-        yield from server_logs(run.trace_of(test.name), record.result.failure, width)
+        for line in server_logs(run.trace_of(test.name), record.result.failure, width):
+            yield with_argument(line, record.argument)
     if decided := load_decided(run.path / run.case):
         yield from decided_lines(decided, width)
     elif _is_worth_a_search(test):
-        folder = relative_path(str(run.path / run.case))
-        yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(shlex.join(['raftkit', 'replay', folder, '--when-decided']))}"
+        yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(f'raftkit replay {record.argument} --when-decided')}"
     order = [defect.folder for defect in run.report.defects if defect.folder] if run.report else []
     if run.case in order[:-1]:
         command = f"raftkit why {run_argument(run.path, order[order.index(run.case) + 1])}"
@@ -158,12 +161,15 @@ def failure_in_short(run: SavedRun, width: int, rows: int) -> list[str]:
     return shrunk(lambda detail, _: in_short(record, width, detail), width, rows)
 
 
-def watched_lines(folder: Path, margin: int, width: int | None, detail: Detail = WHOLE) -> list[str]:
+def watched_lines(
+    folder: Path, margin: int, width: int | None, detail: Detail = WHOLE, *, is_kept: bool = True
+) -> list[str]:
     """Return the cause and the code of the failure in a folder; nothing if its line of code is not known."""
     test = SavedRun(folder.parent).load_test(TestReport(folder=folder.name))
     recipe = _recipe(test)
+    argument = run_argument(folder.parent, folder.name) if is_kept else None
     return cause_and_code(
-        _result(test).failure, recipe.implementation.spec if recipe else "", margin, width, detail
+        _result(test).failure, recipe.implementation.spec if recipe else "", margin, width, detail, argument
     )
 
 
@@ -217,7 +223,8 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
     return ReportedResult(
         result=result,
         gotest=_gotest(result, recipe),
-        repeat=repeat_stored(test.repeat, test.recipe),
+        repeat=repeat_stored(test.repeat, test.recipe, test.started_in),
+        argument=run_argument(run.path, test.name) if (run.path / test.name).is_dir() else None,
         trace=trace,
         files=saved_files(run.path / test.name),
         implementation=recipe.implementation.spec if recipe else "",

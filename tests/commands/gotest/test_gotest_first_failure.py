@@ -57,5 +57,5 @@ def test_the_last_screen_shows_a_kept_failure_and_names_a_folder_of_the_users_ch
     make_package(tmp_path, tests + 'func fail(t *testing.T) { t.Fatal("no") }\n')
     printed = gotest(tmp_path, "--keep", "few", "-o", "out", "-j", "1").stdout
     assert re.findall(r"repeat +raftkit gotest (\w+)", printed)[-1] == "TestC"
-    assert "`raftkit why out`" in printed
+    assert "`raftkit why out/Test" in printed
     assert run_raftkit("why", "out", cwd=tmp_path).stdout.startswith("TestC ")

@@ -19,7 +19,7 @@ from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
 from raftkit.runs.batch.live_view import PlainView, rows
 from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.run_folder import repeat_run
+from raftkit.runs.batch.run_folder import repeat_test
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.summary import summary_lines
 from raftkit.runs.past.history import SavedRun
@@ -95,6 +95,7 @@ def test_few_traces_are_kept_of_each_kind(progress, order):
     """Those with the lowest seeds, in whichever order runs end; the others are repeated by their seed."""
     for seed in order:
         (progress.folder / f"Test0-{seed}").mkdir()
+        (progress.folder / f"Test0-{seed}/trace.jsonl").touch()
     put(progress, *(entry(seed, Verdict.FAILED, folder=f"Test0-{seed}") for seed in order))
     assert sorted(path.name for path in progress.folder.glob("Test0-*")) == [
         "Test0-100",
@@ -111,7 +112,7 @@ def test_few_traces_are_kept_of_each_kind(progress, order):
 @pytest.mark.parametrize(
     ("verdicts", "expected"),
     [
-        ([], RunVerdict.EMPTY),
+        ([], RunVerdict.INCONCLUSIVE),
         ([Verdict.PASSED], RunVerdict.PASSED),
         ([Verdict.PASSED, Verdict.VACUOUS], RunVerdict.INCONCLUSIVE),
         ([Verdict.ERROR, Verdict.FAILED], RunVerdict.FAILED),
@@ -167,7 +168,7 @@ def test_groups_with_one_line_are_one_defect_and_why_begins_with_it(progress):
     progress.write_run()
     lines = [line for line, _ in summary_lines(progress)]
     assert lines[lines.index("start with 1") + 1] == "    2 ×  One: x"
-    assert "2 defects, 2 failed tests" in lines
+    assert "2 defects, 5 failed runs" in lines
     assert SavedRun(progress.folder).selected_test == "Test1-103"
 
 
@@ -190,7 +191,7 @@ def test_a_narrow_screen_gets_no_broken_rows(progress):
 def test_a_scenario_of_raftkit_is_repeated_by_its_short_name(progress):
     """The path of an installed suite is long, and wrong on another machine."""
     [scenario] = name_tests(find_tests(["TestBurstChaos"], suites_dir=suites_dir()))
-    command = repeat_run(progress.spec, scenario, progress.spec.versions[0], 3)
+    command = repeat_test(scenario, progress.spec.versions[0], 3, progress.spec.limits, progress.spec.mode)
     assert command == "raftkit test chaos/quiet::TestBurstChaos --impl v0.py --seed 3"
 
 

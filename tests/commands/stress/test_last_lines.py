@@ -3,6 +3,7 @@
 import json
 import shutil
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
 from raftkit_command import run_raftkit
@@ -62,13 +63,17 @@ tests:
         ("test", 0, "PASS  3 passed  ", 0),
         ("test -x --test-limit 2s", 1, "FAIL  1 passed, 1 failed, 1 not run  ", 1),
         ("test --total-limit 2s", 1, "FAIL  1 passed, 1 failed, 1 not run  ", 1),
+        ("stress -n 2 --total-limit 2s", 1, "FAIL  4 runs, 2 failed, 2 not run  ", 2),
         ("stress -n 1 --for 1h", 0, "PASS  3 runs  ", 0),
         ("stress --sequential --for 1ms", 3, ", 2 not run  ", 2),
     ],
 )
 def test_the_last_line_and_the_report_count_what_did_not_run(folder, command, code, words, not_run):
     (folder / "my.yaml").write_text(THREE)
-    done = run_raftkit(*command.split(), "my.yaml", "-j", "1", "--json", "r.json")
+    done = run_raftkit(*command.split(), "my.yaml", "-j", "1", "--json", "r.json", "--junit", "r.xml")
+    [suite] = ElementTree.parse("r.xml").getroot()
+    assert suite.get("skipped") == str(not_run)
+    assert (suite.get("failures") != "0", suite.get("errors") != "0") == (code == 1, code == 3)
     assert words in done.stdout.splitlines()[-1]
     assert (done.returncode, json.loads((folder / "r.json").read_text())["not_run"]) == (code, not_run)
 

@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import re
 import shutil
 import signal
 import subprocess
@@ -166,7 +167,7 @@ def test_a_search_that_started_by_itself_says_so_when_it_gives_up(
     monkeypatch.setattr("raftkit.commands.when_decided.session.UNASKED_EVENTS", 8000)
     folder = copy(RARE, without_cause)
     show_if_cheap(folder, PlainScreen(sys.stdout), 1)
-    assert capsys.readouterr().out.endswith("to run it in full: raftkit replay --when-decided\n")
+    assert re.search(r"to run it in full: raftkit replay \S+ --when-decided\n$", capsys.readouterr().out)
     assert not (folder / "decided.json").exists()
 
 

@@ -20,7 +20,7 @@ from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
 from raftkit.commands.zoo.matrix import cell
 from raftkit.model import Result, Verdict
-from raftkit.report.ending import Ending
+from raftkit.report.ending import CommandEnding
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import Recipe
@@ -129,7 +129,7 @@ def _run() -> Any:
     report = json_report(
         implementation="x",
         seeds=[1],
-        ending=Ending.of([record.result]),
+        ending=CommandEnding.of([record.result]),
         wall_seconds=1.0,
         results=[record.result],
         tests=[encode_test(record)],

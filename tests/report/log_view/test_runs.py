@@ -220,7 +220,8 @@ def test_a_run_is_shown_with_its_failures(raftkit) -> None:
         "FAILED      TestA2A  seed 7  0.0 s virtual",
         "    failed: term 2 has 2 leaders",
         "      repeat     raftkit test TestA2A --seed 7",
-        f"      trace      .raftkit/runs/{NEW}/TestA2A-7/trace.jsonl   picture: raftkit timeline {NEW}/TestA2A-7",
+        "      smaller    raftkit shrink r2bhp",
+        f"      trace      .raftkit/runs/{NEW}/TestA2A-7/trace.jsonl   picture: raftkit timeline r2bhp",
     ]
     (Path(".raftkit/runs") / NEW / "TestA2A-7/report.html").touch()
     assert raftkit("runs", "show", NEW).out.endswith(

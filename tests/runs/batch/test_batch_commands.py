@@ -128,6 +128,34 @@ def test_a_batch_that_is_cut_off_and_resumed_has_the_results_of_a_whole_one(batc
     assert everything("out") == everything("whole")
 
 
+def test_a_resume_with_fewer_runs_keeps_the_failures(batch, monkeypatch):
+    batch.run("--seed 1 -n 1 -o out", 0)
+    monkeypatch.setenv("FLAKY", "1")
+    assert "keeps all" not in batch.resume("-n 9 --json before.json", 1)
+    assert "keeps all" in batch.resume("-n 1", 1)
+    assert report("out/run.json")["counts"] == report("before.json")["counts"]
+
+
+@needs_go
+def test_for_waits_for_a_run_that_hangs(tmp_path, monkeypatch):
+    """Both runs begin at once, and the one that passes waits until the other has begun."""
+    tests = f"""
+func TestFirst(t *testing.T) {{
+	for os.Remove(`{tmp_path}/begun`) != nil {{
+		time.Sleep(time.Millisecond)
+	}}
+}}
+
+func TestHang(t *testing.T) {{
+	os.Mkdir(`{tmp_path}/begun`, 0o700)
+	time.Sleep(time.Hour)
+}}
+"""
+    monkeypatch.chdir(make_package(tmp_path, tests, "os testing time"))
+    said(["gotest", "--real", "-n1", "-j2", "--for", "1ms", "--test-limit", "3s", "--json", "r.json"], 1)
+    assert report("r.json")["tests"][1]["verdict"] == "timed_out"
+
+
 def test_x_ends_endless_seeds_at_the_first_failure(batch, flaky):
     assert "trying new seeds until a test fails" in batch.run("-x -o out", 1)
     failures = [each.has_failed for each in journal()]

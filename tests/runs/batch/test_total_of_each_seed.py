@@ -1,0 +1,62 @@
+"""The total limit of a batch does not depend on the order in which runs end, nor on where a session has ended."""
+
+from itertools import permutations
+
+import msgspec
+import pytest
+from stress_fakes import asked
+
+from raftkit.model import SECOND, TOTAL_LIMIT, Limits, Result, Verdict
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.journal import Entry
+from raftkit.runs.batch.task import BatchTask, TaskOutcome
+from raftkit.runs.batch.total_limit import in_test_order
+
+SPEC = msgspec.structs.replace(asked(tests=3), limits=Limits(total_ns=15 * SECOND))
+
+
+def outcome(place, seed=1):
+    test = SPEC.tests[place]
+    result = Result(
+        id=test.id, part=test.part, title="", seed=seed, verdict=Verdict.PASSED, lab_ns=10 * SECOND
+    )
+    return TaskOutcome(task=BatchTask(implementation="", test=test, seed=seed), result=result)
+
+
+def earlier(place, **fields):
+    return Entry(
+        **{"test": SPEC.tests[place].name, "seed": 1, "verdict": Verdict.PASSED, "lab_ns": 10 * SECOND}
+        | fields
+    )
+
+
+def verdicts(outcomes, *entries):
+    return [each.result.verdict for each in in_test_order(outcomes, SPEC, entries)]
+
+
+@pytest.mark.parametrize("order", list(permutations(range(3))))
+def test_the_same_test_crosses_the_limit_in_any_order(order):
+    assert verdicts(map(outcome, order)) == ["passed", "timed_out", "not_run"]
+
+
+def test_seeds_share_no_time():
+    assert verdicts([outcome(0, seed=1), outcome(0, seed=2)]) == ["passed", "passed"]
+
+
+def test_runs_behind_a_cancelled_one_count():
+    assert verdicts(map(outcome, [1, 2])) == ["passed", "timed_out"]
+
+
+def test_a_resume_that_fills_a_gap_crosses_the_limit_there():
+    assert verdicts([outcome(0)], earlier(1)) == ["timed_out"]
+
+
+def test_a_resume_does_not_count_the_time_of_slow_places():
+    assert verdicts([outcome(1)], earlier(0, slow_ns=6 * SECOND)) == ["passed"]
+
+
+def test_a_resume_does_not_cross_the_limit_a_second_time():
+    crossed = earlier(
+        1, verdict=Verdict.TIMED_OUT, lab_ns=5 * SECOND, broke=FailureSignature(kind=TOTAL_LIMIT)
+    )
+    assert verdicts([outcome(2)], earlier(0), crossed) == ["not_run"]
