@@ -43,13 +43,17 @@ class TotalLimit:
         self._spent_ns: dict[str, int] = {}
         self.crossed_in: dict[str, str] = {}
 
+    def limit_ns(self, part: str) -> int:
+        """The limit of the account on which a part's tests are summed."""
+        return self._total_ns * (CHAOS_SHARE if part == CHAOS else 1)
+
     def judge(self, result: Result) -> Result:
         """Count the time of a result, and return the result as it stands under the limit.
 
         A result that was judged before, as one from a journal, leaves the accounts as it did then.
         """
         account = account_of(result.part, result.seed)
-        limit_ns = self._total_ns * (CHAOS_SHARE if result.part == CHAOS else 1)
+        limit_ns = self.limit_ns(result.part)
         if account in self.crossed_in:
             return _not_run(result, limit_ns, self.crossed_in[account])
         before_ns = self._spent_ns.get(account, 0)

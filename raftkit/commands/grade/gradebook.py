@@ -24,11 +24,11 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.model import MACHINE_FAULT, MISSING_PARTS, Failure, NotJudged, Verdict
+from raftkit.model import MACHINE_FAULT, MISSING_PARTS, TOTAL_LIMIT, Failure, NotJudged, Verdict
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import found_in_refusal
-from raftkit.support.text import sanitize_line, shorten
+from raftkit.support.text import pluralize, sanitize_line, shorten
 
 BOOK_FILE = "grades.json"
 STARVED = "Starved"
@@ -53,7 +53,8 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     Attributes:
         unjudged: Why this run says nothing about the submission, a sentence; empty when it does.
         broke: What broke, and its ``key``, equal for failures that belong together; None for a pass.
-        repeat: The command that runs it again, in the folder that was handed in; empty for a pass.
+        repeat: The command that runs it again, in the folder that was handed in; empty for a pass, and if it would
+            have to name a hidden test.
         failure: The evidence; kept of the first failure of each test, by its seed.
         trace: That run's folder below ``DIR``: ``trace.jsonl``, ``result.json``; empty when none was kept.
         tries: How many times it was run: twice where the host may have been at fault.
@@ -84,6 +85,11 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     def detail(self) -> int:
         """How much is known of its failure: 2 with the line of code, 1 with other evidence, else 0."""
         return 0 if self.failure is None else 1 if self.failure.code is None else 2
+
+    @property
+    def is_over_total_limit(self) -> bool:
+        """Whether it has failed only because the tests of its seed took too long together."""
+        return self.broke is not None and self.broke.kind == TOTAL_LIMIT
 
     @property
     def is_vacuous(self) -> bool:
@@ -143,9 +149,12 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def first_failure(self) -> RunGrade | None:
-        """The failing run to show: one whose line of code is known, else one with evidence, else the first."""
+        """The failing run to show: one whose line of code is known, else one with evidence, else the first.
+
+        The test's own failures come before the total limit.
+        """
         failed = [run for run in self.runs if not run.has_passed and not run.unjudged]
-        return max(failed, key=lambda run: run.detail, default=None)
+        return max(failed, key=lambda run: (not run.is_over_total_limit, run.detail), default=None)
 
 
 class PartGrade(msgspec.Struct, frozen=True, kw_only=True):
@@ -180,6 +189,20 @@ class Suspicion(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return f"{self.what} in {self.place}" if self.file else self.what
 
 
+class OverTotalLimit(msgspec.Struct, frozen=True, kw_only=True):
+    """A seed with which the tests that count together took longer than their limit. Only the staff sees it.
+
+    Attributes:
+        test: The one in which the sum has crossed the limit.
+        lab_seconds: The sum of all of them, also of those after it.
+    """
+
+    seed: int
+    test: str
+    lab_seconds: float
+    limit_seconds: float
+
+
 class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     """One student.
 
@@ -207,6 +230,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         audit_difference: The first run that differed from its claim; if there is one, no claim counts.
         suspicions: Why the staff should read it before it trusts the course's tests. They change no points.
         messages_not_checked: Why raftkit could not check that its servers get their commands by messages.
+        over_total_limit: Where its tests took too long together, whether or not that has cost points.
     """
 
     student: str
@@ -233,6 +257,17 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     audit_difference: str = ""
     suspicions: tuple[Suspicion, ...] = ()
     messages_not_checked: str = ""
+    over_total_limit: tuple[OverTotalLimit, ...] = ()
+
+    @property
+    def total_limit_note(self) -> str:
+        """By how much its tests have crossed the total limit, in one line; empty if they have not."""
+        if not self.over_total_limit:
+            return ""
+        worst = max(self.over_total_limit, key=lambda each: each.lab_seconds - each.limit_seconds)
+        note = f"{worst.lab_seconds:.1f} s of {worst.limit_seconds:g} s with seed {worst.seed}, crossed in {worst.test}"
+        others = len({each.seed for each in self.over_total_limit}) - 1
+        return f"{note}; {pluralize(others, 'more seed')}" if others else note
 
     @property
     def staff_warning(self) -> str:
@@ -328,6 +363,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
         checks: By which checks runs were judged; as above.
         system: The course system that delivered the class; empty for a folder or a file a person.
         audit: None if all runs were made in the usual way.
+        enforces_total_limit: Whether the rubric has a total limit, so that crossing it costs points.
     """
 
     title: str
@@ -345,6 +381,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     checks: int = 1
     system: str = ""
     audit: AuditSummary | None = None
+    enforces_total_limit: bool = False
     schema_version: int = SCHEMA_VERSION
 
     def save(self, folder: Path) -> None:

@@ -1,5 +1,6 @@
 """From what the journal knows of a submission to its grade."""
 
+import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from fractions import Fraction
@@ -22,14 +23,16 @@ from raftkit.commands.grade.execution.evidence import (
     trace_folder,
 )
 from raftkit.commands.grade.execution.journal import GradingJournal, JournalEntry, key_of
-from raftkit.commands.grade.gradebook import PartGrade, RunGrade, StudentGrade, TestGrade
+from raftkit.commands.grade.gradebook import PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
-from raftkit.model import RunMode, Verdict
+from raftkit.commands.grade.total_time import Overrun, find_overruns
+from raftkit.model import SECOND, RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.batch.run_folder import repeat_gotest
-from raftkit.runs.options import run_options
+from raftkit.runs.options import gotest_options, run_options
 from raftkit.suite import suites_dir
+from raftkit.support.option_values import duration_text
 
 # -- From runs to points
 # Points are exact until the end, and then rounded to hundredths.
@@ -121,7 +124,10 @@ class Grader:
             counted = [
                 replace(each, lines=[line for line in each.lines if not line.claim]) for each in counted
             ]
-        every = [tuple(self._runs(prepared, *each)) for each in zip(tests, counted, strict=True)]
+        find = partial(self._journal.find, prepared.submission.key, prepared.digest)
+        overruns = [] if refused else list(find_overruns(self._rubric, find))
+        enforced = [] if self._rubric.total_ns is None else overruns
+        every = [tuple(self._runs(prepared, *each, enforced)) for each in zip(tests, counted, strict=True)]
         is_zero = refused and has_cost_all(prepared, self._journal)
         points = [
             Fraction(0) if is_zero or each.is_lost else test_points(test, runs)
@@ -146,6 +152,7 @@ class Grader:
             handed_in=prepared.handed_in,
             ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
             audit_difference=self._journal.difference(prepared.submission.key, prepared.digest),
+            over_total_limit=tuple(overrun.summary for overrun in overruns),
             **_identity(person),
         )
 
@@ -157,11 +164,17 @@ class Grader:
         return counted_runs(test, find, may_skip=look is None or look.checks > 1)
 
     def _runs(
-        self, prepared: UnpackedSubmission, test: GradedTest, counted: CountedRuns
+        self,
+        prepared: UnpackedSubmission,
+        test: GradedTest,
+        counted: CountedRuns,
+        overruns: Sequence[Overrun],
     ) -> Iterator[RunGrade]:
         for line in counted.lines:
             run = self._run(prepared, test, line)
-            yield msgspec.structs.replace(run, instead_of=counted.instead_of.get(line.seed))
+            run = msgspec.structs.replace(run, instead_of=counted.instead_of.get(line.seed))
+            overrun = next((each for each in overruns if each.costs(test, run)), None)
+            yield overrun.timed_out(run, self._repeat_overrun(prepared, overrun)) if overrun else run
 
     def _run(self, prepared: UnpackedSubmission, test: GradedTest, line: JournalEntry) -> RunGrade:
         folder = trace_folder(evidence_folder(self._folder, prepared.submission.key), test, line.seed)
@@ -186,16 +199,35 @@ class Grader:
         limits, mode = self._rubric.limits, replace(self._mode, isolate=False)
         repeat = repeat_command([command(test)], prepared.implementation, seed, run_options(limits, mode))
         if test.test.lab:
-            package = Path(prepared.implementation).parent.parent / test.test.lab
             repeat = repeat_gotest(
                 test.test.id,
-                str(package),
+                _package(prepared, test.test.lab),
                 seed,
                 limits,
                 course_mode(mode, clock_of(folder), calm=self._rubric.calm),
             )
         go = go_version_of(folder) if prepared.implementation.endswith(".go") else ""
         return f"env GOTOOLCHAIN={go} {repeat}" if go else repeat  # the student's Go may be another
+
+    def _repeat_overrun(self, prepared: UnpackedSubmission, overrun: Overrun) -> str:
+        """Return the command for the tests that cross the total limit together; empty if one of them is hidden."""
+        assert self._rubric.total_ns is not None
+        tests = [*overrun.in_time, overrun.late[0]]
+        if any(test.sees in (Visibility.POINTS, Visibility.NOTHING) for test in tests):
+            return ""
+        names, seed = [command(test) for test in tests], overrun.summary.seed
+        limits, mode = self._rubric.limits, replace(self._mode, isolate=False)
+        total = ["--total-limit", duration_text(self._rubric.total_ns / SECOND)]  # labs differ in its default
+        if lab := tests[0].test.lab:
+            options = gotest_options(limits, course_mode(mode, calm=self._rubric.calm))
+            where = ["--impl", _package(prepared, lab), "--seed", str(seed)]
+            return shlex.join(["raftkit", "gotest", *names, *where, *options, *total])
+        return repeat_command(names, prepared.implementation, seed, [*run_options(limits, mode), *total])
+
+
+def _package(prepared: UnpackedSubmission, lab: str) -> str:
+    """The folder of a Go lab in what was handed in."""
+    return str(Path(prepared.implementation).parent.parent / lab)
 
 
 def refusal(prepared: UnpackedSubmission, journal: GradingJournal) -> str:

@@ -51,6 +51,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         refusal: The same for programs; None in journals that do not say it.
         found: The first line of what the refusal has found; as above.
         unjudged: Why this says nothing about the submission.
+        slow_ns: The part of ``lab_ns`` that slow places took, which counts for no limit.
         schedule: What its seed was turned into; 1 in journals that do not say it.
         checks: By which checks it was judged; as above.
         terms: Under which it was made; None in journals that do not say it.
@@ -70,6 +71,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     unjudged: str = ""
     broke: FailureSignature | None = None
     lab_ns: int = 0
+    slow_ns: int = 0
     cpu_seconds: float = 0.0
     tries: int = 1
     schedule: int = 1
@@ -224,6 +226,7 @@ class GradingJournal:
             unjudged=outcome.unjudged,
             broke=_signature(result, task.implementation) if result else None,
             lab_ns=result.lab_ns if result else 0,
+            slow_ns=result.slow_ns if result else 0,
             cpu_seconds=round(result.cpu_seconds, 3) if result else 0.0,
             tries=outcome.tries,
             not_judged=result.not_judged if result else (),
@@ -266,8 +269,8 @@ def _difference(earlier: JournalEntry, result: Result) -> str:
     run = f"{result.id} with seed {result.seed} was claimed as passed"
     if result.verdict is not Verdict.PASSED:
         return f"{run}, but the audit's verdict is {result.verdict.value}"
-    claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.not_judged
-    if claimed != (result.trace_digest, result.lab_ns, result.not_judged):
+    claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.slow_ns, earlier.not_judged
+    if claimed != (result.trace_digest, result.lab_ns, result.slow_ns, result.not_judged):
         return f"{run}; it passed in the audit too, but the two runs differ"
     return ""
 

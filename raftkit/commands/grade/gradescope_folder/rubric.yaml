@@ -1,4 +1,4 @@
 title: Raft
 seeds: 3
-limits: {cpu: 30s}
+limits: {total: 600s, cpu: 30s}
 parts: {2A: 20, 2B: 30, 2C: 30, 2D: 20}

@@ -12,9 +12,9 @@ def redact_for_student(grade: StudentGrade) -> StudentGrade:
 
     Tests of which nothing is seen are gone, and their points with them; of others the reasons, seeds,
     commands and traces are gone, or the name as well. A part without a test that is seen is gone, too.
-    Points by hand are seen as they are. Suspicions are for the staff.
+    Points by hand are seen as they are. Suspicions are for the staff, and so is where the total limit was crossed.
     """
-    grade = msgspec.structs.replace(grade, suspicions=(), messages_not_checked="")
+    grade = msgspec.structs.replace(grade, suspicions=(), messages_not_checked="", over_total_limit=())
     tests = tuple(_seen(grade.tests))
     hidden = sum(test.sees is Visibility.NOTHING for test in grade.tests)
     if not hidden:

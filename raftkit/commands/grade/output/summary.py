@@ -62,6 +62,7 @@ def last_lines(book: Gradebook, folder: str, seconds: float) -> Iterator[Line]:
     yield from _open(book)
     yield from _doubtful(book)
     yield from _blind(book)
+    yield from _over_total_limit(book)
     yield from _audit(book)
     yield from _suspects(book)
     took = f"{seconds // 60:.0f} min {seconds % 60:.0f} s" if seconds >= 60 else f"{seconds:.0f} s"
@@ -141,6 +142,19 @@ def _blind(book: Gradebook) -> Iterator[Line]:
         )
         for grade in blind:
             yield f"    {_name(grade)}: {sanitize_line(', '.join(grade.blind_checks))}", ""
+
+
+def _over_total_limit(book: Gradebook) -> Iterator[Line]:
+    slow = [grade for grade in book.students if grade.over_total_limit]
+    if slow:
+        effect = (
+            "the runs beyond it count as failed" if book.enforces_total_limit else "no points were deducted"
+        )
+        yield f"{pluralize(len(slow), 'student')} over the total limit; {effect}:", "yellow"
+        for grade in slow:
+            yield f"    {_name(grade)}: {sanitize_line(grade.total_limit_note)}", ""
+        if not book.enforces_total_limit:
+            yield "  to enforce it, add `limits: {total: 600s}` to the rubric, and use --resume", ""
 
 
 def _audit(book: Gradebook) -> Iterator[Line]:

@@ -70,10 +70,15 @@ _FIELD: dict[str, Schema] = {
     },
     "limits": {
         "type": "object",
-        "description": "The limits of a run.",
+        "description": "The limits of a run, and of all tests together.",
         "additionalProperties": False,
         "properties": {
             "test": {"type": "string", "description": "The longest virtual time, such as 120s."},
+            "total": {
+                "type": "string",
+                "description": "The longest virtual time for all tests of a seed together, such as 600s. "
+                "Without it, a slow submission is only reported.",
+            },
             "cpu": {"type": "string", "description": "The longest processor time, such as 120s."},
             "memory": {"type": "string", "description": "The largest amount of memory, such as 1GiB."},
         },

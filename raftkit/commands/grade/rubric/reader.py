@@ -94,12 +94,9 @@ def seeds_of(node: YamlNode) -> tuple[int, ...]:
     return tuple(seeds)
 
 
-def limits_of(node: YamlNode | None) -> Limits:
-    """Read limits, each with its unit; the usual ones where nothing is said."""
-    if node is None:
-        return Limits()
+def limits_of(fields: dict[str, YamlNode]) -> Limits:
+    """Read the limits of one run, each with its unit; the usual ones where nothing is said."""
     usual = Limits()
-    fields = split_mapping(node, ("test", "cpu", "memory"), "`limits`", required=())
     return Limits(
         test_ns=nanoseconds(_parsed(parse_duration, fields["test"])) if "test" in fields else usual.test_ns,
         cpu_seconds=_parsed(parse_duration, fields["cpu"]) if "cpu" in fields else usual.cpu_seconds,
@@ -136,6 +133,7 @@ FIELDS = (
     "late",
     "parts",
 )
+LIMIT_FIELDS = ("test", "total", "cpu", "memory")
 PART_FIELDS = ("points", "tests_from", "lab", "suite", "seeds", "points_for", "students_see", "tests")
 TEST_FIELDS = ("points", "seeds", "points_for", "students_see")
 MOST_PARTS = 50
@@ -170,11 +168,15 @@ def load_rubric(path: Path) -> Rubric:
         raise parts.place.error(f"{len(parts.entries)} parts are too many: at most {MOST_PARTS} are allowed")
     for key, node in parts.entries.values():
         reader.part(key, node)
+    limits = (
+        split_mapping(fields["limits"], LIMIT_FIELDS, "`limits`", required=()) if "limits" in fields else {}
+    )
     return Rubric(
         title=text(fields["title"]) if "title" in fields else USUAL_TITLE,
         parts=reader.points,
         tests=reader.tests(),
-        limits=limits_of(fields.get("limits")),
+        limits=limits_of(limits),
+        total_ns=nanoseconds(_parsed(parse_duration, limits["total"])) if "total" in limits else None,
         apart="apart" not in fields or _is_true(fields["apart"]),
         calm="calm" not in fields or _is_true(fields["calm"]),
         schedule=read_schedule(fields["schedule"]) if "schedule" in fields else None,
@@ -255,6 +257,7 @@ class _Reader:
                 seeds=terms.seeds,
                 points_for=terms.points_for,
                 sees=terms.sees,
+                suite_part="" if one.lab else one.part,
             )
             for one, (_, part, points, terms) in zip(named, self._found, strict=True)
         )

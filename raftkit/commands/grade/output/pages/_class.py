@@ -79,6 +79,7 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
         doubtful=[student for student in book.students if student.unreadable or student.doubtful],
         refused=[student for student in book.students if student.refused and not _is_decided(student)],
         blind=[student for student in book.students if student.blind_checks],
+        slow=[student for student in book.students if student.over_total_limit],
         not_isolated=[student for student in book.students if student.ran_without_isolation],
         differing=[student for student in book.students if student.audit_difference],
         claims=sum(run.is_claim for run in runs),
