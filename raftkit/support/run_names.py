@@ -23,7 +23,7 @@ def failure_id(run: str, case: str) -> str:
     return _LETTERS[first % len(_LETTERS)] + "".join(_SIGNS[byte % len(_SIGNS)] for byte in others)
 
 
-def project_folders() -> Iterator[Path]:
+def _project_folders() -> Iterator[Path]:
     """Yield the current folder and those above it, up to the root of its git repository.
 
     A stored run names code that ``raftkit why`` executes. So the search ends before a folder in which another user
@@ -46,7 +46,7 @@ def _is_ours(folder: Path) -> bool:
 
 def runs_folders() -> list[Path]:
     """Return the folders ``.raftkit/runs`` that can be seen from here, the nearest first; at least one."""
-    here, *above = (folder / RUNS for folder in project_folders())
+    here, *above = (folder / RUNS for folder in _project_folders())
     found = [*([here] if os.path.isdir(here) else []), *(runs for runs in above if _is_ours(runs))]
     return found or [here]
 

@@ -13,7 +13,7 @@ from waiting import wait_for, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.runs.past.lookup import find_run
-from raftkit.support.run_names import failure_id
+from raftkit.support.run_names import FAILURE_ID
 
 pytestmark = pytest.mark.slow
 
@@ -25,7 +25,8 @@ FAIL_SECOND = (
 
 
 def without_real_seconds(text: str) -> str:
-    """The output with what a real clock or processor measured taken out."""
+    """The output with what a real clock or processor measured taken out. A failure's id follows from the clock, too."""
+    text = re.sub(rf" {FAILURE_ID.pattern}`", " ID`", text)
     text = re.sub(r"(\d+/\d+ +\d+\.\d)( +\d+\.\d\d){2}", r"\1", text)
     return re.sub(r"\d+\.\d s real, \d+\.\d s CPU", "...", text)
 
@@ -37,7 +38,6 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
     assert {output.returncode for output in outputs} == {1}
     assert outputs[0].stderr == outputs[1].stderr == ""
     assert without_real_seconds(outputs[0].stdout) == without_real_seconds(outputs[1].stdout)
-    name = failure_id(find_run().id, "TestSecond2A-7")
     assert without_real_seconds(outputs[0].stdout) == (
         "raftkit: raft.py   seed 7   (no --impl given)\n"
         "Test (2A): testfirst2a ...\n"
@@ -52,7 +52,7 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
         "Broken: it broke\n"
         "  try     mend it\n"
         "  repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n"
-        f"  more    `raftkit why {name}`, `raftkit timeline {name}`, `raftkit debug {name}`\n"
+        "  more    `raftkit why ID`, `raftkit timeline ID`, `raftkit debug ID`\n"
         "FAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
     )
 

@@ -116,7 +116,7 @@ def run_text(run: SavedRun) -> Iterator[str]:
         raise NoSuchRun(
             f"run {run.id}: its run.json is missing or damaged", advice=f"ls {relative_path(str(run.path))}"
         )
-    yield f"run      {run.id}  ({_when(run)})"
+    yield f"run      {sanitize_line(run.id)}" + (f"  ({_when(run)})" if RUN_NAME.fullmatch(run.id) else "")
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
