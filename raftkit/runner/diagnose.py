@@ -19,6 +19,7 @@ from raftkit.model import (
 from raftkit.model.evidence import Evidence
 from raftkit.model.failure_kinds import is_overdue, is_unsafe
 from raftkit.runner.failures import (
+    answers_by_calls,
     deadlock,
     deadlock_with_service,
     followers_fetch,
@@ -143,9 +144,9 @@ class Diagnosis:
                 return Verdict.DEADLOCKED, replace(
                     self._deadlock(chain), where=failure.where, observed=seen_as
                 )
-        is_off_course = self._oracle_runner.fetching.is_shown and self._test.steps_assume_pushed_entries
-        if is_off_course and verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind):
-            return Verdict.NOT_APPLICABLE, followers_fetch(failure)
+        is_excusable = verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind)
+        if is_excusable and (excuse := self._if_other_design(failure)):
+            return Verdict.NOT_APPLICABLE, excuse
         if verdict is Verdict.TIMED_OUT:
             failure = self._with_service_threads(self._with_pending(failure))
         elif is_overdue(failure.kind) and not failure.details:
@@ -158,6 +159,15 @@ class Diagnosis:
         elif failure.kind == "AppliedOutOfOrder" and not self._is_debugged:
             failure = with_late_index(failure, self._group.fate_of_gap())
         return verdict, failure
+
+    def _if_other_design(self, failure: Failure) -> Failure | None:
+        """Return why the test does not apply, if its faults strike the wrong messages of this Raft."""
+        if self._oracle_runner.fetching.is_shown and self._test.steps_assume_pushed_entries:
+            return followers_fetch(failure)
+        called_answers = self._oracle_runner.record.reader.called_answers
+        if called_answers.is_shown and self._cluster.network.rules.spare_only_replies:
+            return answers_by_calls(failure)
+        return None
 
     def _with_service_threads(self, failure: Failure) -> Failure:
         """In a test with clerks, add the lines at which threads wait. The explanation chooses among them."""

@@ -80,6 +80,17 @@ def followers_fetch(failure: Failure) -> Failure:
     )
 
 
+def answers_by_calls(failure: Failure) -> Failure:
+    """The end of a test that stops a server's calls and expects its answers, in a design whose answers are calls."""
+    return Failure(
+        kind="NotApplicable",
+        summary="servers answer by calls of their own in this design, but the test's faults let only replies pass",
+        where=failure.where,
+        expected=failure.expected,
+        observed=failure.summary,
+    )
+
+
 def no_snapshots(failure: Failure) -> Failure:
     """The end of a storm or scenario with snapshots, for an implementation without them."""
     return Failure(

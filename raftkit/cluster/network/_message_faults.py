@@ -175,7 +175,7 @@ class MessageRule:
         random: Random,
         bite: OnEffect,
     ) -> None:
-        self._aim = aim
+        self.aim = aim
         self._effect = effect
         self._random = random
         self._bite = bite
@@ -183,7 +183,7 @@ class MessageRule:
 
     def on_sent(self, message: SentMessage) -> DeliveryPlan | None:
         """Strike, if it is one of those, chance wills it, and there were not enough."""
-        aim = self._aim
+        aim = self.aim
         if not aim.fits(message) or (aim.count is not None and self._struck >= aim.count):
             return None
         self._met += 1
@@ -210,6 +210,12 @@ class Rules:
 
     def __init__(self) -> None:
         self.in_force: list[Rule] = []
+
+    @property
+    def spare_only_replies(self) -> bool:
+        """Whether a rule strikes every request on certain links, so that a server can only reply there."""
+        aims = (rule.aim for rule in self.in_force if isinstance(rule, MessageRule))
+        return any(aim.links and aim == MessageFilter(links=aim.links, is_reply=False) for aim in aims)
 
     def add(self, rule: Rule) -> Callable[[], None]:
         """Put a rule in force, until the function that is returned is called."""
