@@ -104,6 +104,26 @@ def test_the_operations_that_are_places(runs, turn, operations):
     assert {each.operation for each in pauses(runs(raft(turn)))} == operations
 
 
+@pytest.mark.parametrize(
+    "before",
+    [
+        "threading.Thread(target=busy.acquire).start(); time.sleep(0.01); busy.acquire(timeout=0.01)",
+        "busy.acquire(); threading.Thread(target=busy.release).start(); time.sleep(0.01)",
+    ],
+    ids=["timed out", "released by another thread"],
+)
+@pytest.mark.parametrize("schedule", [4, 5])
+def test_a_lock_that_a_thread_does_not_hold_leaves_it_its_gaps(runs, before, schedule):
+    source = raft(f"busy = threading.Lock(); {before}\n{GAP}")
+    held = pauses(runs(source, seeds=range(1, 9), schedule=schedule))
+    assert any(each.is_in_gap for each in held if each.operation == "lock") == (schedule == 5)
+
+
+def test_there_is_no_gap_under_a_lock_that_was_taken_without_waiting(runs):
+    source = raft(f"outer = threading.Lock(); outer.acquire(False)\n{GAP}\nouter.release()")
+    assert {each.is_in_gap for each in pauses(runs(source))} == {False}
+
+
 def test_each_caller_of_a_helper_is_a_place(runs):
     held = pauses(runs(raft("self._lock()\nself.mu.release()\n" * 4), seeds=range(1, 9)))
     assert len({each.place for each in held if each.is_in_gap}) == 3

@@ -156,8 +156,10 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 _check_limits(blocking, timeout)
             if pauses is not None and blocking:
                 if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK)
+                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
+            elif kernel.slow_places is not None:
+                kernel.slow_places.note_attempt(self)
             if self.owner is not None and not acquire_slow(self, blocking, timeout):
                 return False
             self.owner = kernel.current
@@ -168,7 +170,7 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
         def __enter__(self) -> bool:
             if pauses is not None:
                 if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK)
+                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
             if self.owner is not None:
                 acquire_slow(self, True, -1)
@@ -237,8 +239,10 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 return True
             if pauses is not None and blocking:
                 if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK)
+                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
+            elif kernel.slow_places is not None:
+                kernel.slow_places.note_attempt(self)
             if self.owner is not None and not acquire_slow(self, blocking, timeout):
                 return False
             self.owner = task
@@ -254,7 +258,7 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 return True
             if pauses is not None:
                 if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK)
+                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
             if self.owner is not None:
                 acquire_slow(self, True, -1)
