@@ -699,6 +699,56 @@ def test_an_exception_that_is_asked_for_within_a_second_is_nobodys_business(lab:
     assert lab.run(MAIN.format(statement=statement)) == "ZeroDivisionError('division by zero')\n"
 
 
+LATER = """
+import asyncio, contextlib
+async def boom():
+    return 1 / 0
+def begin():
+    return [asyncio.create_task(asyncio.sleep(3)), asyncio.create_task(boom(), name="mine")]
+class Raft:
+    async def main(self):
+        with contextlib.suppress(ZeroDivisionError):
+{body}
+        print("ends")
+asyncio.run(Raft().main())
+"""
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "await asyncio.gather(boom(), asyncio.sleep(3), return_exceptions=True)",
+        "done, _ = await asyncio.wait(begin())\nfor task in done: task.result()",
+        "for task in begin(): await task",
+        "for peer, task in zip('ab', begin()): await task",
+        "for peer, task in dict(enumerate(begin())).items(): await task",
+        "for result in asyncio.as_completed(begin()): await asyncio.sleep(2); await result",
+        "slow, failing = begin()\nawait slow\nawait failing",
+        "slow, self.failing = begin()\nawait slow\nawait self.failing",
+        "tasks = begin()\nwhile tasks: await tasks.pop(0)",
+    ],
+)
+def test_an_exception_may_be_asked_for_seconds_later(lab: Any, body: str) -> None:
+    assert lab.run(LATER.format(body=textwrap.indent(body, " " * 12))) == "ends\n"
+    assert lab.errors == []
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "self.tasks = tasks = begin()\nlen(tasks)\nawait asyncio.sleep(2)",
+        "_, self.task = begin()\nawait asyncio.sleep(2)\nself.task.cancel()",
+        "self.tasks = begin()\nfor _ in 'ab': self.tasks.append(None); await asyncio.sleep(1)",
+        "self.tasks = begin()\nawait asyncio.wait(self.tasks)\nawait asyncio.sleep(2)",
+    ],
+)
+def test_the_exception_of_a_task_that_is_only_kept_is_told(lab: Any, body: str) -> None:
+    body = f"asyncio.kept = self\n{body}"  # or the garbage collector would report it
+    lab.run(LATER.format(body=textwrap.indent(body, " " * 12)))
+    assert [told for told, _ in lab.errors] == ["task mine"]
+    lab.errors.clear()
+
+
 def test_a_forgotten_await_is_printed_with_its_line(lab: Any, capfd: Any) -> None:
     """The commonest slip of all. Python warns of it on its standard error, which nobody would see here."""
     printed = lab.run(MAIN.format(statement="boom()"))

@@ -33,6 +33,11 @@ def report_raised(server: "Server", place: str, error: BaseException) -> None:
         report_error(server, place, error)
 
 
+def is_from_disk(server: "Server", error: BaseException) -> bool:
+    """Whether a fault of the server's disk has caused an exception. Such a crash fails no test."""
+    return stems_from(error, DiskError) or bool(server.folder and server.folder.has_caused(error))
+
+
 def report_error(server: "Server", place: str, error: BaseException) -> None:
     """Report an exception, even of a server that is cut off."""
     if isinstance(error, ContractError):
@@ -62,7 +67,7 @@ def report_error(server: "Server", place: str, error: BaseException) -> None:
             place,
             details,
             expected="no uncaught exception in the implementation's code",
-            by_disk=stems_from(error, DiskError) or bool(server.folder and server.folder.has_caused(error)),
+            by_disk=is_from_disk(server, error),
             lacks_snapshots=is_missing_compact(error),
             exception=exception,
         ),

@@ -34,4 +34,4 @@ def describe_threads(kernel: Kernel, servers: Iterable[Server]) -> list[StuckThr
         if server.loop is not None
         for task in server.loop.live_tasks()
     ]
-    return threads + [ended for server in alive.values() for ended in server.ended]
+    return threads + [ended for server in alive.values() for ended in server.ended_threads()]

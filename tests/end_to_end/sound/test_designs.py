@@ -24,7 +24,7 @@ SAMPLE = [
 
 
 @pytest.mark.parametrize(
-    "design", sorted({*DESIGNS.glob("*.py")} - {DESIGNS / "reference.py"}), ids=lambda path: path.stem
+    "design", sorted({*DESIGNS.glob("*.py")} - {*DESIGNS.glob("reference*.py")}), ids=lambda path: path.stem
 )
 def test_a_sound_design_is_never_failed(design: Path) -> None:
     """Nor does any of them turn a run vacuous."""

@@ -1,4 +1,4 @@
-"""A scenario that assumes another design is not applicable: followers that fetch, or a Raft without snapshots."""
+"""A scenario that assumes another design is not applicable: followers fetch, answers are calls, no snapshots."""
 
 from pathlib import Path
 from shutil import copyfile, copytree
@@ -14,6 +14,7 @@ from raftkit.suite import find_tests, suites_dir
 
 ROOT = Path(__file__).parents[3]
 FETCHES = ROOT / "impls/sound/fetches_its_entries.py"
+ANSWERS = ROOT / "impls/sound/answers_by_calls.py"
 REFERENCE = ROOT / "impls/reference/raft.py"
 
 
@@ -57,6 +58,45 @@ def test_followers_that_fetch_are_not_said_to_get_no_entries(tmp_path: Path) -> 
     failure = run_test(request).failure
     assert failure.kind == "AgreementFailed"
     assert failure.explanation.cause != "no_entries"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "test", ["TestMuteServerChaos", "TestNewTermInReplyChaos", "TestSwarm6", "TestAimedElections3"]
+)
+def test_a_server_that_answers_by_calls_need_not_answer_without_calls(test: str) -> None:
+    result = run(ANSWERS, test)
+    assert result.verdict is Verdict.NOT_APPLICABLE
+    assert "answer by calls" in result.reason
+
+
+def changed(design: Path, folder: Path, old: str, new: str) -> Path:
+    file = copytree(design.parent, folder / "lab") / design.name
+    assert old in file.read_text()
+    file.write_text(file.read_text().replace(old, new))
+    return file
+
+
+def test_answers_by_calls_excuse_no_failure_before_the_fault(tmp_path: Path) -> None:
+    never_commits = changed(ANSWERS, tmp_path, "self._note_match(receipt.sender, receipt.index)", "pass")
+    assert run(never_commits, "TestMuteServerChaos").failure.kind == "AgreementFailed"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fields", ["ok: bool = True", "term: int = 0; success: bool = False"])
+def test_a_reply_that_only_confirms_the_delivery_is_no_answer(tmp_path: Path, fields: str) -> None:
+    result = run(changed(ANSWERS, tmp_path, '"""The reply to every call."""', fields), "TestRejoin2B")
+    assert (result.verdict, result.remarks) == (Verdict.PASSED, ())
+    assert result.not_judged
+
+
+def test_an_exception_that_gather_keeps_for_ever_is_shown_with_the_failure(tmp_path: Path) -> None:
+    design = ANSWERS.with_name("gathers_its_calls.py")
+    file = changed(design, tmp_path, "gather(*calls,", "gather(*calls, asyncio.sleep(100),")
+    file.write_text(file.read_text().replace("reply.vote_granted", "reply.typo"))
+    failure = run(file, "TestInitialElection2A").failure
+    assert failure.kind == "NoLeader"
+    assert "AttributeError" in failure.details
 
 
 def test_a_leader_that_sends_entries_is_not_excused() -> None:

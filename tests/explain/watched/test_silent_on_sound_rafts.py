@@ -12,7 +12,7 @@ from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
 
-DESIGNS = sorted(file for file in (impls_dir() / "sound").glob("*.py") if file.name != "reference.py")
+DESIGNS = sorted(file for file in (impls_dir() / "sound").glob("*.py") if not file.match("reference*"))
 
 
 def case(path: Path) -> Any:
