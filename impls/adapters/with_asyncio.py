@@ -12,6 +12,7 @@ from raftkit.contract.async_adapter import AsyncAdapter
 
 class Raft(AsyncAdapter):
     kinds = ("request_vote", "vote", "append_entries", "install_snapshot", "appended")
+    transport_keeps_order = False
     replies: ClassVar = {"request_vote": "vote", "append_entries": "appended", "install_snapshot": "appended"}
 
     async def open(self) -> None:

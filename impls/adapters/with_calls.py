@@ -8,6 +8,7 @@ from raftkit.contract.adapter import Adapter, Message
 
 class Raft(Adapter):
     kinds = ("copy", "copied")
+    transport_keeps_order = True
     reorder_seconds = 0.05
 
     def open(self) -> None:

@@ -40,8 +40,11 @@ class AdapterBase:
         replies: For each kind of request, the kind of message that answers it. Needed if the node answers after
             ``step`` has returned, or sends other messages before its answer.
         reply_seconds: The longest time that the node needs for such an answer.
+        transport_keeps_order: Whether the library's real transport delivers the messages of one sender in order, and
+            at most once. With False, the node also gets late and repeated messages. With True, the adapter drops
+            those. If the class says neither, it drops them too, and a pass says so.
         reorder_seconds: How long a message waits for an earlier one of the same sender that it has overtaken. If the
-            earlier one comes later still, it is lost.
+            earlier one comes later still, it is lost. Ignored if the transport keeps no order.
         tick_seconds: The time between two ticks.
         read_seconds: After this time, a read for which ``read_done`` was not called is refused.
         me: This server's number.
@@ -56,6 +59,7 @@ class AdapterBase:
     kinds: tuple[str, ...] = ("request_vote", "append_entries", "install_snapshot")
     replies: dict[str, str] | None = None
     reply_seconds = 0.2
+    transport_keeps_order: ClassVar[bool | None] = None
     reorder_seconds = 0.0
     tick_seconds = 0.05
     read_seconds = 1.0
@@ -102,7 +106,7 @@ class AdapterBase:
     # -- for the subclass to call ----------------------------------------------
 
     def send(self, to: int, kind: str, message: Message) -> None:
-        """Send a message. It may be lost, but it never arrives twice, or after a later message.
+        """Send a message. It may be lost. If ``transport_keeps_order`` is False, it may also arrive late or twice.
 
         While the node handles a message, the first message that it sends to that server is the reply, unless
         ``replies`` names another kind.
@@ -209,7 +213,8 @@ class Driver:
         self.reads: dict[int, Any] = {}
         self._stamp = (time.time_ns(), 0)
         self._token = self._stamp[0] // 1000
-        self.reorder_seconds = adapter.reorder_seconds
+        self._keeps_order = type(adapter).transport_keeps_order is not False
+        self.reorder_seconds = adapter.reorder_seconds if self._keeps_order else 0.0
         self._sent: dict[int, int] = {}  # by receiver: the number of the last message
         self._heard: dict[int, tuple[int, ...]] = {}
         self._requests: dict[int, Request] = {}  # by sender: only one at a time, so no reply is ambiguous
@@ -280,10 +285,10 @@ class Driver:
         raise NotImplementedError
 
     def _admit(self, message: Message, request: Request | None) -> tuple[int, str, Message] | None:
-        """The arguments for ``step``; None if a later message of the same sender was first."""
+        """The arguments for ``step``; None if the order is kept, and a later message of this sender was first."""
         message = dict(message)
         sender, kind, stamp = message.pop("sender"), message.pop("kind"), tuple(message.pop("stamp"))
-        if self.is_dead or stamp <= self._heard.get(sender, (0, 0)):
+        if self.is_dead or (self._keeps_order and stamp <= self._heard.get(sender, (0, 0))):
             return None
         self._heard[sender] = stamp
         if request is not None:

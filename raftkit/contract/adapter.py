@@ -5,6 +5,8 @@ A subclass makes the library's node, gives it messages and ticks, and passes on 
     from raftkit.contract.adapter import Adapter
 
     class Raft(Adapter):
+        transport_keeps_order = False              # the node also gets late and repeated messages
+
         def open(self): ...                        # make the node; self.folder has the files that it has written
         def tick(self): ...                        # time has passed: tick_seconds
         def step(self, sender, kind, message): ... # a message has come

@@ -109,6 +109,11 @@ class Remark:
     evidence: Evidence | None = None
 
     @property
+    def can_fail(self) -> bool:
+        """Whether ``--fail-on-remarks`` counts it. A remark on what was not tested blames no server."""
+        return self.kind != "OrderAssumed"
+
+    @property
     def habit(self) -> str:
         """By what two remarks are the same: their kind. A suite's own, and loops, are told apart by their text."""
         return self.summary if self.kind in ("CheckFailed", "PollingLoop") else self.kind

@@ -241,6 +241,7 @@ KINDS = {
     "ProgramEnded": FailureKind(rules.PROTOCOL),
     # Tests that do not apply, the lab's own tests under gotest, and errors that are not the implementation's
     "NotApplicable": _EXCEPTION,
+    "OrderAssumed": _EXCEPTION,
     "NoSnapshots": _EXCEPTION,
     "NoSaving": _EXCEPTION,
     "NotOffered": _EXCEPTION,

@@ -35,7 +35,7 @@ class RemarksTold:
     def lines(self) -> list[str]:
         """Return each habit with its first occurrence; often nothing."""
         lines = [line for remark in self._first.values() for line in self._lines(remark)]
-        return [*lines, ADVICE] if lines else []
+        return [*lines, ADVICE] if any(remark.can_fail for remark in self._first.values()) else lines
 
     def headlines(self) -> list[str]:
         """Return only the first sentence of each habit."""

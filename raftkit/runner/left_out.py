@@ -7,17 +7,29 @@ from raftkit.contract import SAVING, SNAPSHOTS, Edition, Location
 from raftkit.contract.languages import Ability
 from raftkit.course.name_filter import NO_LAB_DEMANDS, parse_keywords
 from raftkit.errors import ContractError, RunFailed
-from raftkit.model import NO_SAVING, NO_SNAPSHOTS, NOT_OFFERED, Clock, OptionalParts, RunMode, Verdict
+from raftkit.model import (
+    NO_SAVING,
+    NO_SNAPSHOTS,
+    NOT_OFFERED,
+    SCHEDULE,
+    Clock,
+    OptionalParts,
+    RunMode,
+    Verdict,
+)
 from raftkit.suite import Test
 
 _is_for_libraries = parse_keywords(NO_LAB_DEMANDS)
+_PARTS_WITH_SAVING = ("2C", "2D")
+"""An edition without a persister has none of their tests, not even those in which no server restarts."""
 
 
 def lacking(edition: Edition, test: Test) -> str:
     """Return what a test needs and an edition lacks; empty if the test can run."""
     if part := declared_missing(edition, test):
         return f"no {part}"
-    if not edition.has_persister and _needs_saving(test):
+    is_before_persisters = not edition.has_persister and SAVING not in edition.missing
+    if is_before_persisters and (test.needs_persister or test.part in _PARTS_WITH_SAVING):
         return "no persister"
     if not edition.has_snapshots and test.takes_snapshots:
         return "no snapshots"
@@ -28,15 +40,14 @@ def lacking(edition: Edition, test: Test) -> str:
     return ""
 
 
-def declared_missing(edition: Edition, test: Test) -> str:
+def declared_missing(edition: Edition, test: Test, schedule: int = SCHEDULE) -> str:
     """Return a part that a test needs and the implementation declares to be missing; mostly empty."""
     if SNAPSHOTS in edition.missing and test.takes_snapshots:
         return SNAPSHOTS
-    return SAVING if SAVING in edition.missing and (_needs_saving(test) or test.takes_snapshots) else ""
-
-
-def _needs_saving(test: Test) -> bool:
-    return test.part in ("2C", "2D") or test.needs_persister
+    if SAVING not in edition.missing:
+        return ""
+    is_left_out_with_its_part = schedule < 5 and test.part in _PARTS_WITH_SAVING
+    return SAVING if test.needs_persister or test.takes_snapshots or is_left_out_with_its_part else ""
 
 
 def _owner(edition: Edition) -> str:
@@ -58,13 +69,13 @@ def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]
     return kept, f"left out: {_owner(edition)} has {', '.join(counted)}"
 
 
-def refuse_lacking(edition: Edition, test: Test) -> None:
+def refuse_lacking(edition: Edition, test: Test, schedule: int) -> None:
     """End a test before it begins, if the edition lacks what it needs.
 
     Raises:
         RunFailed: The test is not applicable.
     """
-    if part := declared_missing(edition, test):
+    if part := declared_missing(edition, test, schedule):
         raise RunFailed.of(
             NO_SNAPSHOTS if part == SNAPSHOTS else NO_SAVING,
             f"this test needs {part}, which the implementation declares to be missing",

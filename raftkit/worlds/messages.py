@@ -241,11 +241,15 @@ class NamesGiven(_Message, frozen=True, tag="NamesGiven", gc=False):
 
 
 class Declared(_Message, frozen=True, tag="Declared", gc=False):
-    """The optional parts of the contract that a Raft has, if any. It comes before the answer to CreateServer."""
+    """The optional parts of the contract that a Raft has, if any. It comes before the answer to CreateServer.
+
+    With ``assumes_order``, it is an adapter that drops late and repeated messages without having been told to.
+    """
 
     server: int
     incarnation: int
     parts: OptionalParts
+    assumes_order: bool = False
 
 
 class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):

@@ -15,8 +15,8 @@ def construct(server: Server, message: CreateServer) -> None:
     server.load()
     if (names := server.names) is not None:
         server.world.emit(names)
-    if server.parts != OptionalParts():
-        server.world.emit(Declared(server.number, server.incarnation, server.parts))
+    if server.parts != OptionalParts() or server.assumes_order:
+        server.world.emit(Declared(server.number, server.incarnation, server.parts, server.assumes_order))
     answer = Answer(message.call, server.number, NO_VALUE)
     make = partial(server.construct, message)
     if server.is_async:

@@ -77,13 +77,31 @@ def test_a_missing_part_is_not_applicable(tmp_path: Path, test: str, kind: str) 
     assert (result.verdict, result.failure.kind) == (Verdict.NOT_APPLICABLE, kind)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("schedule", "verdict"), [(4, Verdict.NOT_APPLICABLE), (5, Verdict.PASSED)])
+def test_a_lossy_network_needs_no_saving(tmp_path: Path, schedule: int, verdict: Verdict) -> None:
+    file = new(tmp_path, "python", DECLARE["python"], ("self.wal.append", "slice"))
+    for test in ("TestUnreliableAgree2C", "TestFigure8Unreliable2C"):
+        assert result_of(file, test, RunMode(schedule=schedule)).verdict is verdict
+
+
+def test_a_pass_says_that_order_was_assumed_but_never_fails_for_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    file = new(tmp_path, "python", ("transport_keeps_order = False", ""))
+    monkeypatch.chdir(tmp_path)
+    assert run(["test", "TestBasicAgree2B", "--impl", str(file), "-j", "1", "-q", "--fail-on-remarks"]) == 0
+    told = capfd.readouterr().out
+    assert "late and repeated messages were not tested" in told
+    assert "transport_keeps_order = False" in told
+    assert "unless you add --fail-on-remarks" not in told
+
+
 def test_a_missing_part_earns_no_points_and_needs_no_decision(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     new(tmp_path / "class", "python", DECLARE["python"])
-    (tmp_path / "rubric.yaml").write_text(
-        "title: Lab\nseeds: 1\nparts:\n  2C: {points: 10}\n  2D: {points: 10}\n"
-    )
+    (tmp_path / "rubric.yaml").write_text("title: Lab\nseeds: 1\nparts:\n  2D: {points: 20}\n")
     monkeypatch.chdir(tmp_path)
     assert run(["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "--trust", "-j", "1"]) == 0
     assert " 0 of 20" in capfd.readouterr().out

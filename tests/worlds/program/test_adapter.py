@@ -226,3 +226,35 @@ def test_a_call_returns_the_reply_or_nothing_after_its_timeout(run_lab: Callable
     """The test disconnects a follower, whose calls the network holds for seconds."""
     result = run_lab(LIBRARY / "with_calls.py", "TestFailAgree2B")
     assert result.verdict is Verdict.PASSED, result.reason
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("adapter", ["raft.py", "with_asyncio.py"])
+@pytest.mark.parametrize(("keeps_order", "remarks"), [(False, []), (True, []), (None, ["OrderAssumed"])])
+def test_a_follower_that_always_cuts_its_log_needs_order(run_lab, tmp_path, adapter, keeps_order, remarks):
+    loop = "        for index, entry in enumerate(entries, before + 1):"
+    cut = "        del self.log[before - self.base :]\n"
+    file = changed_library(tmp_path, "stand_in.py", loop, cut + loop) / adapter
+    file.write_text(file.read_text().replace("keeps_order = False", f"keeps_order = {keeps_order}"))
+    result = run_lab(file, "TestUnreliableAgree2C")
+    assert result.verdict.is_failure == (keeps_order is False), result.reason
+    assert [remark.kind for remark in result.remarks] == remarks
+
+
+@pytest.mark.parametrize(("keeps_order", "arrived"), [(False, [2, 1, 2]), (True, [2]), (None, [2])])
+def test_only_a_transport_without_order_brings_late_and_repeated_messages(keeps_order, arrived):
+    numbers = []
+
+    class Raft(Nothing):
+        transport_keeps_order = keeps_order
+
+        def step(self, sender, kind, message):
+            numbers.append(message["number"])
+
+    server = Raft([0, 1], 0, None, None)
+    try:
+        for number in (2, 1, 2):
+            server.request_vote({"sender": 1, "kind": "request_vote", "stamp": (1, number), "number": number})
+    finally:
+        server.kill()
+    assert numbers == arrived
