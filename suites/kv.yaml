@@ -55,7 +55,7 @@ shared:
           - let: {began: now}
           - call: append
           - {if: now - began > 33ms, steps: [{let: {slow_calls: slow_calls + 1}}]}
-      - check: {that: slow_calls < 23, text: most of 45 calls take more than 33 ms; does the leader wait for a heartbeat to send entries?}
+      - check: {that: slow_calls < 23, text: "most of 45 calls take more than 33 ms; does the leader wait for a heartbeat to send entries?"}
       - check_service
 
 tests:

@@ -9,9 +9,11 @@ from typer.testing import CliRunner
 
 from raftkit.cli import app
 from raftkit.commands.grade import gradescope_autograder, session
+from raftkit.commands.grade.execution.fingerprint import _test_digests
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.errors import SuiteError
 from raftkit.model import SCHEDULE
+from raftkit.suite import suites_dir
 
 RUBRIC = "seeds: 1\nparts: {own: {suite: own.yaml, points: 10}}\n"
 SUITE = "part: own\ntests:\n  TestWaits: {title: waits, servers: 3, steps: [{sleep: 1s}]}\n"
@@ -118,3 +120,8 @@ def test_the_autograder_has_the_rubrics_schedule(course, tmp_path):
         rubric, submission, tmp_path / "results.json", tmp_path / "out", isolation="trusted", is_over=bool
     )
     assert course.schedules == {"submission": 3}
+
+
+def test_runs_of_kv_from_release_1_2_still_count():
+    digests = _test_digests(suites_dir() / "kv.yaml", 4)
+    assert digests["TestBasic3A"] == "d5cf72b1cbce80b219dbd1d3a196a73dcb57e7370c24f8ec003a188ccae2e113"
