@@ -21,6 +21,7 @@ IN_PLACE = [
     ('open(self.path + ".new", "wb")', 'open(self.path, "wb")'),
     ('os.replace(self.path + ".new", self.path)', ""),
 ]
+UNSYNCED_RENAME = [("self.path)\n        self.sync_folder()", "self.path)")]
 UNCHECKED = [("    file.write(HEADER", "    os.write(file.fileno(), HEADER")]
 RETRY = "    try:\n        os.fsync(file.fileno())\n    except OSError:\n        os.fsync(file.fileno())\n"
 
@@ -73,7 +74,7 @@ def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -
         ("TestAllServersDisk", "power", [("os.fsync(", "(")], "never_synced", "file.write("),
         ("TestAllServersDisk", "kill", [("    file.flush()\n", "")], "not_flushed", "file.write("),
         ("TestOneServerDisk", "power", [("self.file.truncate(end)", "")], "torn", "file.write("),
-        ("TestSnapshotsDisk", "posix", [("os.fsync(descriptor)", "")], "unsynced_name", "os.replace("),
+        ("TestSnapshotsDisk", "posix", UNSYNCED_RENAME, "unsynced_name", "os.replace("),
         ("TestFailingDisk", "kill", UNCHECKED, "failed_write", "os.write("),
         ("TestSnapshotsDisk", "kill", IN_PLACE, "half_update", "with open("),
         ("TestRecoveryDisk", "power", [("os.fsync(self.file.fileno())", "")], "unsynced", "file.write("),

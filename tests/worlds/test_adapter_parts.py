@@ -17,6 +17,7 @@ from raftkit.contract.adapter import Adapter
 
 class Raft(Adapter):
     changes = "joint"
+    transport_keeps_order = False
     def open(self): self.tokens, self.members, self.leader = [], Members(self.first_voters), 0
     def step(self, sender, kind, message): pass
     def propose(self, command): return None
