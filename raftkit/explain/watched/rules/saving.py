@@ -63,7 +63,8 @@ def _not_saved(place: TraceMark, saved: State) -> Iterator[Finding]:
 def _unsaved_variable(place: TraceMark, call: PaperCall, saved: State) -> Field | None:
     """Return the variable that a request or a reply relies on, and that the last save does not have."""
     if saved.term is not None and saved.term < call.term:
-        return Field.TERM
+        # A candidate may ask while it saves. If it never saves, its first message as the leader shows that.
+        return None if place.sent and call.is_vote_request else Field.TERM
     if not (place.sent or place.says_yes):
         return None  # a refusal promises nothing but its term
     if call.is_vote_request:  # by asking, a candidate has voted for itself
