@@ -38,7 +38,7 @@ class Language:
     Attributes:
         name: What results call it.
         title: What messages call an implementation in it.
-        sources: Its files, given the main file and the root folder; the main file comes first.
+        sources: All code below the root folder that it might use, given the main file, which comes first.
         suffixes: Any file below the root with one of these may be a source. Empty: only ``sources`` are.
         is_package: Whether it is the whole folder of the main file, as the course hands it out.
         faults_apart: The steps of suites that strike a whole process, so that each server needs its own.

@@ -16,7 +16,7 @@ SUITES_KEPT = 16
 
 def find_test(request: RunRequest) -> Test:
     """Return the request's test from its suite, as the request's seed draws it."""
-    for test in _read_suite(request.suite, Path(request.suite).stat().st_mtime_ns).tests:
+    for test in read_suite(request.suite).tests:
         if test.id == request.test:
             return load_drawn(test, request.seed)
     raise RaftkitError(f"{request.suite} has no test {request.test}")
@@ -28,6 +28,11 @@ def with_drawn(result: Result, request: RunRequest) -> Result:
         if (test := find_test(request)).drawn:
             return replace(result, drawn=test.drawn, servers=test.servers)
     return result
+
+
+def read_suite(path: str) -> Suite:
+    """Return a suite, which is loaded again only after a change."""
+    return _read_suite(path, Path(path).stat().st_mtime_ns)
 
 
 @lru_cache(maxsize=SUITES_KEPT)

@@ -2,7 +2,7 @@
 
 To find a lab's package, edition, names and program, raftkit opens some hundred files, which costs more than a short
 test. So a runner child remembers these answers. Before each test it only asks the system whether a file or a folder of
-the lab's module has changed, and if so, it forgets them all.
+the lab's module or its libraries has changed, and if so, it forgets them all.
 """
 
 from collections.abc import Callable, Iterator
@@ -12,7 +12,8 @@ from typing import Any, ParamSpec, TypeVar
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.support.processes.saved_files import WatchedFiles, change_stamp
+from raftkit.runner.tested_source import SourceScope, find_source
+from raftkit.support.file_stamps import change_stamp, scan_folders
 
 LABS_KEPT = 8
 """``bisect`` takes turns between two labs, and ``grade`` moves on from one student to the next."""
@@ -42,10 +43,10 @@ def once_for_each_lab(look_up: Callable[P, T]) -> Callable[P, T]:
 
 
 @contextmanager
-def remembering(implementation: str) -> Iterator[None]:
+def remembering(implementation: str, *, isolate: bool = False) -> Iterator[None]:
     """Give the block the answers of earlier blocks, if the implementation is a Go lab that has not changed since."""
     global _answers
-    _answers = _known_lab(implementation).valid_answers()
+    _answers = _known_lab(implementation, SourceScope(isolate=isolate)).valid_answers()
     try:
         yield
     finally:
@@ -55,7 +56,8 @@ def remembering(implementation: str) -> Iterator[None]:
 class _KnownLab:
     """The answers about one implementation, and the stamps that its files had before they were read."""
 
-    def __init__(self, implementation: str) -> None:
+    def __init__(self, implementation: str, scope: SourceScope) -> None:
+        self._scope = scope
         self._implementation = implementation
         self._stamps: dict[str, tuple[int, ...]] = {}
         self._answers: Answers | None = None
@@ -79,8 +81,9 @@ class _KnownLab:
             self._stamps = {str(location.path): change_stamp(str(location.path))}
             return
         # A folder's stamp changes when a file in it is added or removed. The tester's files tell the edition.
-        sources = WatchedFiles(tuple(map(str, location.roots)), location.language.suffixes, ignored=())
-        folders, files = sources.scan()
+        folders, files = scan_folders(location.roots[0], location.language.suffixes)
+        source = find_source(location.spec, self._scope)
+        files += map(str, source.inputs if source else ())
         self._stamps, self._answers = {path: change_stamp(path) for path in (*folders, *files)}, {}
 
 

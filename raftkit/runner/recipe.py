@@ -1,6 +1,5 @@
 """What it takes to run a test again: kept in ``result.json`` beside its trace, and read by ``raftkit replay``."""
 
-import hashlib
 import platform
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -9,43 +8,14 @@ from typing import Any
 import msgspec
 
 import raftkit
-from raftkit.contract import Location, go_module, locate
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Limits, RunMode, with_stored_schedule
 from raftkit.report.reported_result import repeat_stored
+from raftkit.runner.tested_source import Implementation, find_location, text_digest
 from raftkit.support.paths import RESULT_FILE
 
 SUITE_COPY = "suite.yaml"
 """The suite's text as it was, in the failure's folder."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Implementation:
-    """What was tested.
-
-    Attributes:
-        named: As the user named it.
-        spec: The same, absolute.
-        files: SHA-256 of its files, Python or Go, by their names; the file itself comes first.
-        go: The version of Go that builds it, as ``go1.22.12``. With another, a seed gives another run.
-    """
-
-    named: str
-    spec: str
-    files: dict[str, str] = field(default_factory=dict)
-    go: str = ""
-
-    @property
-    def digest(self) -> str:
-        """One SHA-256 for all of them; empty when they could not be read."""
-        lines = "".join(f"{digest} {name}\n" for name, digest in sorted(self.files.items()))
-        return hashlib.sha256(lines.encode("utf-8", "surrogateescape")).hexdigest() if lines else ""
-
-    @property
-    def changed_files(self) -> list[str]:
-        """Which of them are not what they were."""
-        now = implementation(self.named, self.spec).files
-        return [name for name in {**self.files, **now} if self.files.get(name) != now.get(name)]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,29 +61,12 @@ class SavedFailure(msgspec.Struct, kw_only=True):
     recipe: Recipe | None = None
 
 
-def implementation(named: str, spec: str) -> Implementation:
-    """Look at the files of an implementation."""
-    tests = sorted(Path(spec).glob("*_test.go"))  # for gotest, the spec is a package's folder
-    try:
-        location = Location(tests[0], (go_module(tests[0])[0],), "") if tests else locate(spec)
-    except ContractError:
-        return Implementation(named=named, spec=spec)
-    files = {}
-    folder = location.roots[0]
-    for file in [*location.language.sources(location.path, folder), *tests]:
-        try:
-            files[str(file.relative_to(folder))] = hashlib.sha256(file.read_bytes()).hexdigest()
-        except OSError:
-            continue
-    go = _go_version(folder) if location.language.is_package else ""
-    return Implementation(named=named, spec=spec, files=files, go=go)
-
-
-def _go_version(root: Path) -> str:
+def _go_version(spec: str) -> str:
     from raftkit.worlds.go import toolchain_for  # slow to import, and only a lab needs it
 
+    location = find_location(spec)
     try:
-        return toolchain_for(root).version
+        return toolchain_for(location.roots[0]).version if location and location.language.is_package else ""
     except ContractError:  # a build says so
         return ""
 
@@ -124,7 +77,7 @@ def use_recorded_go(tested: Implementation, spec: str = "") -> list[str]:
     Args:
         spec: Another implementation that is to run in its place.
     """
-    if not tested.go or implementation("", spec or tested.spec).go in ("", tested.go):
+    if not tested.go or _go_version(spec or tested.spec) in ("", tested.go):
         return []
     from raftkit.worlds.go import use_version
 
@@ -167,11 +120,3 @@ def load_failure(folder: Path) -> SavedFailure:
         ) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise NoSuchRun(f"{file} is damaged: {error}") from None
-
-
-def text_digest(path: Path) -> str:
-    """SHA-256 of a file; empty when it cannot be read."""
-    try:
-        return hashlib.sha256(path.read_bytes()).hexdigest()
-    except OSError:
-        return ""

@@ -19,7 +19,7 @@ from raftkit.commands.stress.next_step import next_step as after_stress
 from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
 from raftkit.pytest_plugin.next_step import next_step as after_test
 from raftkit.pytest_plugin.session import Options
-from raftkit.runner.recipe import Implementation
+from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec

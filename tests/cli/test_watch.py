@@ -15,8 +15,10 @@ import pytest
 from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
+from raftkit.runner.tested_source import TRUSTED
+from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
+from raftkit.support.file_stamps import scan_folders
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.saved_files import SavedFiles, WatchedFiles
 
 SOUND = (impls_dir() / "reference" / "raft.py").read_text()
 NEVER_COMMITS = SOUND + "\nRaft._commit = lambda self, index: None\n"
@@ -119,7 +121,7 @@ def test_a_save_restarts_a_run_and_no_process_is_left(tmp_path, end, code):
 @pytest.fixture
 def saves(tmp_path: Path) -> Iterator[SavedFiles]:
     (tmp_path / "raft.py").write_text("1")
-    with closing(SavedFiles(WatchedFiles((str(tmp_path),), (".py",)))) as saves:
+    with closing(SavedFiles(WatchedFiles(str(tmp_path / "raft.py"), TRUSTED))) as saves:
         assert saves.wait() == []
         yield saves
 
@@ -127,9 +129,9 @@ def saves(tmp_path: Path) -> Iterator[SavedFiles]:
 @pytest.mark.slow
 def test_every_way_to_save_counts_and_other_files_do_not(tmp_path, saves):
     raft = tmp_path / "raft.py"
-    for other in ("raft.log", ".#raft.py", "raft.py~", ".raftkit/runs/x.py"):
+    for other in ("raft.log", "other.py", ".#raft.py", "raft.py~", ".raftkit/runs/x.py"):
         (tmp_path / other).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / other).write_text("2")
+        (tmp_path / other).write_text("from parts import log")
     (tmp_path / "raft.py~").replace(raft)
     assert saves.wait() == [str(raft)]
     for _ in range(2):  # the second time, it is a new folder with the old name
@@ -149,7 +151,7 @@ def test_a_save_is_seen_without_an_event(tmp_path, monkeypatch, events):
     monkeypatch.setenv("WATCHFILES_POLL_DELAY_MS", "300" if events == "polled" else "3600000")
     raft = tmp_path / "raft.py"
     raft.write_text("1")
-    with closing(SavedFiles(WatchedFiles((str(tmp_path),), (".py",)))) as saves:
+    with closing(SavedFiles(WatchedFiles(str(tmp_path / "raft.py"), TRUSTED))) as saves:
         assert saves.wait() == []
         for text, seconds in (("saved", 2e9), ("formatted", 2e9 + 0.5), ("an older copy", 1e9)):
             (tmp_path / "next").write_text(text)
@@ -159,13 +161,13 @@ def test_a_save_is_seen_without_an_event(tmp_path, monkeypatch, events):
             assert saves.wait() == [str(raft)]
 
 
-def test_a_scan_leaves_out_venvs_hidden_folders_and_tests_in_go(tmp_path):
-    for name in ("go.mod", "raft/raft.go", "raft/raft_test.go", ".git/a.go", "env/pyvenv.cfg", "env/a.go"):
+def test_a_scan_leaves_out_venvs_and_hidden_folders(tmp_path):
+    for name in ("go.mod", "raft/raft.go", ".git/a.go", "env/pyvenv.cfg", "env/a.go"):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).touch()
-    folders, stamps = WatchedFiles((str(tmp_path),), (".go", "go.mod")).scan()
-    assert folders == {str(tmp_path), str(tmp_path / "raft")}
-    assert set(stamps) == {str(tmp_path / "go.mod"), str(tmp_path / "raft/raft.go")}
+    folders, files = scan_folders(tmp_path, (".go", "go.mod"))
+    assert set(folders) == {str(tmp_path), str(tmp_path / "raft")}
+    assert set(files) == {str(tmp_path / "go.mod"), str(tmp_path / "raft/raft.go")}
 
 
 @pytest.mark.parametrize(

@@ -14,6 +14,7 @@ from raftkit.model import Limits
 from raftkit.model.exit_codes import Exit
 from raftkit.report.ending import EXITS
 from raftkit.report.terminal import print_error, say
+from raftkit.runner.subject import scope_for
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.runs.batch.batch_folder import begin, lock_run, run_folder
 from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
@@ -23,7 +24,6 @@ from raftkit.runs.batch.loop import BatchLoop
 from raftkit.runs.batch.options import BatchOptions, StopCondition
 from raftkit.runs.batch.pool import Pool, open_pool
 from raftkit.runs.batch.reporters import JsonSummary
-from raftkit.runs.batch.source_changes import are_same
 from raftkit.runs.batch.spec import BatchError, BatchSpec
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.task import BatchTask, TaskFiles
@@ -81,8 +81,10 @@ def _plan(
     if options.output:  # any other folder is new, and a comparison cannot be resumed
         lock_run(folder, stack)
     laid_out = folder / VERSIONS_FOLDER
-    old, new = version(labels[0], laid_out / "old", tests), version(labels[1], laid_out / "new", tests)
-    if are_same(old, new):
+    scope = scope_for(options.mode, tests)
+    old = version(labels[0], laid_out / "old", tests, scope)
+    new = version(labels[1], laid_out / "new", tests, scope)
+    if old.has_same_code(new):
         raise BatchError(f"{labels[0]} and {labels[1]} have the same code")
     make_first_build(locate(old.spec), options.mode)
     spec = BatchSpec(

@@ -5,13 +5,18 @@ import posixpath
 import subprocess
 import tarfile
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
 from raftkit.errors import ContractError
 from raftkit.report.failure_layout import relative_path
-from raftkit.runner.recipe import Implementation
 from raftkit.runner.subject import name_for
+from raftkit.runner.tested_source import (
+    TRUSTED,
+    Implementation,
+    SourceScope,
+)
 from raftkit.runs.batch.spec import BatchError
 from raftkit.runs.batch.subjects import load_implementation
 from raftkit.suite import Test
@@ -20,7 +25,9 @@ VERSIONS_FOLDER = "versions"
 GIT_SECONDS = 60.0
 
 
-def version(named: str, folder: Path, tests: Sequence[Test] = ()) -> Implementation:
+def version(
+    named: str, folder: Path, tests: Sequence[Test] = (), scope: SourceScope = TRUSTED
+) -> Implementation:
     """Find a version for these tests; one of a git revision is laid out in ``folder``, with the modules beside it.
 
     Raises:
@@ -29,13 +36,13 @@ def version(named: str, folder: Path, tests: Sequence[Test] = ()) -> Implementat
     """
     revision, colon, path = named.partition(":")
     try:
-        return load_implementation(name_for(named, tests))
+        return load_implementation(name_for(named, tests), scope)
     except ContractError:
         if not colon or not revision or not path:
             raise
     inside = _path_inside(revision, path)
-    _lay_out(revision, posixpath.dirname(inside), folder)
-    found = load_implementation(name_for(str(folder / inside), tests))
+    _lay_out(revision, inside, folder)
+    found = load_implementation(name_for(str(folder / inside), tests), scope)
     return replace(found, named=relative_path(str(folder / inside)))
 
 
@@ -60,13 +67,15 @@ def _is_there(name: str) -> bool:
 
 
 def _lay_out(revision: str, inside: str, folder: Path) -> None:
-    """Write the Python files of a folder of the repository."""
+    """Write the Python files of a revision. A Go lab gets all files: it may embed any, and use other modules."""
     root = _git("rev-parse", "--show-toplevel").decode().strip()
-    data = _git("-C", root, "archive", "--format=tar", revision, *([inside] if inside else []))
+    is_lab = b".go\0" in _git("-C", root, "ls-tree", "-rz", "--name-only", revision, "--", inside)
+    data = _git("-C", root, "archive", "--format=tar", revision, *([] if is_lab else ["*.py"]))
     folder.mkdir(parents=True, exist_ok=True)
     with tarfile.open(fileobj=io.BytesIO(data)) as archive:
-        members = [member for member in archive.getmembers() if member.name.endswith(".py")]
-        archive.extractall(folder, members, filter="data")
+        for member in archive:
+            with suppress(tarfile.FilterError):  # a link out of the repository has no old version
+                archive.extract(member, folder, filter="data")
 
 
 def _git(*arguments: str) -> bytes:

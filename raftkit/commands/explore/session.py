@@ -21,8 +21,11 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
 from raftkit.report.short_failure import short_report
 from raftkit.report.terminal import Screen, open_screen
-from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
+from raftkit.runner.tested_source import (
+    implementation,
+    whole_folder,
+)
 from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.batch.folder_lock import FolderInUse, lock_folder
 from raftkit.runs.batch.subjects import name_of_raft
@@ -75,7 +78,7 @@ def run_explore(options: ExploreOptions) -> int:
     )
     screen = open_screen()
     with interrupt_on_signals(), ExitStack() as stack:
-        journal = _journal(implementation(named, location.spec).digest, options, stack)
+        journal = _journal(location.spec, options, stack)
         search = Exploration(request, _sound(request), options.bounds, options.jobs or cores(), journal)
         stack.callback(search.close)
         screen.line(f"raftkit: {sanitize_line(title_of(named))}")
@@ -115,11 +118,17 @@ def _sound(request: RunRequest) -> RunRequest | None:
         return None
 
 
-def _journal(digest: str, options: ExploreOptions, stack: ExitStack) -> Path:
-    """Return the journal for this code and these bounds; a new one unless the search is resumed."""
+def _journal_file(digest: str, options: ExploreOptions) -> Path:
     name = hashlib.sha256(f"{JOURNAL_FORMAT} {digest} {options.bounds!r}".encode()).hexdigest()[:16]
-    journal = JOURNALS / f"{name}.jsonl"
+    return JOURNALS / f"{name}.jsonl"
+
+
+def _journal(spec: str, options: ExploreOptions, stack: ExitStack) -> Path:
+    """Return the journal for this code and these bounds; a new one unless the search is resumed."""
+    journal = _journal_file(implementation("", spec).digest, options)
     if options.resume:
+        if not journal.is_file():  # a release up to 1.2.0 may have begun the search
+            journal = _journal_file(whole_folder(spec).digest, options)
         if not journal.is_file():
             raise RaftkitError(
                 "there is nothing to continue: the last search here had other options, or the code has changed\n"

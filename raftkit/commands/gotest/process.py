@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 
-from raftkit.commands.gotest.build import DAEMONS
 from raftkit.commands.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
 from raftkit.commands.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
+from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.model.slow_places import LastPause

@@ -39,6 +39,7 @@ from raftkit.runs.past.replay import (
     compared,
     replay_file,
     replayable_recipe,
+    unchanged_text,
 )
 from raftkit.runs.past.replay_text import replay_lines
 from raftkit.support.paths import impls_dir
@@ -145,7 +146,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
             ]
         )
     else:
-        why = "" if changes else "  your files have not changed: does the lab read files, or print addresses?"
+        why = "" if changes else f"  {unchanged_text(kept)}: does the lab read files, or print addresses?"
         say([(f"NOT REPEATED{why}", "bold red")])
     return Exit.FAILED
 

@@ -15,8 +15,8 @@ from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
 from raftkit.report.terminal import print_text
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import Implementation
-from raftkit.runner.subject import name_for
+from raftkit.runner.subject import name_for, scope_for
+from raftkit.runner.tested_source import Implementation
 from raftkit.runner.watch_limits import WATCH_SECONDS
 from raftkit.runs.batch.counts import Line
 from raftkit.runs.batch.journal import Entry
@@ -56,7 +56,9 @@ class StressCommand(BatchCommand):
         if self.chaos is None:
             # The tests come first: the user may have given the implementation's name as a test.
             named_tests = matching_tests(options.names, options.fits)
-            version = load_implementation(name_for(options.implementation, named_tests))
+            version = load_implementation(
+                name_for(options.implementation, named_tests), scope_for(options.mode, named_tests)
+            )
             make_first_build(locate(version.spec), options.mode)
             if not options.names:
                 more = tests_of_parts(offered_parts(version.spec, options.mode)) + tests_of_files(
@@ -65,7 +67,9 @@ class StressCommand(BatchCommand):
                 named_tests += [test for test in more if _fits(test, options.fits)]
             tests = _planned_tests(named_tests, version, options.mode)
         else:
-            version = load_implementation(name_of_raft(options.implementation, "chaos"))
+            version = load_implementation(
+                name_of_raft(options.implementation, "chaos"), scope_for(options.mode)
+            )
             make_first_build(locate(version.spec), options.mode)
             tests = (tested_chaos(_possible(self.chaos, version, options.mode)),)
         return BatchSpec(

@@ -15,6 +15,8 @@ from raftkit.course.go.text import imported_folders, package_files
 
 TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
 """The course's packages that a lab's own code may import."""
+DAEMONS = "main"
+"""Where the tests of newer editions look for their servers: in this folder, beside that of the package."""
 _OF_SERVICE = {"type KVServer", "type Clerk", "type RSM", "StartKVServer", "MakeClerk"}
 _BROKEN = re.compile(r"^(?:\./)?(\S[^:\n]*\.go):\d+:\d+: (.*)$", re.MULTILINE)  # raft/a.go:3:9: undefined: x
 

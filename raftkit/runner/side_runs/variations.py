@@ -8,9 +8,10 @@ from raftkit.model import SECOND, Clock, Code, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
 from raftkit.model.repair import Repair
 from raftkit.runner.assemble import assemble_side_run, run_unjudged
-from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.folder_archive import write_archive
+from raftkit.runner.subject import scope_for
+from raftkit.runner.tested_source import implementation
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
 from raftkit.worlds.inline import FileUse, first_error
@@ -66,7 +67,8 @@ class RunVariations:
         """Return how long servers that hear nothing wait before their first request."""
         if self.request.mode.clock is Clock.REAL:
             return []
-        key = implementation("", self.request.implementation).digest, self.request.mode
+        tested = implementation("", self.request.implementation, scope_for(self.request.mode))
+        key = tested.digest, self.request.mode
         if key not in _measured:
             _measured[key] = _first_requests(self.request, self.test)
         return _measured[key] if len(_measured[key]) == SERVERS else []

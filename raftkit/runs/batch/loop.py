@@ -20,7 +20,6 @@ from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import BatchReporter
 from raftkit.runs.batch.result_writer import record_run
 from raftkit.runs.batch.run_folder import case_folder, remove_run_folder
-from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.task import BatchTask, TaskFiles
 from raftkit.runs.batch.total_limit import in_test_order
 from raftkit.support.machine_faults import fault_of
@@ -162,7 +161,7 @@ class BatchLoop:
         spec = self._progress.spec
         if spec.is_gotest or self._progress.troubles:  # gotest has built its program, so the user may edit
             return
-        if changed := ", ".join(name for version in spec.versions for name in changed_files(version)):
+        if changed := ", ".join(name for version in spec.versions for name in version.changed_files):
             self._progress.troubles.append(
                 f"warning: {changed} changed during the run, so the run was stopped"
             )

@@ -13,9 +13,10 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.watchdog import CHECK_LIMITS
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.source_changes import used_files
+from raftkit.runner.subject import scope_for
 from raftkit.runs.batch.subjects import load_implementation
 from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.support.paths import impls_dir
 from raftkit.trace import PartsDeclared, read_trace
 
 _METHODS = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)\b")
@@ -33,13 +34,13 @@ def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
     Only a running server can tell. To save that start, a Raft whose files name no optional method is not asked.
     """
     with suppress(ContractError, OSError):
-        version = load_implementation(implementation)
-        location = locate(version.spec)
+        location = locate(implementation, impls=impls_dir())
         if (read_parts := location.language.read_parts) is not None:
             return read_parts(location.path)
         is_inline = Ability.INLINE in location.language.can
-        words, names = (_METHODS, used_files(version)) if is_inline else (_DECLARATION, set(version.files))
-        if any(words.search((location.path.parent / name).read_bytes()) for name in names):
+        words = _METHODS if is_inline else _DECLARATION
+        version = load_implementation(implementation, scope_for(mode))
+        if any(words.search((location.roots[0] / name).read_bytes()) for name in version.files):
             return _ask_a_server(version.spec, mode)
     return OptionalParts()
 
@@ -54,7 +55,7 @@ def tests_of_parts(parts: OptionalParts) -> list[Test]:
 def tests_of_files(implementation: str) -> list[Test]:
     """Return the tests of the suite ``disk`` for an adapter that names its folder; for any other Raft, none."""
     with suppress(ContractError, OSError):
-        location = locate(load_implementation(implementation).spec).raft
+        location = locate(implementation, impls=impls_dir()).raft
         if Ability.INLINE in location.language.can and _FOLDER.search(location.path.read_bytes()):
             return find_tests([DISK], suites_dir=suites_dir())
     return []

@@ -14,7 +14,6 @@ from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchError, BatchSpec, load_spec
 from raftkit.runs.batch.summary import resume_command
 from raftkit.runs.past.history import STRESS_FILE
@@ -113,7 +112,7 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
 
 
 def _refuse_changed_code(spec: BatchSpec) -> None:
-    if changed := changed_files(spec.versions[0]):
+    if changed := spec.versions[0].changed_files:
         raise BatchError(
             f"{', '.join(changed)} changed since that run began, so the earlier results are about different code\n"
             "  try: begin a new run, without --resume"

@@ -9,7 +9,8 @@ from pathlib import Path
 
 from raftkit.model import SECOND, Clock, Limits, Result, RunMode
 from raftkit.report.reported_result import ReportedResult, repeat_command
-from raftkit.runner.recipe import SUITE_COPY, Implementation, Recipe
+from raftkit.runner.recipe import SUITE_COPY, Recipe
+from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.chaos import draw_suite

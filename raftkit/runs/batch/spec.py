@@ -14,7 +14,7 @@ import msgspec
 from raftkit.contract import service_title, title_of
 from raftkit.errors import RaftkitError
 from raftkit.model import Clock, Limits, RunMode, with_stored_schedule
-from raftkit.runner.recipe import Implementation
+from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.past.history import STRESS_FILE

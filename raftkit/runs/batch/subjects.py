@@ -8,7 +8,12 @@ from pathlib import Path
 
 from raftkit.contract import default_implementation, locate, name_for_tests
 from raftkit.errors import RaftkitError
-from raftkit.runner.recipe import Implementation, implementation
+from raftkit.runner.tested_source import (
+    TRUSTED,
+    Implementation,
+    SourceScope,
+    implementation,
+)
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.runs.past.test_names import run_names
 from raftkit.suite import Test, find_tests, suites_dir
@@ -69,10 +74,10 @@ def only_for_rafts(command: str) -> RaftkitError:
     )
 
 
-def load_implementation(named: str) -> Implementation:
+def load_implementation(named: str, scope: SourceScope = TRUSTED) -> Implementation:
     """Find an implementation.
 
     Raises:
         ContractError: It does not exist.
     """
-    return implementation(named, locate(named, impls=impls_dir()).spec)
+    return implementation(named, locate(named, impls=impls_dir()).spec, scope)

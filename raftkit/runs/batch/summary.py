@@ -25,7 +25,6 @@ from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
-from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
@@ -203,7 +202,7 @@ def left_lines(progress: RunProgress) -> Iterator[Line]:
     yield from ((text, "yellow") for text in progress.warnings)
     left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
     versions = progress.spec.versions
-    if left and len(versions) == 1 and progress.is_kept and not changed_files(versions[0]):
+    if left and len(versions) == 1 and progress.is_kept and not versions[0].changed_files:
         yield (
             f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
             "",

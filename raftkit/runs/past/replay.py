@@ -12,17 +12,13 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import (
-    SUITE_COPY,
-    Implementation,
-    Recipe,
-    SavedFailure,
-    implementation,
-    load_failure,
-    text_digest,
-    use_recorded_go,
-)
+from raftkit.runner.recipe import SUITE_COPY, Recipe, SavedFailure, load_failure, use_recorded_go
 from raftkit.runner.request import RunRequest
+from raftkit.runner.tested_source import (
+    Implementation,
+    find_location,
+    text_digest,
+)
 from raftkit.runs.past.history import TRACE_FILE, SavedRun
 from raftkit.trace import TestEnded
 
@@ -119,18 +115,26 @@ def changes_since(tested: Implementation) -> list[str]:
     Raises:
         NoSuchRun: The implementation is gone.
     """
-    if not implementation(tested.named, tested.spec).files:
+    if find_location(tested.spec) is None:
         raise NoSuchRun(
             f"the implementation is no longer there: {tested.spec}",
             advice="add --impl and its new path",
         )
-    changed = tested.changed_files
+    # An old record does not say whether the service beside the Raft has run.
+    changed = tested.changed_files if tested.scope else tested.changed_in_folder
     if not changed:
         return []
     others = f" and {len(changed) - 3} more files" if len(changed) > 3 else ""
     return [
         f"{', '.join(changed[:3])}{others} {'has' if len(changed) == 1 else 'have'} changed since the failure"
     ]
+
+
+def unchanged_text(kept: SavedFailure) -> str:
+    """Say that nothing has changed since a failure, as far as its record can tell."""
+    if kept.recipe is not None and kept.recipe.implementation.scope is None:
+        return "a library may have changed, but the files that the older raftkit recorded have not"
+    return "your files have not changed"
 
 
 def _suite(recipe: Recipe, folder: Path, changes: list[str]) -> Path:

@@ -12,7 +12,7 @@ from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
 from raftkit.runs.options import gotest_options, mode_options, one_test_limits
-from raftkit.runs.past.replay import Replay
+from raftkit.runs.past.replay import Replay, unchanged_text
 from raftkit.runs.past.test_names import test_name
 from raftkit.runs.past.text import watched_lines
 from raftkit.support.stored_texts import read_failure
@@ -91,10 +91,10 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
             "the same"
         ]
     elif not (done.changes or done.request.suite):
-        lines += ["your files have not changed: does the lab read files, or print addresses?"]
+        lines += [f"{unchanged_text(done.kept)}: does the lab read files, or print addresses?"]
     elif not done.changes:
         lines += [
-            "your files have not changed since the first run: to find the cause, run "
+            f"{unchanged_text(done.kept)} since the first run: to find the cause, run "
             "`raftkit test --check-determinism`"
         ]
     lines += [f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]

@@ -12,9 +12,8 @@ from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags
 from raftkit.worlds.go._go_command import build_progress, build_settings, cache, require_c_compiler, run_go
-from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, package_inputs
+from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
 from raftkit.worlds.go._inspector import FileRole, inspect_module
-from raftkit.worlds.go._isolated_build import refuse_outside_files
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._modules import modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
@@ -28,6 +27,7 @@ from raftkit.worlds.go._reader import built_edition, go_reader
 from raftkit.worlds.go._recorded_process import RecordedGoProcess, forget_recorded_processes
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._tapping import WATCHED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
@@ -46,10 +46,12 @@ from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 __all__ = [
     "NOT_OPTIMIZED",
     "RESERVED_BYTES",
+    "SOURCE_NAMES",
     "WATCHED_SERVERS",
     "BuildInputs",
     "FileRole",
     "GoProcess",
+    "GoSource",
     "GoWorld",
     "Goroutine",
     "IsolatedGoProcess",
@@ -84,7 +86,6 @@ __all__ = [
     "modules_at_hand",
     "notes_file",
     "own_goroutines",
-    "package_inputs",
     "patch_for_races",
     "patch_virtual_time",
     "program_flags",
@@ -92,7 +93,6 @@ __all__ = [
     "put_slow_places",
     "put_taps",
     "refusal",
-    "refuse_outside_files",
     "require_c_compiler",
     "requirements",
     "run_build",

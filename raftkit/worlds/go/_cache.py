@@ -13,7 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftkit.model import RunMode
-from raftkit.worlds.go._cache_size import trim_cache
+from raftkit.worlds.go._cache_size import size_limit, trim_cache
 from raftkit.worlds.go._go_command import cache, locked, object_cache
 from raftkit.worlds.go._inputs import BuildInputs, name_for, states_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
@@ -30,6 +30,7 @@ def cached(kind: str, settings: object, inputs: BuildInputs, make: Callable[[Pat
         inputs: Those that are known so far. The build adds the others.
         make: Gets an empty folder and a path in it. It builds the program at that path, and returns its notes.
     """
+    size_limit()  # a wrong setting is refused before the build, and also if there is none
     key = name_for(kind, settings, inputs.states)
     record = cache() / f"{key}.inputs"
     if program := _recorded_program(record):

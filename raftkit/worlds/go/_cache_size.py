@@ -35,7 +35,7 @@ def trim_cache(folder: Path) -> None:
     Raises:
         MachineFault: The user's setting is no size.
     """
-    limit = _size_limit()
+    limit = size_limit()
     with suppress(FileNotFoundError):
         if abs(time.time() - (folder / MEASURED).stat().st_mtime) < MEASURE_SECONDS:
             return
@@ -56,7 +56,12 @@ def trim_cache(folder: Path) -> None:
             excess -= size
 
 
-def _size_limit() -> int:
+def size_limit() -> int:
+    """Return how many bytes the cache may have.
+
+    Raises:
+        MachineFault: The user's setting is no size.
+    """
     try:
         return parse_size(os.environ.get(SIZE_VARIABLE) or USUAL_SIZE)
     except ValueError as error:

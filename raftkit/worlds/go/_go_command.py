@@ -139,15 +139,7 @@ def build_settings(toolchain: Toolchain) -> list[object]:
     variables = [
         each for each in sorted(_environment().items()) if each[0].startswith("GO") or each[0] == "CC"
     ]
-    flags = [toolchain.flags.get(name) for name in ("tags", "mod")]
-    return [
-        toolchain.version,
-        toolchain.root,
-        toolchain.module_cache,
-        flags,
-        os.environ.get("GOWORK"),
-        variables,
-    ]
+    return [toolchain.version, toolchain.root, toolchain.module_cache, toolchain.source_settings, variables]
 
 
 def object_cache() -> Path:

@@ -9,14 +9,16 @@ hash.
 
 import hashlib
 import os
+import re
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import TypeVar
 
 from raftkit.contract import BUILT
 from raftkit.errors import ContractError
-from raftkit.support.processes.saved_files import WatchedFiles, change_stamp
+from raftkit.support.file_stamps import change_stamp, scan_folders
 
 MOST_BUILDS = 6
 STRICT_BUILDS = 2
@@ -24,6 +26,8 @@ STRICT_BUILDS = 2
 so after this many builds, it counts no more."""
 SOURCE_NAMES = "*"
 """The input ``raft/*`` stands for the names of the source files in ``raft``, and ``raft`` itself for all names."""
+_RESULTS = ".raftkit"
+"""It may appear in a package's folder during a build. Other hidden names count: ``go:embed all:data`` takes them."""
 _T = TypeVar("_T")
 
 
@@ -69,7 +73,7 @@ def build_from_one_source(root: Path, build: Callable[[BuildInputs], _T]) -> _T:
         ContractError: The lab does not compile, or its files do not come to rest.
     """
     for number in range(MOST_BUILDS):
-        _, files = WatchedFiles((str(root),), (*BUILT, "go.mod"), ignored=()).scan()
+        _, files = scan_folders(root, (*BUILT, "go.mod"))
         packages = {os.path.dirname(file) for file in files if file.endswith(BUILT)}
         inputs = BuildInputs([*files, *(packages if number < STRICT_BUILDS else ())])
         try:
@@ -99,6 +103,16 @@ def package_inputs(folder: Path, *, with_tests: bool = False) -> list[Path]:
     return [folder / name for name in (SOURCE_NAMES, *names)]
 
 
+def embedding_folders(package: Path, pattern: str) -> list[Path]:
+    """Return the folders in which a new file may match a pattern of ``go:embed``, also those that are empty.
+
+    A folder too many only costs a build. So ``cases/*.txt`` counts as ``cases``, and ``case[^0]`` as ``case*``.
+    """
+    first = re.sub(r"[\[\\].*", "*", pattern.removeprefix("all:").partition("/")[0])
+    tops = (path for path in package.glob("*") if fnmatchcase(path.name, first) and path.name != _RESULTS)
+    return [package, *(Path(folder) for top in tops if not top.is_symlink() for folder, _, _ in os.walk(top))]
+
+
 def states_of(paths: Iterable[Path | str]) -> dict[str, str]:
     """Return the state of each input."""
     return {path: state_of(path) for path in map(str, paths)}
@@ -113,7 +127,7 @@ def state_of(path: str) -> str:
         if os.path.isfile(path):
             with open(path, "rb") as file:
                 return hashlib.file_digest(file, "sha256").hexdigest()
-        return name_for(sorted(name for name in os.listdir(path) if not name.startswith(".")))
+        return name_for(sorted(name for name in os.listdir(path) if name != _RESULTS))
     return ""
 
 

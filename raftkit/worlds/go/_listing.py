@@ -10,9 +10,16 @@ from raftkit.course.go.text import head_of, source_files
 from raftkit.worlds.go._inputs import BuildInputs, name_for
 from raftkit.worlds.go._replacements import Replacements
 
-LISTING_FORM = "{{.ImportPath}}{{if not .Standard}}\t{{.Dir}}{{range .EmbedFiles}}\t{{.}}{{end}}{{end}}"
+PATTERN = '"'
+"""In a listing, a pattern of ``go:embed`` is quoted. Go embeds no file with a quote in its name."""
+LISTING_FORM = (
+    "{{.ImportPath}}{{if not .Standard}}\t{{.Dir}}{{range .EmbedFiles}}\t{{.}}{{end}}"
+    "{{range .EmbedPatterns}}\t{{printf `%q` .}}{{end}}"
+    "{{range .TestEmbedPatterns}}\t{{printf `%q` .}}{{end}}"
+    "{{range .XTestEmbedPatterns}}\t{{printf `%q` .}}{{end}}{{end}}"
+)
 Listing = list[list[str]]
-"""For each package its name, and unless it is one of Go's own, its folder and the files that it embeds."""
+"""For each package its name, and unless it is one of Go's own, its folder, and what it embeds."""
 
 
 def keep_listing(file: Path, listing: Listing, seen: Replacements, inputs: BuildInputs) -> None:

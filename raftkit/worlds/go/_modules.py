@@ -24,8 +24,8 @@ MOST_FILES = 2_000
 """The course's module has about a hundred."""
 MOST_MODULES = 200
 """A lab requires one or two; what is beyond is left out, and the compiler says what it misses."""
-_BLOCK = re.compile(r"^(require|replace)[ \t]*\(([^)]*)\)", re.MULTILINE)  # require ( ... )
-_LINE = re.compile(r"^(require|replace)[ \t]+([^(\n][^\n]*)$", re.MULTILINE)  # require a.org/b v1.0.0
+_BLOCK = re.compile(r"^[ \t]*(\w+)[ \t]*\(([^()]*)\)", re.MULTILINE)  # require ( ... )
+_LINE = re.compile(r"^[ \t]*(\w+)[ \t]+([^(\s][^\n]*)$", re.MULTILINE)  # require a.org/b v1.0.0
 _GO = re.compile(
     r"^go[ \t]+(\d+\.\d+)", re.MULTILINE
 )  # without a third number, which only refuses older releases
@@ -53,9 +53,7 @@ class RequiredModule:
 def add_missing_modules(named: list[RequiredModule], root: Path, cache: Path) -> list[RequiredModule]:
     """Return the modules that Go has named, and those others of a go.mod and their own that lie on this machine."""
     text, found = read_text(root / "go.mod"), {module.path: module for module in named}
-    replaced = {
-        words[0]: words[words.index("=>") + 1 :] for words in _directives(text, "replace") if "=>" in words
-    }
+    replaced = _replacements(text)
     waiting = list(_requirements(text))
     while waiting and len(found) < MOST_MODULES:
         path, version = waiting.pop(0)
@@ -67,6 +65,23 @@ def add_missing_modules(named: list[RequiredModule], root: Path, cache: Path) ->
     return list(found.values())
 
 
+def module_places(root: Path, cache: Path) -> list[Path]:
+    """Return all folders in which the modules of a go.mod are looked for. One that is missing may appear there."""
+    text = read_text(root / "go.mod")
+    replaced, required = _replacements(text), list(_requirements(text))[:MOST_MODULES]
+    return [
+        place
+        for path, version in required
+        for place in _places(root, cache, path, replaced.get(path) or [path, version])
+    ]
+
+
+def _replacements(text: str) -> dict[str, list[str]]:
+    return {
+        words[0]: words[words.index("=>") + 1 :] for words in directives(text, "replace") if "=>" in words
+    }
+
+
 def has_plain_requirements(root: Path, cache: Path) -> bool:
     """Whether a go.mod alone says where its modules lie: each is in Go's cache, and requires no other."""
     text = read_text(root / "go.mod")
@@ -75,7 +90,7 @@ def has_plain_requirements(root: Path, cache: Path) -> bool:
     if "require" not in text:
         return True
     modules = add_missing_modules([], root, cache)
-    is_complete = 0 < len(modules) == len(list(_directives(text, "require")))
+    is_complete = 0 < len(modules) == len(list(directives(text, "require")))
     are_leaves = all("require" not in read_text(module.folder / "go.mod") for module in modules)
     return is_complete and are_leaves and not os.path.lexists(root / "vendor")
 
@@ -108,7 +123,7 @@ def _places(root: Path, cache: Path, path: str, source: list[str]) -> list[Path]
     """Where a module may be. Its source is a folder, or a module and a version."""
     vendored = root / "vendor" / path
     if len(source) == 1:
-        return [(root / source[0]).resolve(), vendored]
+        return [Path(os.path.realpath(root / source[0])), vendored]
     # The cache's folders spell a capital letter as ! and the small one.
     return [vendored, cache / re.sub(r"[A-Z]", lambda letter: f"!{letter[0].lower()}", "@".join(source))]
 
@@ -130,13 +145,14 @@ def write_module(
 
 
 def _requirements(text: str) -> Iterator[tuple[str, str]]:
-    for words in _directives(text, "require"):
+    for words in directives(text, "require"):
         if _MODULE.fullmatch(" ".join(words)):
             yield words[0], words[1]
 
 
-def _directives(text: str, kind: str) -> Iterator[list[str]]:
-    text = re.sub(r"//.*", "", text)
+def directives(text: str, kind: str) -> Iterator[list[str]]:
+    """Yield the words of each line of one kind in a go.mod or go.work, whether it stands alone or in a block."""
+    text = re.sub(r"//.*|\0", "", text)  # no path may have a NUL
     lines = [line for block in _BLOCK.finditer(text) if block[1] == kind for line in block[2].splitlines()]
     lines += [line[2] for line in _LINE.finditer(text) if line[1] == kind]
     for line in lines:
@@ -147,15 +163,12 @@ def _directives(text: str, kind: str) -> Iterator[list[str]]:
 def put_in_module(
     seen: Replacements, reader: GoReader, root: Path, module: str, toolchain: Toolchain
 ) -> None:
-    """Let the build see a go.mod, if there is none, and imports that begin with the module's name.
+    """If there is no go.mod, let the build see imports that begin with the module's name.
 
     Editions until 2020 import ``labrpc`` or ``../labrpc``. The standard library goes first, as it did then.
     """
     if (root / "go.mod").is_file():
         return
-    seen.put(root / "go.mod", f"module {module}\n")
-    for nested in root.rglob("go.mod"):  # of a package that was put beside the lab's, as in a GOPATH
-        seen.hide(nested)
     library = toolchain.root / "src"
     for file in reader.files(source_files(root, "**/*.go")[:MOST_FILES]):
         mapped = file.with_imports(partial(_in_module, root, module, library, file.path.parent))

@@ -89,10 +89,25 @@ class Toolchain:
         """Those of the user's flags that would change the program, and that raftkit does not pass on."""
         return [f"-{name}" for name in self.flags if name in _FLAGS_OF_THE_PROGRAM]
 
+    @property
+    def source_settings(self) -> dict[str, str]:
+        """Those of the user's settings that choose the files of a build."""
+        flags = " ".join(f"-{name}={self.flags[name]}" for name in ("tags", "mod") if self.flags.get(name))
+        settings = {"GOFLAGS": flags, "GOWORK": os.environ.get("GOWORK", "")}
+        return {name: value for name, value in settings.items() if value}
+
     def tag_options(self, *own: str) -> list[str]:
         """Return the option for these build tags and the user's."""
         tags = [*own, *filter(None, self.flags.get("tags", "").split(","))]
         return ["-tags", ",".join(tags)] if tags else []
+
+
+def workspace_places(root: Path) -> list[Path]:
+    """Return where Go looks for the go.work of a module, up to the first one that is there."""
+    if (named := os.environ.get("GOWORK", "")) not in ("", "auto"):
+        return [Path(named)] if os.path.isabs(named) else []
+    places = [folder / "go.work" for folder in (root, *root.parents)]
+    return places[: next((count for count, file in enumerate(places, 1) if os.path.isfile(file)), None)]
 
 
 def go_line(root: Path) -> str:

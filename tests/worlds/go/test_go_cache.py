@@ -93,10 +93,10 @@ def test_the_cache_is_not_measured_after_every_build(folder):
     assert not old.exists()
 
 
-def test_a_size_that_is_none_is_refused(folder, monkeypatch):
+def test_a_size_that_is_none_is_refused_before_the_build(folder, monkeypatch):
     monkeypatch.setenv(SIZE_VARIABLE, "much")
     with pytest.raises(MachineFault, match="'much' is not a size"):
-        trim_cache(folder)
+        cached("", (), BuildInputs(), lambda *_: pytest.fail("a build has begun"))
 
 
 def test_the_folder_of_a_killed_build_is_removed_and_that_of_a_running_build_stays(folder):

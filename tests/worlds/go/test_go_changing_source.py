@@ -18,9 +18,7 @@ from variants import LAB, copy_lab, needs_go
 from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Clock, Limits
-from raftkit.runner.recipe import implementation
-from raftkit.runs.batch.source_changes import changed_files
-from raftkit.support.processes.saved_files import WatchedFiles
+from raftkit.runner.tested_source import implementation
 from raftkit.worlds.go import _go_command, build, runtime_settings, try_build
 
 pytestmark = [needs_go, pytest.mark.slow]
@@ -161,13 +159,11 @@ def test_a_save_during_the_build_leaves_no_program_under_the_earlier_source(lab)
     lab.check("test")
 
 
-def test_an_edit_in_a_linked_package_reaches_the_program_the_result_and_the_watcher(lab):
+def test_an_edit_in_a_linked_package_reaches_the_program_and_the_record(lab):
     lab.link_package(None, "bbbb")
     (lab.root / "raft/up").symlink_to(lab.root)
     lab.check("test")
     named = implementation("", locate(str(lab.root)).spec)
     lab.edit(lab.packages[1], "cccc")
     lab.check("test")
-    assert changed_files(named) == ["knobs/word.go"]
-    _, watched = WatchedFiles((str(lab.root),), (".go",)).scan()
-    assert [name for name in watched if "/knobs/" in name] == [str(lab.root / "knobs/word.go")]
+    assert named.changed_files == ["knobs/word.go"]

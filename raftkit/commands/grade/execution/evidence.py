@@ -18,7 +18,9 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import SECOND, Clock, Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.source_listing import with_paths
-from raftkit.runner.recipe import Recipe, implementation, load_failure, recipe
+from raftkit.runner.recipe import Recipe, load_failure, recipe
+from raftkit.runner.subject import scope_for
+from raftkit.runner.tested_source import implementation
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.run_folder import (
     case_folder,
@@ -97,14 +99,16 @@ class EvidenceKeeper:
                 str(prepared.folder.with_name(GRADED) / test.test.lab),
                 course_mode(mode, result.clock, calm=self._calm),
             )
-            run = recipe(implementation(package, package), "", result.seed, self._limits, mode)
+            run = recipe(
+                implementation(package, package, scope_for(mode)), "", result.seed, self._limits, mode
+            )
             write_run_folder(
                 folder, result, run, repeat_gotest(result.id, package, result.seed, self._limits, mode)
             )
             return
         with suppress(ContractError):  # then that is the failure
             spec = spec_for(spec, test.test)
-        version = implementation(spec, spec)
+        version = implementation(spec, spec, scope_for(mode))
         run = recipe(version, test.test.suite, result.seed, self._limits, mode)
         write_run_folder(
             folder, result, run, repeat_test(test.test, version, result.seed, self._limits, mode)

@@ -16,75 +16,48 @@ import sys
 import time
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass
-from pathlib import Path
+
+import msgspec
 
 from raftkit.errors import RaftkitError
+from raftkit.runner.tested_source import SourceScope, find_source
+from raftkit.support.file_stamps import change_stamp
 
-MOST_FOLDERS = 500
-"""A Raft may lie in a home folder. The nearest folders are watched."""
 QUIET_MS = 50
 """Changes that are closer together count as one save."""
 LOOK_MS = 200
 """How often the watcher checks that its parent is alive, and at most how often it scans without an event."""
 REST_PER_SCAN = 50
 """After a scan of 20 ms, the next one without an event comes a second later: an idle watcher takes 2 % of a core."""
-_NO_SOURCES = ("__pycache__", "node_modules")
 
 
 @dataclass(frozen=True, slots=True)
 class WatchedFiles:
-    """Single ``files``, and the files below ``roots`` that have one of the ``suffixes``. Paths are absolute.
+    """The source of an implementation, and the files of some suites. Paths are absolute."""
 
-    Attributes:
-        ignored: Endings of files that are no sources. Only ``gotest`` builds Go's tests.
-    """
+    spec: str
+    scope: SourceScope
+    suites: tuple[str, ...] = ()
 
-    roots: tuple[str, ...] = ()
-    suffixes: tuple[str, ...] = ()
-    files: tuple[str, ...] = ()
-    ignored: tuple[str, ...] = ("_test.go",)
 
-    def includes(self, path: str) -> bool:
-        """Whether a file in a watched folder is a source. Editors keep hidden copies."""
-        name = os.path.basename(path)
-        is_other = name.startswith(".") or name.endswith(self.ignored)
-        return path in self.files or (name.endswith(self.suffixes) and not is_other)
+class _Scanner:
+    """Looks at the watched files. After a change it asks again which they are, because an import may be new."""
+
+    def __init__(self, watched: WatchedFiles) -> None:
+        self._watched = watched
+        self._stamps: dict[str, tuple[int, ...]] = {}
 
     def scan(self) -> tuple[set[str], dict[str, tuple[int, ...]]]:
-        """Return the folders to watch, and a stamp of each source. Hidden folders and venvs are left out."""
-        folders, files = list(self.roots), list(self.files)
-        for folder in folders:  # it grows: breadth first
-            with contextlib.suppress(OSError), os.scandir(folder) as entries:
-                for entry in sorted(entries, key=lambda entry: entry.name):
-                    if self.includes(entry.path):
-                        files.append(entry.path)
-                    elif len(folders) < MOST_FOLDERS and _may_have_sources(entry):
-                        folders.append(entry.path)
-        stamps: dict[str, tuple[int, ...]] = {}
-        for file in files:
-            with contextlib.suppress(OSError):
-                status = os.stat(file)
-                stamps[file] = status.st_ino, status.st_size, status.st_mtime_ns, status.st_mode
-        folders += [os.path.dirname(os.path.realpath(file)) for file in files]  # also behind symbolic links
-        return set(filter(os.path.isdir, folders)), stamps
-
-
-def change_stamp(path: str) -> tuple[int, ...]:
-    """Return what differs after any change to a file, a folder or a link, also after one that was undone."""
-    try:
-        status, link = os.stat(path), os.lstat(path)
-    except OSError:
-        return ()
-    return status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns, link.st_ctime_ns
-
-
-def _may_have_sources(entry: os.DirEntry[str]) -> bool:
-    if entry.name.startswith(".") or entry.name in _NO_SOURCES or not entry.is_dir():
-        return False
-    # A package may be a link. One that leads upwards would bring the same files again and again.
-    if entry.is_symlink() and any(map(Path(entry).samefile, Path(entry).parents)):
-        return False
-    return not os.path.exists(os.path.join(entry.path, "pyvenv.cfg"))
+        """Return the folders to watch, and a stamp of each file."""
+        now = {path: change_stamp(path) for path in self._stamps}
+        if not now or now != self._stamps:
+            source = find_source(self._watched.spec, self._watched.scope)
+            # While the Raft's own file is missing or broken, the last answer holds.
+            paths = [*map(str, source.inputs), *self._watched.suites] if source else list(now)
+            self._stamps = {path: now[path] if path in now else change_stamp(path) for path in paths}
+        files = {path: stamp for path, stamp in self._stamps.items() if stamp and not os.path.isdir(path)}
+        folders = {os.path.dirname(path) for file in files for path in (file, os.path.realpath(file))}
+        return set(filter(os.path.isdir, [*folders, *self._stamps])), files
 
 
 class SavedFiles:
@@ -125,17 +98,14 @@ class SavedFiles:
         self._lines.close()
 
 
-def _wake_ups(sources: WatchedFiles, folders: set[str]) -> Iterator[bool]:
+def _wake_ups(folders: set[str]) -> Iterator[bool]:
     """Yield whether an event says that sources may have changed, at least every LOOK_MS."""
     import watchfiles
-
-    def matters(change: watchfiles.Change, path: str) -> bool:
-        return sources.includes(path) or path in folders or os.path.isdir(path)
 
     with contextlib.suppress(OSError, RuntimeError):  # the system's watches may be used up
         events = watchfiles.watch(
             *folders,
-            watch_filter=matters,
+            watch_filter=None,
             step=QUIET_MS,
             rust_timeout=LOOK_MS,
             yield_on_timeout=True,
@@ -148,23 +118,24 @@ def _wake_ups(sources: WatchedFiles, folders: set[str]) -> Iterator[bool]:
         yield False
 
 
-def _watch(parent: int, sources: WatchedFiles) -> None:
-    folders, stamps = sources.scan()
+def _watch(parent: int, scanner: _Scanner) -> None:
+    folders, stamps = scanner.scan()
     print("[]", flush=True)
     next_scan = 0.0
     while True:
         watched = folders
-        for has_event in _wake_ups(sources, watched):
+        for has_event in _wake_ups(watched):
             if os.getppid() != parent:
                 return
             if not has_event and time.monotonic() < next_scan:
                 continue
             before, began = stamps, time.process_time()
-            folders, stamps = sources.scan()
-            next_scan = time.monotonic() + REST_PER_SCAN * (time.process_time() - began)
+            folders, stamps = scanner.scan()
+            rest = REST_PER_SCAN * (time.process_time() - began)
+            next_scan = time.monotonic() + (rest if stamps == before else 0)
             if stamps != before and not has_event:  # the editor may still be writing
                 time.sleep(QUIET_MS / 1000)
-                folders, stamps = sources.scan()
+                folders, stamps = scanner.scan()
             if saved := {file for file, _ in before.items() ^ stamps.items()}:
                 print(json.dumps(list(saved)), flush=True)
             if folders != watched:
@@ -173,4 +144,4 @@ def _watch(parent: int, sources: WatchedFiles) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(BrokenPipeError):
-        _watch(int(sys.argv[1]), WatchedFiles(*map(tuple, json.loads(sys.argv[2]).values())))
+        _watch(int(sys.argv[1]), _Scanner(msgspec.convert(json.loads(sys.argv[2]), WatchedFiles)))
