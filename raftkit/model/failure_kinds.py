@@ -252,6 +252,7 @@ KINDS = {
     "TestFailed": _EXCEPTION,
     "UnfinishedSearch": _EXCEPTION,
     "VetFinding": _EXCEPTION,
+    "GoTestRefuses": _EXCEPTION,
     "PollingLoop": _EXCEPTION,
     "Inconclusive": _EXCEPTION,
     "Skipped": _EXCEPTION,

@@ -32,6 +32,7 @@ from raftkit.oracles import (
     offers,
 )
 from raftkit.oracles.rpc_flood import RpcFlood
+from raftkit.runner.request import GO_TEST_REMARKS
 from raftkit.suite import Test
 from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
 from raftkit.trace.messages import SERVICE_PREFIX
@@ -186,7 +187,7 @@ class OracleRunner:
                 term=remark.term,
                 evidence=remark.evidence,
             )
-        if self._warns_at_once and is_traced and remark.kind not in UNTRACED_REMARKS:
+        if self._warns_at_once and is_traced and remark.kind not in UNTRACED_REMARKS | GO_TEST_REMARKS:
             self._trace.emit(Warned(remark.at_ns, remark.summary))
 
     @property

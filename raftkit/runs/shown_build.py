@@ -47,6 +47,7 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     Raises:
         ContractError: The race detector lacks a C compiler. The first test reports all other refusals.
     """
+    from raftkit.runner.go_lab import go_remarks
     from raftkit.runner.left_out import refuse_mode  # it imports the suites, which gotest does not need
 
     if not location.language.is_package:
@@ -58,4 +59,5 @@ def make_first_build(location: Location, mode: RunMode) -> None:
         return
     if not library_mark(toolchain, mode).exists():
         with shown_build(root, mode), suppress(ContractError):
-            build(location, mode.clock, isolate=mode.isolate, race=mode.race)
+            build(location, mode.clock, isolate=mode.isolate, race=mode.race, schedule=mode.schedule)
+            go_remarks(location, mode)  # the first time, vet reads all of Go's library

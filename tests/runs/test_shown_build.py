@@ -46,7 +46,14 @@ def test_the_last_line_counts_from_the_start_of_the_command(run_lab, capsys, mon
 @each_command
 def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, capsys, monkeypatch):
     monkeypatch.setattr(_go_command, "which", lambda _: None)
-    monkeypatch.setattr(_go_command, "_run", lambda *_: pytest.fail("a build has begun"))
+    run_go = _go_command._run
+
+    def only_list(words, *more):
+        if words[1] != "list" or "-export" in words:
+            pytest.fail("a build has begun")
+        return run_go(words, *more)
+
+    monkeypatch.setattr(_go_command, "_run", only_list)
     monkeypatch.setattr("raftkit.worlds.go._helpers.cached", lambda *_: pytest.fail("a helper is needed"))
     monkeypatch.setenv("XDG_CACHE_HOME", "cache")
     assert run_lab("--race") == 4

@@ -13,7 +13,7 @@ from raftkit.commands.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTe
 from raftkit.commands.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
 from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA
-from raftkit.model import SECOND, Clock, Limits
+from raftkit.model import SECOND, Clock, Limits, Remark
 from raftkit.model.slow_places import LastPause
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
@@ -70,7 +70,7 @@ class GoTestProgram:
         watched: For a program with taps, the servers whose statements it records; see ``WATCHED_SERVERS``.
         stop_ns: When to end a test, in place of its limit.
         last_pause: Where the slow places end, in a run that looks for the pause that mattered.
-        vet_findings: What would keep ``go test`` from running these tests.
+        remarks: What would keep ``go test`` from running these tests.
     """
 
     path: Path
@@ -81,7 +81,7 @@ class GoTestProgram:
     watched: str | None = None
     stop_ns: int | None = None
     last_pause: LastPause | None = None
-    vet_findings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel

@@ -6,20 +6,18 @@ to be put to sleep can be taken for that. Loops are not watched with ``--real``.
 
 from collections.abc import Sequence
 
-from raftkit.commands.gotest.go_test_output import LONGEST_LINE, GoTestOutput
+from raftkit.commands.gotest.go_test_output import GoTestOutput
 from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.process import ProcessResult
 from raftkit.model import Remark
-from raftkit.support.text import pluralize, shorten
 
 
-def remarks_on(ended: ProcessResult, output: GoTestOutput, vet_findings: Sequence[str]) -> tuple[Remark, ...]:
+def remarks_on(ended: ProcessResult, output: GoTestOutput, on_lab: Sequence[Remark]) -> tuple[Remark, ...]:
     """Return the remarks on a run. With ``--fail-on-remarks``, the first one is its failure."""
     remarks = []
     if (reason := ended.note(Note.UNFINISHED_SEARCH)) or output.search_gave_up:
         remarks.append(_unfinished_search(reason, ended.lab_ns))
-    if vet_findings:
-        remarks.append(_vet_finding(vet_findings))
+    remarks += on_lab
     remarks += [_polling_loop(place, ended.lab_ns) for place in ended.notes.get(Note.POLLING, ())]
     return tuple(remarks)
 
@@ -32,23 +30,6 @@ def _unfinished_search(reason: str, at_ns: int) -> Remark:
         observed=reason or "the search reached the tester's time limit",
         advice="run the test with more seeds: the course's tester accepts a history that it could not check",
         at_ns=at_ns,
-    )
-
-
-def _vet_finding(findings: Sequence[str]) -> Remark:
-    (place, _, text), others = findings[0].partition(": "), len(findings) - 1
-    more = (
-        f" ({pluralize(others, 'more finding')}, the next at {findings[1].partition(': ')[0]})"
-        if others
-        else ""
-    )
-    return Remark(
-        kind="VetFinding",
-        summary=f"go vet finds a mistake at {place}, so go test would fail",
-        expected="go test runs some checks of go vet first, and no test if they fail",
-        observed=shorten(text, LONGEST_LINE) + more,
-        advice="correct that line, even if it only prints debug output",
-        at_ns=0,
     )
 
 

@@ -98,7 +98,7 @@ class GoTestWorker:
             )
             if ending is not None and task.mode.harsh:
                 ending = judged_harshly(ending, output, self.package.root)
-            remarks = remarks_on(ended, output, self.program.vet_findings)
+            remarks = remarks_on(ended, output, self.program.remarks)
             if ending is None and remarks and task.mode.fail_on_remarks:
                 remark = remarks[0]
                 failure = Failure(

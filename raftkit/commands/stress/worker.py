@@ -59,6 +59,7 @@ class StressWorker:
             trace_file=os.path.join(task.folder, TRACE_FILE),
             mode=task.mode,
             network_salt=task.salt,
+            asks_go_test=True,
         )
         result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
         return result if test.chaos is None else _with_relative_suite(result)

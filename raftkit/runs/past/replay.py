@@ -13,7 +13,7 @@ from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.recipe import SUITE_COPY, Recipe, SavedFailure, load_failure, use_recorded_go
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
 from raftkit.runner.tested_source import (
     Implementation,
     find_location,
@@ -79,6 +79,7 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
         seed=recipe.seed,
         limits=recipe.limits,
         mode=recipe.mode,
+        asks_go_test=str((kept.failure or {}).get("kind")) in GO_TEST_REMARKS,
     )
     return ReplayPlan(
         kept=kept, named=tested.named, request=request, changes=changes, has_other_go=bool(other_go)

@@ -15,12 +15,13 @@ from raftkit.worlds.go._go_command import build_progress, build_settings, cache,
 from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
-from raftkit.worlds.go._modules import modules_at_hand, requirements
+from raftkit.worlds.go._modules import godebug_lines, modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
     check_toolchain,
     patch_for_races,
     patch_virtual_time,
 )
+from raftkit.worlds.go._plain_go_test import go_test_remarks
 from raftkit.worlds.go._probes import ProbeSite, put_probes
 from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._reader import built_edition, go_reader
@@ -79,6 +80,8 @@ __all__ = [
     "forget_recorded_processes",
     "go_line",
     "go_reader",
+    "go_test_remarks",
+    "godebug_lines",
     "inspect_module",
     "keep_in_cache",
     "library_mark",

@@ -78,7 +78,7 @@ def library_mark(toolchain: Toolchain, mode: RunMode) -> Path:
 
 
 def build_notes(program: Path) -> tuple[str, ...]:
-    """What a user should know about how a program was built, such as files that were left out, or findings of vet."""
+    """What a user should know about how a program was built, such as files that were left out."""
     try:
         return tuple(notes_file(program).read_text(encoding="utf-8").splitlines())
     except OSError:

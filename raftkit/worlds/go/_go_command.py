@@ -20,7 +20,7 @@ from raftkit.support.machine_faults import require_programs
 from raftkit.support.processes.group import lift_address_limit
 from raftkit.support.processes.one_core import leave_core
 from raftkit.worlds.go._machine_check import check_machine
-from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain, without_goroot
+from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain, followed_settings, without_goroot
 from raftkit.worlds.sandbox import die_with_parent, startup_progress
 
 BUILD_SECONDS = 900.0
@@ -83,7 +83,7 @@ def locked(file: Path) -> Iterator[None]:
         yield
 
 
-def run_go(command: list[str], folder: Path) -> tuple[int, str]:
+def run_go(command: list[str], folder: Path, settings: dict[str, str] | None = None) -> tuple[int, str]:
     """Run a command of Go's that builds something; return its exit code and what it said, untrusted.
 
     Raises:
@@ -91,9 +91,9 @@ def run_go(command: list[str], folder: Path) -> tuple[int, str]:
         MachineFault: The machine has made it fail.
     """
     race = "-race" in command
-    settings = {"CGO_ENABLED": "1", "CC": require_c_compiler(command[0])} if race else {}
+    with_c = {"CGO_ENABLED": "1", "CC": require_c_compiler(command[0])} if race else {}
     with tempfile.TemporaryFile(dir=cache()) as words:
-        code = _run(command, folder, settings, words, words)
+        code = _run(command, folder, (settings or {}) | with_c, words, words)
         said = _checked_words(code, words)
     if race and code and _NO_RACE_DETECTOR.search(said):
         raise _no_race_detector(command[0], said)
@@ -129,7 +129,7 @@ def _checked_words(code: int, words: IO[bytes]) -> str:
 
 def _run(command: list[str], folder: Path, settings: dict[str, str], out: IO[bytes], err: IO[bytes]) -> int:
     # Go believes PWD if that leads to the same folder. Through a symbolic link, no path of the overlay would match.
-    environment = _environment() | {"PWD": str(folder)} | settings
+    environment = _environment() | followed_settings(command[0]) | {"PWD": str(folder)} | settings
     start = partial(subprocess.Popen, cwd=folder, env=environment, preexec_fn=_born, start_new_session=True)
     return _wait(start(command, stdin=subprocess.DEVNULL, stdout=out, stderr=err))
 
@@ -139,7 +139,14 @@ def build_settings(toolchain: Toolchain) -> list[object]:
     variables = [
         each for each in sorted(_environment().items()) if each[0].startswith("GO") or each[0] == "CC"
     ]
-    return [toolchain.version, toolchain.root, toolchain.module_cache, toolchain.source_settings, variables]
+    return [
+        toolchain.version,
+        toolchain.root,
+        toolchain.module_cache,
+        toolchain.source_settings,
+        variables,
+        followed_settings(toolchain.go),
+    ]
 
 
 def object_cache() -> Path:
@@ -190,10 +197,7 @@ def require_c_compiler(go: str) -> str:
     Raises:
         ContractError: There is none. Go itself would say so only after it has compiled its library.
     """
-    asked = subprocess.run(
-        [go, "env", "CC"], env=_environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True
-    )
-    named = asked.stdout.strip() or "gcc"
+    named = followed_settings(go).get("CC") or "gcc"
     here = next((each for each in (named, "gcc", "clang") if which(each.split()[0])), named)
     if sys.platform == "linux" and not which(here.split()[0]):
         raise _no_race_detector(go, "no C compiler on PATH")

@@ -56,7 +56,7 @@ def refuse_outside_files(root: Path) -> None:
         ContractError: A source file is such a link.
     """
     for file in root.rglob("*"):
-        is_source = file.suffix in BUILT or file.name == "go.mod"
+        is_source = file.suffix in BUILT or file.name in ("go.mod", "go.work")
         if is_source and file.is_symlink() and not is_inside(file, root):
             raise _outside(root, file, f"a link {file.relative_to(root)} that leads out of {root.name}/")
 

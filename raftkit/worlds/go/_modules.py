@@ -8,7 +8,7 @@ The build is told to take each folder, and sees a bare ``go.mod`` there, so that
 import json
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -27,7 +27,7 @@ MOST_MODULES = 200
 _BLOCK = re.compile(r"^[ \t]*(\w+)[ \t]*\(([^()]*)\)", re.MULTILINE)  # require ( ... )
 _LINE = re.compile(r"^[ \t]*(\w+)[ \t]+([^(\s][^\n]*)$", re.MULTILINE)  # require a.org/b v1.0.0
 _GO = re.compile(
-    r"^go[ \t]+(\d+\.\d+)", re.MULTILINE
+    r"^[ \t]*go[ \t]+(\d+\.\d+)", re.MULTILINE
 )  # without a third number, which only refuses older releases
 _MODULE = re.compile(r"[\w.~/-]+ v\d[\w.+-]*")  # a.org/b v1.0.0; anything else could add lines to our go.mod
 
@@ -119,6 +119,12 @@ def requirements(root: Path) -> tuple[str, ...]:
     return tuple(map(" ".join, _requirements(read_text(root / "go.mod"))))[:MOST_MODULES]
 
 
+def godebug_lines(file: Path) -> list[str]:
+    """Return each setting of a go.mod or go.work as a line like ``godebug panicnil=1``, which can say nothing else."""
+    settings = map(" ".join, directives(read_text(file), "godebug"))
+    return [f"godebug {each}" for each in settings if re.fullmatch(r"\w+=[\w.-]*", each, re.ASCII)]
+
+
 def _places(root: Path, cache: Path, path: str, source: list[str]) -> list[Path]:
     """Where a module may be. Its source is a folder, or a module and a version."""
     vendored = root / "vendor" / path
@@ -129,10 +135,15 @@ def _places(root: Path, cache: Path, path: str, source: list[str]) -> list[Path]
 
 
 def write_module(
-    seen: Replacements, root: Path, name: str, modules: list[RequiredModule], folder: Path
+    seen: Replacements,
+    root: Path,
+    name: str,
+    modules: list[RequiredModule],
+    folder: Path,
+    godebug: Sequence[str] = (),
 ) -> Path:
     """Write a go.mod for the build into a folder, and let the build see the modules."""
-    lines = [f"module {name}", f"go {go_line(root)}"]
+    lines = [f"module {name}", f"go {go_line(root)}", *godebug]
     for module in modules:
         go = ".".join((module.go or "1.21").split(".")[:2])
         seen.put(module.folder / "go.mod", f"module {module.path}\n\ngo {go}\n")

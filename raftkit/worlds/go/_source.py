@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import Location, go_imports, go_module
 from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA, package_files, read_text, source_files
-from raftkit.errors import ContractError, MachineFault
+from raftkit.errors import RaftkitError
 from raftkit.worlds.go._cache import own_source
 from raftkit.worlds.go._go_command import build_settings, cache
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for, package_inputs, states_of
@@ -62,7 +62,7 @@ class GoSource:
         """Return its files, those that would count if they existed, and the folders in which a new file may count."""
         try:
             return self._listed_by_go()
-        except (ContractError, MachineFault, OSError):
+        except (RaftkitError, OSError):
             # A build will say what is wrong. But `raftkit why` needs none, and works on a machine without Go.
             return self.found_by_patterns()
 
@@ -104,7 +104,7 @@ class GoSource:
             others = {file.parent for file in go_imports(unfollowed, self.root) if file not in daemons}
             options = [*survey.toolchain.tag_options(), "-overlay", str(seen.save()), "-modfile", str(mod)]
             packages = map(str, sorted({self.package, *others}))
-            if not survey.list_inputs([*["-test"] * self.with_tests, *options, *packages], seen):
+            if not survey.list_inputs([*["-test"] * self.with_tests, *options, *packages], seen, {}):
                 inputs.add(self.found_by_patterns())  # Go refuses go.mod, for example
             inputs.add(daemons)
         return inputs.states

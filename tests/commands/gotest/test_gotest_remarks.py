@@ -6,7 +6,7 @@ from xml.etree import ElementTree as xml
 import pytest
 from packages import gotest, make_package, needs_go, results
 
-from raftkit.commands.gotest.vet import read_findings
+from raftkit.worlds.go._go_test_remarks import read_findings
 
 pytestmark = [needs_go, pytest.mark.slow]
 

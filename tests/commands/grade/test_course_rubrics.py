@@ -94,6 +94,16 @@ def test_the_teachers_files_replace_the_submissions_and_the_solution_stays_out(t
     assert copy.not_used == ("check/more.go", "labrpc/labrpc.go")
 
 
+def test_only_the_handout_says_how_gos_library_behaves(tmp_path):
+    lines = "go 1.23\ntoolchain go1.99.0\ngodebug randautoseed=0\n"
+    own = {"go.mod": f"module 6.824\n{lines}", "go.work": f"{lines}use .\n"}
+    _, files = graded_copy(tmp_path, COURSE | raft() | own)
+    assert (files["go.mod"], "go.work" in files) == ("module 6.824\ngo 1.23\n", False)
+    rubric = make_course(tmp_path)
+    write(tmp_path / "handout/src", own)
+    assert b"godebug randautoseed=0\n" in load_rubric(rubric).handout.module_file()["go.mod"]
+
+
 def test_an_unchanged_lab_gets_no_note_and_no_warning(tmp_path):
     copy, _ = graded_copy(tmp_path, COURSE | raft(more='// no "unsafe" here'))
     assert (copy.notes, named(copy)) == ((), ())

@@ -22,7 +22,7 @@ from raftkit.course.go.text import (
 )
 from raftkit.errors import ContractError
 from raftkit.runs.batch.spec import PlannedTest
-from raftkit.worlds.go import go_line, go_reader, modules_at_hand
+from raftkit.worlds.go import go_line, go_reader, godebug_lines, modules_at_hand
 
 DEPTH = 3
 """How far below the named folder the module may lie: ``6.5840/src`` is two."""
@@ -129,6 +129,9 @@ class Handout:
         own = [f"{path} v0.0.0" for path in self.vendor[0]]
         others = [line for line in requires if line.split()[0] not in self.vendor[0]]
         lines = [f"module {self.module}", f"go {newer}", *(f"require {line}" for line in [*own, *others])]
+        lines += godebug_lines(
+            self.root / "go.mod"
+        )  # never the submission's: they would change the tester, too
         return {"go.mod": "".join(f"{line}\n" for line in lines).encode()}
 
     @cached_property

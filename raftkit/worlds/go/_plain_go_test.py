@@ -1,0 +1,147 @@
+"""Asks Go whether plain ``go test`` would refuse a lab that raftkit runs.
+
+raftkit builds with a go.mod of its own, and ``raftkit test`` also with its own tester. So it runs a lab that calls
+``min`` under ``go 1.15``, or lacks go.sum, for which a course would give no points. ``go test -c`` with the lab's own
+files and the user's settings finds that, and chooses the checks of ``go vet`` itself. It runs none of the lab's code.
+"""
+
+import os
+import re
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import msgspec
+
+from raftkit.course.go.text import head_of, read_text, source_files
+from raftkit.errors import ContractError
+from raftkit.model import Clock, Remark
+from raftkit.worlds.go._build import run_build
+from raftkit.worlds.go._cache import own_source
+from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
+from raftkit.worlds.go._go_command import build_settings, cache, locked
+from raftkit.worlds.go._go_test_remarks import read_findings, refusal_remark, vet_remark
+from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for
+from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
+from raftkit.worlds.go._refusals import lacks_module
+from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._source import GoSource
+from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.go._toolchain import toolchain_for, workspace_places
+
+_OF_OTHER_FILES = {"modfile", "overlay", "gcflags", "toolexec"}
+"""With one of these in GOFLAGS, the user's ``go test`` may accept what Go refuses here."""
+_NOT_THE_LABS_FAULT = re.compile(
+    r"GOPROXY=off|GOTOOLCHAIN=local|module cache|permission denied|read-only file system"
+    r"|out of memory|signal: |^vet: ",
+    re.MULTILINE,
+)
+"""Plain ``go test`` would download that module or that Go, and has no sandbox."""
+
+
+def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:
+    """Return why ``go test`` would run no test of a package; usually nothing. The answer is kept until a save."""
+    # In the sandbox, vet reads Go's library anew after each save, for ten seconds. Only gotest waits for that.
+    vet = source.with_tests or not source.isolate
+    try:
+        return build_from_one_source(
+            source.root, partial(_kept_or_asked, replace(source, with_tests=True), vet)
+        )
+    except ContractError:  # the build says so
+        return ()
+
+
+def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Remark, ...]:
+    inputs.add(source.inputs())
+    toolchain = toolchain_for(source.root)
+    key = name_for(source, vet, build_settings(toolchain), toolchain.settings, own_source(), inputs.states)
+    kept = cache() / f"{key}.remarks"
+    with locked(kept.with_suffix(".lock")):
+        with suppress(OSError, ValueError, msgspec.DecodeError):
+            os.utime(kept)
+            return msgspec.json.decode(kept.read_bytes(), type=tuple[Remark, ...])
+        with TemporaryDirectory(prefix="build-", dir=cache(), ignore_cleanup_errors=True) as folder:
+            checks = toolchain.flags.get("vet", "") if vet else "off"
+            remarks = _ask(source.survey(Path(folder), inputs), f"-vet={checks}")
+        inputs.check()
+        kept.write_bytes(msgspec.json.encode(remarks))
+    return remarks
+
+
+def _ask(survey: Survey, vet: str) -> tuple[Remark, ...]:
+    remarks = []
+    if _can_build_as_the_user(survey):
+        if not (said := _compile_as_the_user(survey, vet)):
+            return ()
+        if findings := read_findings(said, survey.root):
+            return (vet_remark(findings),)
+        if not (_NOT_THE_LABS_FAULT.search(said) or _is_only_for_raftkit(survey, said)):
+            remarks.append(refusal_remark(said, survey.toolchain.version))
+    if vet == "-vet=off":
+        return tuple(remarks)
+    # Go has not come as far as vet. With raftkit's go.mod it may.
+    seen, mod = survey.overlay(survey.folder)
+    if findings := read_findings(_compile(survey, seen, [vet, "-modfile", str(mod)], {}), survey.root):
+        remarks.append(vet_remark(findings))
+    return tuple(remarks)
+
+
+def _can_build_as_the_user(survey: Survey) -> bool:
+    """Whether the user's ``go test`` gets the same files and language. Otherwise a refusal here proves nothing."""
+    toolchain, own_workspace = survey.toolchain, survey.root / "go.work"
+    workspaces = filter(os.path.isfile, workspace_places(survey.root))
+    needs_outside = not (survey.root / "go.mod").is_file() or any(
+        file != own_workspace for file in workspaces
+    )
+    heads = (head_of(read_text(Path(file))) for file in survey.inputs.states if file.endswith(".go"))
+    return not (
+        _OF_OTHER_FILES & toolchain.flags.keys()
+        or toolchain.settings.get("GOEXPERIMENT")
+        or (survey.isolate and needs_outside)
+        or any('"C"' in head for head in heads)  # raftkit calls no C compiler
+    )
+
+
+def _is_only_for_raftkit(survey: Survey, said: str) -> bool:
+    """Whether a package has no tests, and lacks what raftkit supplies: an adapter has no labrpc, and no Persister."""
+    lacks_a_part = lacks_module(said) or "undefined" in said or not (survey.root / "go.mod").is_file()
+    return lacks_a_part and not source_files(survey.package, "*_test.go")
+
+
+def _compile_as_the_user(survey: Survey, vet: str) -> str:
+    toolchain, folder = survey.toolchain, survey.folder / "plain"
+    folder.mkdir()
+    settings, options = survey.module_settings | {"GOFLAGS": toolchain.plain_flags}, [vet]
+    if not survey.isolate:
+        settings |= {name: toolchain.settings.get(name, "") for name in ("GO111MODULE", "GOPATH")}
+    if toolchain.flags.get("mod") == "mod" and (survey.root / "go.mod").is_file():
+        for name in ("go.mod", "go.sum"):  # with -mod=mod Go corrects these, so it gets copies
+            is_readable = str(survey.root / name) in survey.inputs.states
+            (folder / name).write_text(read_text(survey.root / name) if is_readable else "", encoding="utf-8")
+        options += ["-modfile", str(folder / "go.mod")]
+    return _compile(survey, Replacements(folder), options, settings)
+
+
+def _compile(survey: Survey, seen: Replacements, options: list[str], settings: dict[str, str]) -> str:
+    """Compile and vet the package's tests; return what Go says if it refuses them."""
+    toolchain, clock = survey.toolchain, _use_compiled_library(survey, seen)
+    command = [
+        *(toolchain.go, "test", "-c"),
+        *(*program_flags(toolchain, clock), NOT_OPTIMIZED, "-overlay", str(seen.save()), *options),
+        *("-o", str(survey.folder / "tests"), f"./{survey.package.relative_to(survey.root).as_posix()}"),
+    ]
+    code, said = run_build(command, survey, seen, clock, settings=settings)
+    return seen.with_original_paths(said, survey.root) if code else ""
+
+
+def _use_compiled_library(survey: Survey, seen: Replacements) -> Clock:
+    """Let the build see Go's library as a world does, which saves a minute; return the clock that it is built for."""
+    toolchain = survey.toolchain
+    if not toolchain.root.is_relative_to(toolchain.module_cache):  # Go lets nothing there be replaced
+        with suppress(ContractError):  # `gotest --real` works with a release whose library is not known
+            check_toolchain(toolchain)
+            patch_virtual_time(seen, toolchain)
+            return Clock.VIRTUAL
+    return Clock.REAL
