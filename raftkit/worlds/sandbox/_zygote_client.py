@@ -166,6 +166,14 @@ class ZygoteClient:
             self._zygote.wait()
         self._zygote = self._socket = self._isolation = None
 
+    def forget(self) -> None:
+        """In a fork: leave the zygote to the parent, so that this process starts its own."""
+        if self._socket is not None:
+            self._socket.close()
+        if self._zygote is not None:
+            self._zygote.returncode = 0  # else Python warns of a child that was never waited for
+        self._zygote = self._socket = self._isolation = None
+
     def _send(self, order: SpawnRequest, pipes: Pipes) -> None:
         self.isolation()
         assert self._socket is not None
@@ -195,6 +203,16 @@ def close_zygote() -> None:
     """End the zygotes that run."""
     for client in (zygote_client, *_others.values()):
         client.close()
+
+
+def _forget_zygotes() -> None:
+    for client in (zygote_client, *_others.values()):
+        client.forget()
+
+
+if hasattr(os, "fork"):
+    # A command lets Go list an isolated lab's files before it forks its runners.
+    os.register_at_fork(after_in_child=_forget_zygotes)
 
 
 def isolation_here() -> Isolation:
