@@ -1,7 +1,7 @@
 """``raftkit`` as a command, without the second that each start of Python costs.
 
 A process that has imported what commands need is forked for each of them. What is written here holds for the
-forked one as for a fresh one: its arguments, folder, environment, streams and exit code. Tests of signals, of
+forked one as for a fresh one: its arguments, folder, environment, streams and exit code. Tests of process groups, of
 terminals and of how Python starts begin a process of their own.
 """
 
@@ -16,6 +16,8 @@ import socket
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 import raftkit
@@ -54,17 +56,21 @@ class _Forks:
         self._process.kill()
         self._process.wait()
 
-    def run(self, told: dict[str, object], streams: list[int], seconds: float) -> int:
+    def run(
+        self, told: dict[str, object], streams: list[int], seconds: float, meanwhile: Callable[[int], None]
+    ) -> int:
         """Let one command run to its end; its exit code as subprocess has it."""
         socket.send_fds(self._link, [json.dumps(told).encode()], streams)
         process = int(self._link.recv(100))
         self._link.settimeout(seconds)
         try:
+            meanwhile(process)
             code, cpu_seconds = json.loads(self._link.recv(100))
             self.cpu_seconds += cpu_seconds
             return code
-        except TimeoutError:
-            os.kill(process, signal.SIGKILL)
+        except Exception:
+            with suppress(ProcessLookupError):
+                os.kill(process, signal.SIGKILL)
             self._link.settimeout(None)
             self._link.recv(100)
             raise
@@ -92,8 +98,9 @@ def run_raftkit(
     env: dict[str, str] | None = None,
     input: str = "",
     timeout: float = 120,
+    meanwhile: Callable[[int], None] = lambda pid: None,
 ) -> "subprocess.CompletedProcess[str]":
-    """Run ``raftkit`` with these arguments to its end."""
+    """Run ``raftkit`` with these arguments to its end; ``meanwhile`` gets its process id as soon as it has begun."""
     words = [str(argument) for argument in arguments]
     # Some commands start Python again with a fixed hash seed, and can then fork their runner children.
     is_forking = bool(words) and words[0] in FORKING_COMMANDS
@@ -113,7 +120,9 @@ def run_raftkit(
         given.write(input)
         given.seek(0)
         try:
-            code = _forks[is_forking].run(told, [given.fileno(), out.fileno(), err.fileno()], timeout)
+            code = _forks[is_forking].run(
+                told, [given.fileno(), out.fileno(), err.fileno()], timeout, meanwhile
+            )
         except TimeoutError:
             out.seek(0)
             raise subprocess.TimeoutExpired(["raftkit", *words], timeout, out.read()) from None

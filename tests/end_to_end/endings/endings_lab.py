@@ -1,0 +1,162 @@
+"""A user's folder whose tests follow scripts, and commands that are disturbed while a run is under way.
+
+Each run begins by reading two bytes from the *gate*, a named pipe. If that has five bytes, two runs get through, and the
+third waits for its second byte. So an empty pipe proves that a run is under way, however slow the machine is.
+"""
+
+import os
+import select
+import shutil
+import signal
+import time
+from contextlib import suppress
+from pathlib import Path
+from subprocess import CompletedProcess
+
+import psutil
+from endings_model import SIGNALS, Script, Stop
+from packages import ROOT
+from raftkit_command import run_raftkit
+from waiting import is_alive, wait_for
+
+TESTS = ("TestA", "TestB", "TestC")
+FOR_SECONDS = 0.5
+OPEN_GATE = bytes(1000)
+"""More than any command reads."""
+
+IDLE_RAFT = """
+class Raft:
+    def __init__(self, peers, me, persister, apply_ch):
+        with open({gate!r}, "rb", buffering=0) as gate:
+            gate.read(1), gate.read(1)
+
+    def get_state(self): return 0, False
+    def start(self, command): return 0, 0, False
+    def kill(self): pass
+"""
+CHAOS_RAFT = """
+import random
+from reference import Raft as Reference
+
+class Raft(Reference):
+    def __init__(self, peers, me, persister, apply_ch):
+        if me == 0:
+            with open({gate!r}, "rb", buffering=0) as gate:
+                gate.read(1), gate.read(1)
+            assert random.random() >= {percent} / 100
+        super().__init__(peers, me, persister, apply_ch)
+"""
+GO_TESTS = """package raft
+
+import ("fmt"; "math/rand"; "os"; "syscall"; "testing"; "time"; "unsafe")
+
+// The scripts lie outside the module, so that new ones need no new build.
+func follow(t *testing.T) {
+	gate, _ := syscall.Open("OUTSIDE/gate", syscall.O_RDONLY, 0)
+	for read := 0; read < 2; { // a raw call, because virtual time would pass during any other
+		if n, _, _ := syscall.RawSyscall(syscall.SYS_READ, uintptr(gate), uintptr(unsafe.Pointer(new(byte))), 1); n == 1 {
+			read++
+		}
+	}
+	script, _ := os.ReadFile("OUTSIDE/" + t.Name())
+	seconds, end, isUnlucky := 0, "", rand.Intn(2) == 0
+	fmt.Sscan(string(script), &seconds, &end)
+	time.Sleep(time.Duration(seconds) * time.Second)
+	if end == "vacuous" {
+		t.Skip()
+	} else if end == "fails" || end == "flaky" && isUnlucky {
+		t.Fatal("as scripted")
+	}
+}
+""" + "".join(f"func {test}(t *testing.T) {{ follow(t) }}\n" for test in TESTS)
+FAILING_PERCENT = {"passes": 0, "vacuous": 0, "flaky": 50, "fails": 100}
+
+
+class ScriptedLab:
+    """A suite, a Go package and a Raft for ``chaos``. Each lab has the same path, so that Go's cache knows it."""
+
+    def __init__(self, outside: Path, scripts: dict[str, Script]) -> None:
+        self.folder = outside / "lab"
+        self.version = 0
+        self._gate = outside / "gate"
+        shutil.rmtree(self.folder, ignore_errors=True)
+        (self.folder / "raft").mkdir(parents=True)
+        shutil.copy(ROOT / "impls/reference/raft.py", self.folder / "reference.py")
+        self.edit(scripts)
+
+    def edit(self, scripts: dict[str, Script]) -> None:
+        """Change what the tests do, and the code of each implementation."""
+        self._scripts = scripts
+        self.version += 1
+        gate, version = str(self._gate), f"Version = {self.version}\n"
+        files = {
+            "mine.yaml": "part: mine\ntests:\n" + "".join(_as_yaml(*each) for each in scripts.items()),
+            "idle.py": IDLE_RAFT.format(gate=gate) + version,
+            "shaky.py": CHAOS_RAFT.format(gate=gate, percent=FAILING_PERCENT[scripts["TestA"].end]) + version,
+            "go.mod": "module lab\n\ngo 1.22\n",
+            "raft/raft.go": f"package raft\n\ntype Raft struct{{}}\n\nvar {version}",
+            "raft/test_test.go": GO_TESTS.replace("OUTSIDE", str(self.folder.parent)),
+            **{f"../{test}": f"{script.seconds} {script.end}" for test, script in scripts.items()},
+        }
+        for name, text in files.items():
+            (self.folder / name).write_text(text)
+
+    def choose(self, command: str, tests: tuple[str, ...]) -> tuple[str, dict[str, Script]]:
+        """Return a command for these tests, and their scripts. ``chaos`` has one test, which fails like the first."""
+        if command == "chaos":
+            script = Script(0, self._scripts["TestA"].end.replace("vacuous", "passes"))
+            return "chaos --impl shaky.py --servers 2 --workload plain --nemesis slow", {"TestChaos": script}
+        if command == "gotest":
+            words = [*(() if tests == TESTS else tests), "--impl raft"]
+        else:
+            words = [
+                *(["mine.yaml"] if tests == TESTS else map("mine.yaml::{}".format, tests)),
+                "--impl idle.py",
+            ]
+        return " ".join([command, *words]), {test: self._scripts[test] for test in tests}
+
+    def run(self, words: list[str], subfolder: str = "") -> CompletedProcess[str]:
+        self._gate.unlink(missing_ok=True)
+        self._gate.write_bytes(OPEN_GATE)
+        return run_raftkit(*words, cwd=self.folder / subfolder, timeout=600)
+
+    def run_disturbed(self, words: list[str], stop: Stop, after: int) -> tuple[CompletedProcess[str], bool]:
+        """Strike when ``after`` runs have passed the gate and another waits there; also say whether it came to that."""
+        self._gate.unlink(missing_ok=True)
+        os.mkfifo(self._gate)
+        has_struck = False
+        with open(self._gate, "r+b", buffering=0) as gate:
+
+            def is_run_waiting() -> bool:
+                return not select.select([gate], [], [], 0)[0]
+
+            def disturb(pid: int) -> None:
+                nonlocal has_struck
+                wait_for(lambda: is_run_waiting() or not is_alive(pid))
+                if has_struck := is_run_waiting():
+                    with suppress(ProcessLookupError, psutil.NoSuchProcess):  # -x may have cancelled that run
+                        _strike(pid, stop)
+                gate.write(OPEN_GATE)
+
+            gate.write(bytes(2 * after + 1))
+            done = run_raftkit(*words, cwd=self.folder, meanwhile=disturb)
+        return done, has_struck
+
+
+def _strike(pid: int, stop: Stop) -> None:
+    if stop is Stop.TIME_UP:
+        time.sleep(2 * FOR_SECONDS)
+    elif stop in SIGNALS:
+        os.kill(pid, signal.Signals[stop.name])
+    else:
+        for child in psutil.Process(pid).children(recursive=stop is Stop.LOST_RUN):
+            with suppress(psutil.NoSuchProcess):
+                is_cleaner = child.name() in ("sh", "rm")  # it removes the temporary files
+                if not is_cleaner and (stop is Stop.LOST_WORKER or not child.children()):
+                    child.kill()
+
+
+def _as_yaml(test: str, script: Script) -> str:
+    needs = "must_happen: [leader_elected], " if script.end == "vacuous" else ""
+    failure = f"{{chance: {FAILING_PERCENT[script.end]}%, steps: [{{check: 1 == 2}}]}}"
+    return f"  {test}: {{servers: 1, {needs}steps: [{{sleep: {script.seconds}s}}, {failure}]}}\n"
