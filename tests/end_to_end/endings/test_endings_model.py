@@ -52,7 +52,7 @@ ROUND = hypothesis.settings(
     max_examples=10, stateful_step_count=4, suppress_health_check=list(hypothesis.HealthCheck)
 )
 
-COMMANDS = ("stress", "test", "gotest", "chaos")
+COMMANDS = ("test", "stress", "gotest", "chaos")
 STOP_OPTIONS = {Stop.FIRST_FAILURE: " -x", Stop.NO_TIME: " --for 1ms", Stop.TIME_UP: f" --for {FOR_SECONDS}s"}
 LAST_SEED = 5
 
@@ -89,9 +89,8 @@ def one_of(*values):
 
 
 # No sum of these times is close to a limit, so the milliseconds that a test needs to begin never matter.
-SCRIPT = st.builds(
-    Script, one_of(110, 7, 340), one_of("flaky", "passes", "passes", "passes", "fails", "vacuous")
-)
+# Most tests pass, because one failure decides the verdict, whatever else is counted wrongly.
+SCRIPT = st.builds(Script, one_of(110, 7, 340), one_of(*["passes"] * 5, "flaky", "flaky", "fails", "vacuous"))
 SCRIPTS = st.tuples(*[SCRIPT] * len(TESTS)).map(lambda scripts: dict(zip(TESTS, scripts, strict=True)))
 CONDITIONS = st.builds(
     Conditions, jobs=one_of(1, 2), stop=one_of(None, None, None, *Stop), after=one_of(1, 0, 2, 4)
@@ -99,7 +98,7 @@ CONDITIONS = st.builds(
 RESUME = st.builds(Resume, runs=one_of(1, None, 2, 3), by_name=st.booleans(), conditions=CONDITIONS)
 COMMAND = st.builds(
     Command,
-    name=one_of(*COMMANDS, "test", "gotest"),
+    name=one_of(*COMMANDS, "stress", "gotest"),
     tests=one_of(TESTS, TESTS, TESTS[1:], TESTS[:1]),
     first_seed=one_of(1, 2, 3),
     runs=one_of(3, 2, 1),
