@@ -216,15 +216,15 @@ def test_the_time_and_the_disk_space_of_a_build_are_limited(
     functions = (f"func F{n}(a []int) int {{ return a[a[{n}]] / a[1] }}\n" for n in range(30_000))
     location = copy_lab(tmp_path, {"long.go": "package raft\n" + "".join(functions)})
 
-    def limited(toolchain, arguments, root, folder, seconds, *more):
+    def limited(toolchain, arguments, root, folder, seconds, reads, more):
         if arguments[0] == "build" and limit == "seconds":
             seconds = value
         elif arguments[0] == "build":
             monkeypatch.setattr(_isolated_build, limit, value)
             # Go writes an index of each package whose files are two seconds old, as the patched ones may be
             # by now. If that write is the first to meet the limit, Go only says "is not in std".
-            more = (*more, {"GODEBUG": "asyncpreemptoff=1,goindex=0"})
-        return _isolated_build.run_go_isolated(toolchain, arguments, root, folder, seconds, *more)
+            more = more | {"GODEBUG": "asyncpreemptoff=1,goindex=0"}
+        return _isolated_build.run_go_isolated(toolchain, arguments, root, folder, seconds, reads, more)
 
     monkeypatch.setattr(_build, "run_go_isolated", limited)
     with pytest.raises(ContractError, match=found):
