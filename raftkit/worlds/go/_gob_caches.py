@@ -5,8 +5,8 @@ of its functions make a map or take a lock. So only a gob that has been read get
 
 Today that is the gob of Go 1.24 to 1.27. The caches are also off with ``--race`` and ``--real``.
 
-Together they save about a third of a published lab's CPU time. A cache for the encoders' descriptions of types, or for
-their buffers, would each save less than a tenth.
+Together they save about a third of a published lab's CPU time. A cache for the encoders' buffers would save less than a
+tenth.
 """
 
 import hashlib
@@ -40,6 +40,13 @@ def _at_end(line: str, statement: str) -> tuple[str, str]:
 _HELPER = "\tif helper != nil && helper(state, value) {\n\t\treturn\n\t}"
 _HOOKS = {
     "encode.go": [_at_end(_HELPER, "; if raftkitEncodeLog(state, value, op, elemIndir) { return }")],
+    "type.go": [_at_end("type typeInfo struct {", "raftkitDescription []byte")],
+    "encoder.go": [
+        (
+            "\tenc.encode(state.b, reflect.ValueOf(info.wire), wireTypeUserInfo)\n",
+            "\tenc.raftkitDescribe(state.b, info)\n",
+        )
+    ],
     "decoder.go": [
         _at_end("type Decoder struct {", "raftkitAt *raftkitStep"),
         _at_end("\tdec := new(Decoder)", "; dec.raftkitAt = raftkitFirstStep()"),

@@ -66,7 +66,7 @@ func (p *packer) view(v reflect.Value, depth int) {
 	case reflect.Map:
 		p.viewMap(v, depth)
 	case reflect.Struct:
-		p.viewStruct(v, depth)
+		p.viewStruct(v, exportedFields(v.Type()), depth)
 	default:
 		p.text(v.Type().String())
 	}
@@ -87,6 +87,13 @@ func (p *packer) viewList(v reflect.Value, depth int) {
 		return
 	}
 	p.array(v.Len())
+	if v.Len() > 1 && v.Type().Elem().Kind() == reflect.Struct && depth < deepest {
+		fields := exportedFields(v.Type().Elem()) // this takes longer than showing a log entry does
+		for i := 0; i < v.Len(); i++ {
+			p.viewStruct(v.Index(i), fields, depth+1)
+		}
+		return
+	}
 	for i := 0; i < v.Len(); i++ {
 		p.view(v.Index(i), depth+1)
 	}
@@ -111,18 +118,27 @@ func (p *packer) viewMap(v reflect.Value, depth int) {
 	}
 }
 
-// viewStruct shows exported fields: others do not travel either.
-func (p *packer) viewStruct(v reflect.Value, depth int) {
-	shown := []int{}
-	for i := 0; i < v.NumField(); i++ {
-		if v.Type().Field(i).PkgPath == "" {
-			shown = append(shown, i)
+type exportedField struct {
+	index int
+	name  string
+}
+
+// exportedFields returns the fields that are shown: others do not travel either.
+func exportedFields(t reflect.Type) []exportedField {
+	fields := make([]exportedField, 0, t.NumField())
+	for i := 0; i < t.NumField(); i++ {
+		if field := t.Field(i); field.PkgPath == "" {
+			fields = append(fields, exportedField{i, field.Name})
 		}
 	}
-	p.table(len(shown))
-	for _, i := range shown {
-		p.text(v.Type().Field(i).Name)
-		p.view(v.Field(i), depth+1)
+	return fields
+}
+
+func (p *packer) viewStruct(v reflect.Value, fields []exportedField, depth int) {
+	p.table(len(fields))
+	for _, field := range fields {
+		p.text(field.name)
+		p.view(v.Field(field.index), depth+1)
 	}
 }
 
