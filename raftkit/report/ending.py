@@ -116,6 +116,7 @@ class CommandEnding:
 
     Attributes:
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
+        fails_on_finding: Whether a hunt has a finding, and ``--fail-on-remarks`` is given.
         troubles: What has ended the command early, or puts its results in doubt, such as a lost report.
         refusal: Why the implementation could not be loaded.
         was_signalled: Whether Ctrl-C or another signal has come.
@@ -126,6 +127,7 @@ class CommandEnding:
 
     counts: Counts
     lacks_tests: bool = False
+    fails_on_finding: bool = False
     troubles: tuple[str, ...] = ()
     refusal: str = ""
     was_signalled: bool = False
@@ -155,7 +157,7 @@ class CommandEnding:
         has_runs_left = counts.missing or self.is_endless or not counts.made
         if self.has_lost_output or (self.was_signalled and has_runs_left):
             return RunVerdict.INTERRUPTED
-        if counts.failed or counts.over_limit:
+        if counts.failed or counts.over_limit or self.fails_on_finding:
             return RunVerdict.FAILED  # no later trouble takes a failure back
         if counts.inconclusive or self.lacks_tests or self.troubles or self.refusal:
             return RunVerdict.INCONCLUSIVE

@@ -1,5 +1,8 @@
 """Which runs have slow places, and which of their failures count.
 
+A failure counts if an oracle objects, if the run is still stuck long after its last pause, or if the seed also fails
+without pauses. ``raftkit/commands/gotest/deciding_run.py`` applies this rule to the course's tests.
+
 Any step may assume that calls return at once, or that a leader lasts. Instead of teaching each step about slowness,
 raftkit drops a run whose end slowness can excuse, and makes it again without slow places. That run gives the verdict.
 """
@@ -18,6 +21,8 @@ from raftkit.suite import Test
 
 SHARE = 0.75
 """Of the runs that may have slow places. Some bugs need a quick cluster, such as one with many commands in a term."""
+STUCK_NS = PATIENCE_NS
+"""What has not happened so long after the last pause is not merely late."""
 
 
 class ExcusedBySlowness(Exception):
@@ -56,4 +61,4 @@ def is_excused(
         return True  # what the test is about has not happened
     if is_unsafe(verdict, failure.kind) or has_trait(failure.kind, Trait.AT_ANY_PACE):
         return False
-    return not is_healed and now_ns < slowness.until_ns + PATIENCE_NS
+    return not is_healed and now_ns < slowness.until_ns + STUCK_NS

@@ -68,7 +68,7 @@ def mode_options(mode: RunMode) -> list[str]:
     chosen = {
         "--isolate": mode.isolate,
         "--apart": mode.apart,
-        f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL,
+        f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL or mode.checks_rules,
         "--preempt": mode.preempt,
         "--race": mode.race,
         "--calm": mode.calm,

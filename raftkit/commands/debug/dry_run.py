@@ -99,7 +99,7 @@ def dry_run_of_gotest(
     """Run one of the lab's own tests, whose failure is in the folder ``stored``."""
     kept, seed = replay.kept, replay.request.seed
     path, sites = _build_tests(replay, package, scratch)
-    program = GoTestProgram(path, Clock.VIRTUAL, _limits(replay))
+    program = GoTestProgram(path, Clock.VIRTUAL, _limits(replay), has_pauses=replay.request.mode.harsh)
     if titles := _group_titles(stored / TRACE_FILE):
         plan.write(path, sites)
         (tapped := scratch / "tapped").mkdir()
@@ -127,7 +127,7 @@ def dry_run_of_gotest(
         root=package.root,
         sites=sites,
         plan=plan,
-        settings=runtime_settings(Clock.VIRTUAL, program.limits) | {"TZ": "UTC"},
+        settings=program.virtual_settings,
         difference=difference,
     )
 

@@ -28,6 +28,7 @@ def cluster_worker(
     copies = str(cwd).removesuffix(client_cwd)
     root = f"{copies}{package.root}"
     program = replace(worker.program, path=Path(f"{copies}{worker.program.path}"), hidden=(root,))
+    program = replace(program, tapped=program.tapped and Path(f"{copies}{program.tapped}"))
     try:
         find_toolchain()  # Go's parser reads the lines of a failure
         list_tests(program)

@@ -1,12 +1,12 @@
-"""Which failures count under ``--harsh``. The course's tests assume a quick machine, so slowness excuses most.
+"""Which failures of a run with slow places prove a bug by themselves. ``deciding_run.py`` weighs the others.
 
-A run fails only for a broken safety rule or a wrong value that the tester sees, a history that is not linearizable, a
-panic of Go's runtime, a data race, or a deadlock.
+These are a wrong value that the tester sees, a panic of Go's runtime, a data race, and a deadlock.
 """
 
 import re
 from pathlib import Path
 
+from raftkit.commands.gotest.complaints import is_wrong_at_any_pace
 from raftkit.commands.gotest.go_test_output import GoTestOutput
 from raftkit.commands.gotest.goroutines import read_stacks
 from raftkit.commands.gotest.verdict import Ending
@@ -16,20 +16,6 @@ from raftkit.model.slow_places import INCONCLUSIVE
 from raftkit.worlds.go import own_goroutines
 from raftkit.worlds.go.race_report import KIND as DATA_RACE
 
-_WRONG_AT_ANY_PACE = (
-    # Raft
-    r"term \d+ has (two|\d+ \(>1\)) leaders",
-    r"apply error|commit index=|committed values .*do not match|out of order",
-    r"committed but no majority|didn't find a value|had been committed, and is gone|index decreased",
-    r"snapshot decode error|nil snapshot|snapshot doesn't match",
-    r"server \d+ (applied|got a snapshot) ",  # the included lab's tester
-    # Services
-    r"not linearizable",
-    r"(missing|duplicate|wrong order for) element",
-    r"get wrong value|Get\(.*\): expected:|Get\(.*\) returns \(.*\) != |Get value err",
-    r"(Get|Put) in minority completed",
-)
-"""The testers' complaints that prove a bug. "got index 3 but expected 2" is none: an extra election can cause that."""
 _BY_RUNTIME = re.compile(
     r"runtime error:|send on closed channel|close of \w+ channel|assignment to entry in nil map|"
     r"interface conversion:|sync: "
@@ -38,19 +24,19 @@ _BY_RUNTIME = re.compile(
 _WAITS_LONG = re.compile(r"(?P<state>[^,]*), \d+ minutes")
 
 
-def judged_harshly(ending: Ending, output: GoTestOutput, root: Path) -> Ending:
-    """Return how a test has ended if slowness cannot excuse it, and else an inconclusive ending."""
-    failure = ending.failure
-    if not ending.verdict.is_failure or _proves_bug(failure, output, root):
-        return ending
+def excused(failure: Failure) -> Ending:
+    """Return the ending of a run whose failure may be due to its pauses alone."""
     summary = f"slow places can cause this in a correct lab: {failure.summary}"
-    return Ending(Verdict.NOT_APPLICABLE, Failure(kind=INCONCLUSIVE, summary=summary))
+    return Ending(
+        Verdict.NOT_APPLICABLE, Failure(kind=INCONCLUSIVE, summary=summary, variant=failure.summary)
+    )
 
 
-def _proves_bug(failure: Failure, output: GoTestOutput, root: Path) -> bool:
+def proves_bug(failure: Failure, output: GoTestOutput, root: Path) -> bool:
+    """Whether no correct lab fails like this, however slow it is."""
     match failure.kind:
         case "TestFailed":
-            return any(re.search(words, failure.variant) for words in _WRONG_AT_ANY_PACE)
+            return is_wrong_at_any_pace(failure)
         case "Panic" | "FatalError":
             # A tester panics by itself if it finds no leader, and uses -1 as an index.
             is_in_lab = any(stack.frames[0].is_students for stack in read_stacks(output.dump, root)[:1])

@@ -15,6 +15,7 @@ from raftkit.course.go.text import built_files, files_of_tests, source_files
 from raftkit.errors import ContractError
 
 MAPREDUCE = ("mr", "mrapps", "mapreduce")
+WITHOUT_RAFT = ("kvsrv", "lock")
 
 
 def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:

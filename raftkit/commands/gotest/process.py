@@ -69,8 +69,10 @@ class GoTestProgram:
         hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
         watched: For a program with taps, the servers whose statements it records; see ``WATCHED_SERVERS``.
         stop_ns: When to end a test, in place of its limit.
+        has_pauses: Whether its slow places hold goroutines.
         last_pause: Where the slow places end, in a run that looks for the pause that mattered.
         remarks: What would keep ``go test`` from running these tests.
+        tapped: The same tests with the taps that the oracles need, if they are built.
     """
 
     path: Path
@@ -80,8 +82,19 @@ class GoTestProgram:
     hidden: tuple[str, ...] = ()
     watched: str | None = None
     stop_ns: int | None = None
+    has_pauses: bool = False
     last_pause: LastPause | None = None
     remarks: tuple[Remark, ...] = ()
+    tapped: Path | None = None
+
+    @property
+    def virtual_settings(self) -> dict[str, str]:
+        """The environment variables of a run in virtual time."""
+        return runtime_settings(Clock.VIRTUAL, self.limits) | {
+            "TZ": "UTC",
+            "RAFTKIT_PAUSES": "on" if self.has_pauses else "",
+            "RAFTKIT_LAST_PAUSE": " ".join(map(str, self.last_pause or ())),
+        }
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
@@ -114,8 +127,7 @@ class GoTestProgram:
         output, is_virtual = folder / "output", self.clock is Clock.VIRTUAL
         with open(folder / SHARED_FILE, "w+b", 0) as shared, open(output, "a+b") as printed:
             shared.write(bytes(TAPS_AT))  # a hole would end the process on a full disk
-            virtual = runtime_settings(Clock.VIRTUAL, self.limits) | {"TZ": "UTC"}
-            virtual["RAFTKIT_LAST_PAUSE"] = " ".join(map(str, self.last_pause or ()))
+            virtual = self.virtual_settings
             if self.watched is not None:
                 shared.truncate(TAPS_AT + TAP_BYTES)
                 virtual[WATCHED_SERVERS] = self.watched

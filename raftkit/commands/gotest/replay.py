@@ -13,11 +13,12 @@ import msgspec
 from raftkit.commands.gotest.build import Package
 from raftkit.commands.gotest.command import build_program, planned_test
 from raftkit.commands.gotest.go_test_output import without_dump
+from raftkit.commands.gotest.history_pages import NOT_KEPT
 from raftkit.commands.gotest.labs import find_package, names_a_lab
 from raftkit.commands.gotest.select import list_tests, select_tests
 from raftkit.commands.gotest.traceable import can_be_traced
 from raftkit.commands.gotest.tracing.tracer import Tracer
-from raftkit.commands.gotest.worker import NOT_KEPT, GoTestWorker
+from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
 from raftkit.model.exit_codes import Exit

@@ -49,6 +49,8 @@ FIRST_SCHEDULE = 3
 """Under earlier schedules, only the lab's own sleeps take time."""
 REAL_MACHINE_SCHEDULE = 4
 """It adds ``source/timing/real_machine.go``, and time for the messages of the included labs."""
+HUNT_SCHEDULE = 5
+"""Every program can have slow places, also in the tests that measure. Traces show what killed Rafts still say."""
 _WRAPPED = ("time.Sleep", "time.Since", "runtime.ReadMemStats")
 """How a tester waits and measures."""
 _OF_CLERK = re.compile(r"Clerk\.[A-Z]\w*|RSM\.Submit|ShardCtrler\.(InitConfig|InitController|ChangeConfigTo)")
@@ -65,6 +67,7 @@ def add_timing(
         has_daemons: Whether the tester means to start its servers as processes.
     """
     own_files, has_real_machine = [], mode.schedule >= REAL_MACHINE_SCHEDULE
+    has_places = mode.harsh or mode.schedule >= HUNT_SCHEDULE
     for file in files:
         folder = file.path.parent
         if folder.name.partition("@")[0] == "porcupine" or not file.path.is_relative_to(root):
@@ -76,7 +79,7 @@ def add_timing(
         elif is_package(folder, "tester", "kvtest") or "testing" in file.imported_paths:
             insertions = _in_tester(file, root)
         else:
-            insertions = chain(_in_clerk(file), in_own_file(file, root), _in_raft(file) if mode.harsh else ())
+            insertions = chain(_in_clerk(file), in_own_file(file, root), _in_raft(file) if has_places else ())
             own_files.append(file.path)
         if found := [*insertions, *_in_persister(file)]:
             seen.put(file.path, with_calls(file, module, found))
@@ -85,11 +88,12 @@ def add_timing(
     values = json.dumps([has_daemons, mode.race, mode.calm, has_real_machine])[1:-1]
     flags = f"const hasDaemons, seeksRaces, isCalm, hasRealMachine = {values}"
     facts = f"{own_files_variable(own_files, root)}\n\n{flags}"
-    if mode.harsh:
+    if has_places:
         put_slow_places(seen, root / TIMING, TIMING)
         seen.put(root / TIMING / "harsh.go", (SOURCE / "harsh" / "harsh.go").read_text("utf-8"))
         slow_files = [file for file in own_files if not is_course_file(file.relative_to(root).as_posix())]
         facts += f"\n\n{own_files_variable(slow_files, root, 'slowFiles')}"
+        facts += f"\n\nconst slowsEveryTest = {json.dumps(mode.schedule >= HUNT_SCHEDULE)}"
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 

@@ -8,7 +8,7 @@ the tester's last change to the network. A call counts as stuck if, at the test'
 least 2 s and twice as long as any call that returned.
 """
 
-from raftkit.model import SECOND, Clock, Result
+from raftkit.model import MS, SECOND, Clock, Result
 
 TRACED_KINDS = ("TestFailed", "Panic", "FatalError", "ProcessDied", "TestLimitExceeded")
 """Other failures name their line themselves, or end at a moment of real time."""
@@ -17,17 +17,27 @@ TRACE_FACTOR = 6
 AFTER_HANG_NS = (2 * SECOND, 20 * SECOND)
 """How long the second run of a hang goes on. The longer time is for a clerk whose requests have not arrived by then:
 labrpc takes up to 7 s to fail a request to a server that is down."""
+AFTER_RULE_NS = 20 * MS
+"""How long the second run goes on after a broken rule."""
+
+
+def is_broken_rule(result: Result) -> bool:
+    """Whether an oracle has failed a run, and not its tester."""
+    return result.failure is not None and result.failure.findings.rule_broken_ns is not None
 
 
 def can_be_traced(result: Result) -> bool:
     """Whether a second run of its seed can explain a result."""
-    return (
+    return is_broken_rule(result) or (
         result.clock is Clock.VIRTUAL and result.failure is not None and result.failure.kind in TRACED_KINDS
     )
 
 
 def early_stops(result: Result) -> list[int]:
-    """Return the times at which the second run of a hang may end, the earliest first. Other failures have none."""
+    """Return the times at which the second run of a hang or a broken rule may end, the earliest first."""
+    if result.failure and (broken_ns := result.failure.findings.rule_broken_ns) is not None:
+        # A run that ends at about that time anyway could end before it is stopped.
+        return [broken_ns + AFTER_RULE_NS] if broken_ns + SECOND < result.lab_ns else []
     progress = result.failure.findings.progress if result.failure else None
     if progress is None or not progress.stuck_since_ns:
         return []

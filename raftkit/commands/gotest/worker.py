@@ -1,25 +1,28 @@
 """How one run of a lab's own test is made, and what it leaves in its folder."""
 
 import contextlib
-import re
 import shutil
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
+
+import msgspec
 
 from raftkit.commands.gotest.build import Package
-from raftkit.commands.gotest.go_test_output import read_output, readable_output
-from raftkit.commands.gotest.harsh import judged_harshly
+from raftkit.commands.gotest.deciding_run import GoTestRun, SeedRunner
+from raftkit.commands.gotest.go_test_output import readable_output
+from raftkit.commands.gotest.history_pages import with_kept_names
+from raftkit.commands.gotest.hunt import check_seed
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.remarks import remarks_on
 from raftkit.commands.gotest.traceable import can_be_traced
-from raftkit.commands.gotest.verdict import Ending, judge
-from raftkit.model import Failure, Result, Verdict
+from raftkit.commands.gotest.verdict import Ending
+from raftkit.model import Failure, Result, RunMode, Verdict
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.machine_check import as_error, checked_run
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
 from raftkit.runs.past.history import OUTPUT_FILE
 from raftkit.support.machine_faults import full_disk
@@ -27,10 +30,6 @@ from raftkit.support.machine_faults import full_disk
 SAVED_BYTES = 1 << 26
 """Of a longer output, a folder keeps the two ends."""
 SHOWN_BYTES = 1 << 21
-MOST_HISTORIES = 10
-NOT_KEPT = " (not kept with --isolate)"
-_ISOLATED_PAGE = re.compile(r"(?<!\S)([^\s/]*)/\S*/run-\w+/src/package/[\w.-]+\.html")
-"""A word that ends with the path of such a page. Sought from each slash, a long word would take quadratic time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +41,7 @@ class GoTestWorker:
         defers_causes: Whether to mark the failures that a second run can explain.
         on_begin: Called with the name of each test as it begins.
         built_in: The module's folder on the machine that has built the program, if that is another one.
+        hunted: The seeds of a hunt, which checks some of those that pass.
     """
 
     package: Package
@@ -51,6 +51,8 @@ class GoTestWorker:
     defers_causes: bool = False
     on_begin: Callable[[str], None] | None = None
     built_in: Path | None = None
+    hunted: Seeds | None = None
+    _runners: dict[RunMode, SeedRunner] = field(default_factory=dict, init=False, compare=False)
 
     def close(self) -> None:
         """Do nothing: no process outlives its run."""
@@ -72,32 +74,25 @@ class GoTestWorker:
             result = as_error(result, fault)  # testers write files, too
         if result.failure is not None and result.verdict is Verdict.ERROR:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
+        if self.hunted and result.verdict is Verdict.PASSED:
+            checks = check_seed(
+                self._runner(task.mode), result.id, task.seed, self.hunted.index_of(task.seed)
+            )
+            return msgspec.structs.replace(outcome, checks=checks)
         return outcome
+
+    def _runner(self, mode: RunMode) -> SeedRunner:
+        """It remembers what it has read of the lab, so it serves all runs."""
+        new = SeedRunner(self.package, self.program, mode, self.should_stop, self.built_in)
+        return self._runners.setdefault(mode, new)
 
     def _run(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         assert task.test is not None
         test = task.test.id
-        with TemporaryDirectory(
-            prefix="run-", dir=self.program.path.parent, ignore_cleanup_errors=True
-        ) as scratch:
-            ended = self.program.run_test(test, task.seed, Path(scratch), self.should_stop)
-            output = read_output(ended.output, has_stacks=ended.has_stacks, has_races=task.mode.race)
-            histories = _histories(Path(scratch))
-            output = replace(output, lines=_renamed(output.lines, histories))
-            if self.built_in:  # stacks name the files there, and the judge reads those here
-                paths = f"{self.built_in}/", f"{self.package.root}/"
-                output = replace(output, dump=_moved(output.dump, *paths), race=_moved(output.race, *paths))
-            ending = judge(
-                test,
-                ended,
-                output,
-                task.limits,
-                self.package.root,
-                self.package.folder,
-                isolate=task.mode.isolate,
-            )
-            if ending is not None and task.mode.harsh:
-                ending = judged_harshly(ending, output, self.package.root)
+        runner = self._runner(task.mode)
+        with runner.starting(test, task.seed) as start:
+            run = runner.decide(start, task.mode)
+            ended, output, ending, histories = run.ended, run.output, run.ending, run.histories
             remarks = remarks_on(ended, output, self.program.remarks)
             if ending is None and remarks and task.mode.fail_on_remarks:
                 remark = remarks[0]
@@ -114,7 +109,9 @@ class GoTestWorker:
             if task.keeps_trace(verdict) or histories:
                 _save(Path(task.folder), readable_output(ended.output, SAVED_BYTES), histories)
             printed = (
-                _renamed(readable_output(ended.output, SHOWN_BYTES), histories) if self.is_verbose else ""
+                with_kept_names(readable_output(ended.output, SHOWN_BYTES), histories)
+                if self.is_verbose
+                else ""
             )
         result = Result(
             id=test,
@@ -127,7 +124,8 @@ class GoTestWorker:
             remarks=remarks,
             clock=task.mode.clock,
             lab_ns=ended.lab_ns,
-            slow_ns=ended.lab_ns if task.mode.harsh else 0,
+            slow_ns=max(ended.lab_ns, 1) if run.has_pauses else 0,
+            warnings=_warnings(test, run, task.mode),
             wall_seconds=ended.wall_seconds,
             cpu_seconds=ended.cpu_seconds,
             servers=output.numbers.servers,
@@ -141,31 +139,15 @@ class GoTestWorker:
         return TaskOutcome(task=task, result=result, broke=broke, printed=printed)
 
 
-def _moved(stacks: str, old: str, new: str) -> str:
-    """Only at the start of a line: a lab in ``/src`` must not move ``/usr/local/go/src/sync``."""
-    return re.sub(rf"(?m)^([ \t]+){re.escape(old)}", lambda found: found[1] + new, stacks)
-
-
-def _histories(scratch: Path) -> dict[Path, str]:
-    """The pages that the tester has written to its temporary folder, each with its name in a run's folder."""
-    pages = [page for page in scratch.rglob("*.html") if page.is_file() and not page.is_symlink()]
-    pages.sort(key=lambda page: (page.stat().st_mtime_ns, page.name))
-    return {
-        page: "history.html" if number == 1 else f"history-{number}.html"
-        for number, page in enumerate(pages[:MOST_HISTORIES], 1)
-    }
-
-
-def _renamed(text: str, histories: dict[Path, str]) -> str:
-    """The tester prints where it has written a history, but that path is gone after the run."""
-    for page, name in histories.items():
-        text = text.replace(str(page), name)
-    return _ISOLATED_PAGE.sub(rf"\1history.html{NOT_KEPT}", text) if "/src/package/" in text else text
+def _warnings(test: str, run: GoTestRun, mode: RunMode) -> tuple[str, ...]:
+    if run.check and run.check.blind_spot and mode.checks_rules:
+        return (f"not all rules of Raft were checked in {test}: {run.check.blind_spot}",)
+    return ()
 
 
 def _save(folder: Path, output: str, histories: dict[Path, str]) -> None:
     with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
         folder.mkdir(parents=True, exist_ok=True)
-        (folder / OUTPUT_FILE).write_text(_renamed(output, histories), "utf-8")
+        (folder / OUTPUT_FILE).write_text(with_kept_names(output, histories), "utf-8")
         for page, name in histories.items():
             shutil.copyfile(page, folder / name)

@@ -12,6 +12,7 @@ from typing import Generic, TypeVar
 import msgspec
 
 from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, Verdict
+from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.spec import BatchSpec
 
@@ -35,6 +36,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         not_judged: What its oracles could not see.
         remarks: What they noticed that does not fail the test.
         is_excused: As in ``Result``.
+        checks: The further runs that a hunt has made of its seed.
         result: The whole result of a Go package's own test, because ``--json`` lists these, also after ``--resume``.
     """
 
@@ -53,6 +55,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     not_judged: tuple[NotJudged, ...] = ()
     remarks: tuple[Remark, ...] = ()
     is_excused: bool = False
+    checks: tuple[CheckedRun, ...] = ()
     result: Result | None = None
 
     @property

@@ -7,9 +7,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from raftkit.course.names import rename_tests, shown_part
+from raftkit.report.advised_commands import advised_commands
+from raftkit.report.last_screen import COLUMNS
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal, open_screen, say
 from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.failure_groups import Group
+from raftkit.runs.batch.finding_text import finding_head
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import View
@@ -109,6 +112,11 @@ class _TableView(View):
             style = "yellow" if group.verdict.is_inconclusive else "red"
             self.line(failure_title(entry.broke or group.broke), style)
             self.line(f"    {repeat_run(progress.spec, entry)}", "dim")
+        while progress.findings.news:
+            finding = progress.findings.news.pop(0)
+            for text in finding_head(finding, open_screen().width or COLUMNS):
+                self.line(text, "yellow")
+            self.line(f"    {advised_commands(finding.record).get('why', finding.record.repeat)}", "dim")
 
     def summary(self, progress: RunProgress, next_step: str) -> None:
         publish_batch(progress)

@@ -147,7 +147,9 @@ class BatchLoop:
         if progress.was_interrupted:
             raise RunCancelled
         until, first = self._until, self._first_result_at
-        has_failed = until.failure and any(tally.all.failed for tally in progress.tallies)
+        has_failed = until.failure and (
+            progress.fails_on_finding or any(tally.all.failed for tally in progress.tallies)
+        )
         is_late = until.seconds is not None and until.seconds <= (0.0 if first is None else now - first)
         cannot_pass = has_failed or bool(progress.troubles) or self._has_machine_fault
         progress.is_stopping = cannot_pass or is_late

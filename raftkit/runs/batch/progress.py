@@ -18,6 +18,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import is_silenced
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects, reported_run
 from raftkit.runs.batch.failure_groups import Group, Tally
+from raftkit.runs.batch.findings import Findings, HuntFinding
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.planner import Planner
 from raftkit.runs.batch.run_folder import remove_run_folder
@@ -40,6 +41,9 @@ class RunProgress:
         self.tallies = [Tally(test.name for test in spec.tests) for _ in spec.versions]
         self.neighbours = Tally(())
         """Runs of seeds' neighbours, of all versions."""
+        self.findings = Findings(folder, spec)
+        self.excused_complaints: dict[str, str] = {}
+        """By test, the first complaint that ``--harsh`` has excused."""
         self.began = time.monotonic()
         self.was_interrupted = False
         self.troubles: list[str] = []
@@ -94,6 +98,19 @@ class RunProgress:
         ]
 
     @property
+    def excused_tests(self) -> list[str]:
+        """The tests of which ``--harsh`` has excused every run. They have not passed."""
+        return [
+            name
+            for name, count in self.tally.tests.items()
+            if count.excused_seeds and not (count.passed or count.failed)
+        ]
+
+    @property
+    def fails_on_finding(self) -> bool:
+        return self.spec.mode.fail_on_remarks and bool(self.findings.first_runs)
+
+    @property
     def missing(self) -> int:
         """How many planned runs have no result. If the seeds have no end, one run of each test counts as planned."""
         if self.planner.size is None:
@@ -145,6 +162,9 @@ class RunProgress:
             self.neighbours.add(entry, self.seconds)
             return True
         self.update(entry)
+        self.findings.add(entry)
+        if entry.is_excused and entry.result and (failure := entry.result.failure):
+            self.excused_complaints.setdefault(entry.test, failure.variant or failure.summary)
         if entry.result is not None:  # it would be outdated once the failure in its folder has a cause
             entry = msgspec.structs.replace(entry, result=None)
         group = self.tallies[entry.version].add(entry, self.seconds)
@@ -177,7 +197,8 @@ class RunProgress:
         """How the batch stands."""
         return CommandEnding(
             counts=Counts.of(self._verdicts, excused=len(self.tally.all.excused_seeds), missing=self.missing),
-            lacks_tests=bool(self.tests_not_run),
+            lacks_tests=bool(self.tests_not_run or self.excused_tests),
+            fails_on_finding=self.fails_on_finding,
             troubles=(*self.troubles, *(f"error: {text}" for text in self.reports.lost)),
             refusal=self.refusal,
             was_signalled=self.was_interrupted,
@@ -201,6 +222,10 @@ class RunProgress:
         return BatchDefects(
             self.folder, self.spec, alone or self.tally.groups[:GROUPS_IN_SUMMARY], self.is_kept
         )
+
+    def list_findings(self) -> list[HuntFinding]:
+        """Return the findings of a hunt, the one to start with first."""
+        return self.findings.by_defect(is_kept=self.is_kept)
 
     def write_run(self) -> None:
         """Write ``run.json`` before the end, in case the command is killed."""
@@ -227,6 +252,8 @@ class RunProgress:
             report["pid"] = os.getpid()
         else:
             report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
+        if findings := self.list_findings():
+            report["findings"] = [{"folder": each.record.folder} for each in findings]
         return encode_json(report | corrections) + b"\n"
 
     def _listing(self, entry: Entry) -> dict[str, Any]:

@@ -118,6 +118,9 @@ class JunitFile(ResultFile):
         progress = self._progress
         entries = (self._entries[position] for position in sorted(self._entries))
         cases = [self._case(each.test, each.seed, self._outcome(each), each.wall_seconds) for each in entries]
+        for record in (each.record for each in progress.list_findings() if progress.fails_on_finding):
+            case = self._case(record.result.id, record.result.seed, junit_outcome(record))
+            cases.append(replace(case, name=f"finding in {case.name}"))
         title = Path(progress.spec.versions[0].spec).name
         return command_junit_xml(title, [*cases, *self._missing()], progress.ending, progress.seconds)
 

@@ -63,11 +63,12 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         not_judged=result.not_judged,
         remarks=result.remarks,
         is_excused=result.is_excused,
+        checks=outcome.checks,
         result=result if spec.is_gotest else None,
     )
     if has_folder:
         with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
-            _complete_folder(Path(task.folder), spec, entry, result)
+            complete_folder(Path(task.folder), spec, entry, result)
     journal.append(entry)
     return entry
 
@@ -79,16 +80,24 @@ def record_cause(folder: Path, spec: BatchSpec, entry: Entry, result: Result) ->
         OSError: It cannot be written.
     """
     explained = msgspec.structs.replace(entry, result=result)
-    _complete_folder(folder / entry.folder, spec, explained, result)
+    complete_folder(folder / entry.folder, spec, explained, result)
     with contextlib.closing(Journal(folder / CAUSES_FILE)) as causes:
         causes.append(explained)
     return explained
 
 
-def _complete_folder(folder: Path, spec: BatchSpec, entry: Entry, result: Result) -> None:
+def complete_folder(folder: Path, spec: BatchSpec, entry: Entry, result: Result) -> None:
+    """Write the files that describe a run and repeat it.
+
+    Raises:
+        OSError: They cannot be written.
+    """
     if entry.verdict is Verdict.PASSED or entry.lacks_cause:
         # A run that may still be traced names its trace already. If its folder is moved, that shows, and it is not run.
         result = replace(result, trace_file=str(folder.absolute() / TRACE_FILE))
     test, version = spec.test(entry.test), spec.versions[entry.version]
+    if spec.mode.harsh and not (result.slow_ns or result.is_over_total_limit):
+        # It is the run without pauses that has failed.
+        spec = msgspec.structs.replace(spec, mode=replace(spec.mode, harsh=False))
     run = recipe(version, suite_of(test, entry.seed, folder), entry.seed, spec.limits, spec.mode)
     write_run_folder(folder, result, run, repeat_run(spec, entry))

@@ -103,6 +103,7 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
         "--seeds": options.seeds == spec.seeds.listed,
         "--sequential": spec.in_turn,
         "--real": options.mode.clock is spec.mode.clock,
+        "--oracles": is_same["--oracles"] and options.mode.checks_rules == spec.mode.checks_rules,
         "--test-limit": options.limits.test_ns == spec.limits.test_ns,
         "--total-limit": options.limits.total_ns == spec.limits.total_ns,
         "--cpu-limit": options.limits.cpu_seconds == spec.limits.cpu_seconds,

@@ -12,7 +12,7 @@ from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
 from raftkit.report.advised_commands import advised_commands, more_text
 from raftkit.report.console import in_one_row
-from raftkit.report.defects import Defect
+from raftkit.report.defects import Defect, defect_key
 from raftkit.report.ending import count_texts
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.github import publish_run
@@ -23,6 +23,13 @@ from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.finding_text import (
+    LABEL,
+    checked_lines,
+    closing_findings,
+    finding_head,
+    finding_report,
+)
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec
@@ -115,17 +122,34 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     lines += [(next_step, "")] if next_step else []
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
     notes, found = list(_notes(progress)), progress.find_defects()
-    if not found.defects:
-        yield from (*rate, *notes, *lines, last)
+    findings, checked = progress.list_findings(), progress.findings.runs
+    if not (found.defects or findings):
+        yield from (*rate, *((text, "") for text in checked_lines(progress.findings)), *notes, *lines, last)
         return
     yield from [*notes, ("", "")] if notes else ()
     below = [*rate, *lines, (in_one_row(last[0], width), ending.style)]
+    if not found.defects:
+        yield from map(
+            _styled, closing_findings(findings, checked, [text for text, _ in below], width or COLUMNS)
+        )
+        yield from below
+        return
+    failed = {defect_key(defect.shown) for defect in found.defects}
+    others = [each for each in findings if defect_key(each.record) not in failed]
+    for finding in reversed(others):
+        yield from map(_styled, [*finding_report(finding, checked, width or COLUMNS), ""])
+    for finding in (others or findings)[:1]:
+        below[:0] = map(_styled, finding_head(finding, width or COLUMNS, checked))
     report = partial(_defect_lines, progress, found)
     for text in closing_lines(
         found.defects, ending.counts, [text for text, _ in below], width, report=report
     ):
         yield text, "red" if text[5:8] == " × " else line_style(text)
     yield from below
+
+
+def _styled(text: str) -> Line:
+    return text, "bold yellow" if text.startswith(LABEL) else line_style(text)
 
 
 def publish_batch(progress: RunProgress) -> None:
@@ -135,6 +159,8 @@ def publish_batch(progress: RunProgress) -> None:
     tally, found = progress.tally, progress.find_defects()
     *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
     overview = [text for text, _ in (*counts_table(tally.tests.items()), *_notes(progress), *others)]
+    for finding in progress.list_findings():
+        overview += finding_report(finding, progress.findings.runs, COLUMNS)
     publish_run(last, overview, found.defects, partial(_defect_lines, progress, found))
 
 
@@ -193,6 +219,7 @@ def _runs_text(progress: RunProgress) -> str:
     """Return ``58 runs, 3 failed, 232 not run``. The runs that are not named have passed."""
     counts = progress.ending.counts
     _, *others = count_texts(counts.shown)
+    others += [pluralize(len(findings), "finding")] if (findings := progress.list_findings()) else []
     return ", ".join([pluralize(counts.made, "run"), *others])
 
 
@@ -200,6 +227,9 @@ def left_lines(progress: RunProgress) -> Iterator[Line]:
     """Yield what went wrong, and how to go on, if a run is not complete."""
     yield from ((sanitize_lines(text), "bold yellow") for text in progress.ending.troubles)
     yield from ((text, "yellow") for text in progress.warnings)
+    if (tests := progress.excused_tests) and not progress.tally.all.failed:
+        others = f" and {pluralize(len(tests) - 1, 'other test')}" if tests[1:] else ""
+        yield f"no run of {sanitize_line(tests[0])}{others} has passed; try more seeds", "yellow"
     left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
     versions = progress.spec.versions
     if left and len(versions) == 1 and progress.is_kept and not versions[0].changed_files:
@@ -254,7 +284,7 @@ def _inconclusive(progress: RunProgress) -> Iterator[str]:
     count = progress.tally.all
     if progress.spec.is_gotest:
         counts = progress.tally.tests
-        yield from _excused({name: each.excused_seeds for name, each in counts.items() if each.excused_seeds})
+        yield from _excused(progress)
         if tests := [name for name, each in counts.items() if each.not_applicable > len(each.excused_seeds)]:
             yield f"not applicable in virtual time; run with --real: {' '.join(tests)}"
         return
@@ -269,10 +299,12 @@ def _inconclusive(progress: RunProgress) -> Iterator[str]:
         yield f"{runs} ended with an error of raftkit or of the machine; such runs are not counted above"
 
 
-def _excused(seeds: Mapping[str, list[int]]) -> Iterator[str]:
+def _excused(progress: RunProgress) -> Iterator[str]:
+    seeds = {name: each.excused_seeds for name, each in progress.tally.tests.items() if each.excused_seeds}
     if seeds:
         yield "inconclusive, because slow places can fail a correct lab in the same way:"
     for test, own in seeds.items():
         more = f" and {format_count(len(own) - LISTED_SEEDS)} more" if own[LISTED_SEEDS:] else ""
         listed = ", ".join(map(str, sorted(own)[:LISTED_SEEDS]))
         yield f"  {sanitize_line(test)}, {'seeds' if own[1:] else 'seed'} {listed}{more}"
+        yield shorten(f"    {sanitize_line(progress.excused_complaints.get(test, ''))}", COLUMNS)

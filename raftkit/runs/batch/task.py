@@ -6,6 +6,7 @@ import msgspec
 
 from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
+from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 
@@ -108,6 +109,7 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
         is_lost: Whether Dask workers died repeatedly while they had only this task.
         broke: What groups a failure with others, if the worker knows more about that than the result says.
         printed: What the test has printed, if that is to be shown.
+        checks: The further runs that a hunt has made of its seed.
     """
 
     task: TaskT
@@ -115,6 +117,7 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
     is_lost: bool = False
     broke: FailureSignature | None = None
     printed: str = ""
+    checks: tuple[CheckedRun, ...] = ()
 
 
 class TaskWorker(Protocol[TaskT]):

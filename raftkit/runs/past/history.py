@@ -89,6 +89,7 @@ class RunReport(msgspec.Struct):
     tests: list[TestReport] = msgspec.field(default_factory=list)
     defects: list[DefectReport] = msgspec.field(default_factory=list)
     """The one to start with comes first. A run that has not ended has none, and neither has one of an older version."""
+    findings: list[DefectReport] = msgspec.field(default_factory=list)
 
     @property
     def count(self) -> int:
@@ -202,7 +203,7 @@ class SavedRun:
 
     def _first_failure(self) -> str:
         cases = self.cases
-        for defect in self.report.defects if self.report else ():
+        for defect in (*self.report.defects, *self.report.findings) if self.report else ():
             if defect.folder in cases:
                 return defect.folder
         listed = {test.name: test for test in self.report.tests} if self.report else {}

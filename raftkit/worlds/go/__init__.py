@@ -30,7 +30,7 @@ from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._tapping import WATCHED_SERVERS, put_taps
+from raftkit.worlds.go._tapping import NO_SERVERS, WATCHED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
     Toolchain,
     find_toolchain,
@@ -46,6 +46,7 @@ from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
     "NOT_OPTIMIZED",
+    "NO_SERVERS",
     "RESERVED_BYTES",
     "SOURCE_NAMES",
     "WATCHED_SERVERS",

@@ -50,14 +50,32 @@ func TestLateStart(t *testing.T)   { timed(t, func() { c := make(chan int); rf.G
 func TestSpeed(t *testing.T)       { timed(t, rf.Gap) }
 func TestTestersLock(t *testing.T) { timed(t, func() { rf.mu.Lock(); rf.mu.Unlock() }) }
 
-func TestEndsUnsafe(t *testing.T)       { t.Fatal("term 3 has 2 (>1) leaders") }
-func TestEndsWrong(t *testing.T)        { t.Fatal("history is not linearizable") }
-func TestEndsOtherIndex(t *testing.T)   { t.Fatal("got index 3 but expected 2") }
-func TestEndsRuntimePanic(t *testing.T) { rf.Index() }
-func TestEndsOwnPanic(t *testing.T)     { rf.GiveUp() }
-func TestEndsTestersPanic(t *testing.T) { t.Log(rf.log[3]) }
-func TestEndsDeadlock(t *testing.T)     { rf.LockTwice() }
-func TestEndsTooLong(t *testing.T)      { new(Raft).Leak(); rf.Retry() }
+// onlyIfSlow lets a test pass without pauses.
+func onlyIfSlow(end func()) {
+	for i := 0; i < 50; i++ {
+		began := time.Now()
+		rf.Gap()
+		if rf.Send(); time.Since(began) > 100*time.Millisecond {
+			end()
+		}
+	}
+}
+func TestEndsUnsafe(t *testing.T)       { onlyIfSlow(func() { t.Fatal("term 3 has 2 (>1) leaders") }) }
+func TestEndsWrong(t *testing.T)        { onlyIfSlow(func() { t.Fatal("history is not linearizable") }) }
+func TestEndsOtherIndex(t *testing.T)   { onlyIfSlow(func() { t.Fatal("got index 3 but expected 2") }) }
+func TestEndsRuntimePanic(t *testing.T) { onlyIfSlow(func() { rf.Index() }) }
+func TestEndsOwnPanic(t *testing.T)     { onlyIfSlow(rf.GiveUp) }
+func TestEndsTestersPanic(t *testing.T) { onlyIfSlow(func() { t.Log(rf.log[3]) }) }
+func TestEndsDeadlock(t *testing.T)     { onlyIfSlow(rf.LockTwice) }
+func TestEndsTooLong(t *testing.T)      { onlyIfSlow(func() { new(Raft).Leak(); rf.Retry() }) }
+
+func TestAlways(t *testing.T) { t.Fatal("got index 3 but expected 2") }
+func TestQuickOnly(t *testing.T) {
+	isQuick := true
+	if onlyIfSlow(func() { isQuick = false }); isQuick {
+		t.Fatal("too many RPCs")
+	}
+}
 
 func TestRealDate(t *testing.T) { t.Fatal(time.Now().Unix()) }
 func TestRealCalls(t *testing.T) {
@@ -102,14 +120,31 @@ def test_only_the_labs_code_is_slow_and_lateness_is_inconclusive(package):
     tests = ["-k", "Late or Speed or TestersLock", "--seed", "1", "-n", "30"]
     done, runs = run(package, "gotest", *tests, "--harsh")
     late = dict.fromkeys(
-        ("TestLateLock", "TestLateChannel", "TestLateStart"), frozenset({None, "Inconclusive"})
+        ("TestLateLock", "TestLateChannel", "TestLateStart", "TestSpeed"), frozenset({None, "Inconclusive"})
     )
-    assert found(runs) == late | {"TestSpeed": {None}, "TestTestersLock": {None}}
+    assert found(runs) == late | {"TestTestersLock": {None}}
     assert done.returncode == 0
     excused = [each for each in runs if "failure" in each]
     assert f"150 runs, {len(excused)} inconclusive" in done.stdout
     assert f"  {excused[0]['id']}, seeds {excused[0]['seed']}, " in done.stdout
     assert "--real" not in done.stdout
+    assert "one(1) failed to reach agreement" in done.stdout
+
+    alone, _ = run(package, "gotest", excused[0]["id"], "--seed", str(excused[0]["seed"]), "--harsh")
+    assert alone.returncode == 3  # none of its runs has passed
+    assert "one(1) failed to reach agreement" in " ".join(alone.stdout.split())
+
+
+def test_a_seed_that_fails_without_pauses_fails(package):
+    _, runs = run(package, "gotest", "TestAlways", "TestQuickOnly", "--harsh", "-n", "6")
+    assert found(runs) == {"TestAlways": {"TestFailed"}, "TestQuickOnly": {"TestFailed"}}
+    assert run_raftkit("replay", cwd=package, timeout=300).returncode == 0
+
+
+def test_a_hunt_finds_what_only_slow_places_show_even_without_a_raft(package):
+    done, _ = run(package, "gotest", "TestEndsRuntimePanic", "TestEndsOwnPanic", "-n", "10", "--seed", "1")
+    (finding,) = json.loads((package / "report.json").read_text())["findings"]
+    assert (done.returncode, finding["test"], finding["slow_places"]) == (0, "TestEndsRuntimePanic", True)
 
 
 def test_plain_gotest_has_no_slow_places(package):
@@ -119,9 +154,9 @@ def test_plain_gotest_has_no_slow_places(package):
 
 
 def test_a_run_fails_only_for_what_slowness_cannot_excuse(package):
-    done, runs = run(package, "gotest", "-k", "Ends", "--harsh")
+    done, runs = run(package, "gotest", "-k", "Ends", "--harsh", "--seed", "1", "-n", "6")
     assert done.returncode == 1
-    assert found(runs) == {
+    assert found(each for each in runs if "failure" in each) == {
         "TestEndsUnsafe": {"TestFailed"},
         "TestEndsWrong": {"TestFailed"},
         "TestEndsRuntimePanic": {"Panic"},

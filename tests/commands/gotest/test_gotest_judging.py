@@ -3,8 +3,8 @@
 import pytest
 from go_reading import reader
 
+from raftkit.commands.gotest.complaints import is_wrong_at_any_pace, kind_meant
 from raftkit.commands.gotest.last_words import testers_last_words as last_words
-from raftkit.commands.gotest.tracing.complaints import kind_meant
 from raftkit.commands.gotest.tracing.judging import Judge
 from raftkit.explain.history import RunHistory
 from raftkit.explain.standstill import who_stood_still
@@ -116,6 +116,28 @@ def test_services_get_the_same_commands_in_order(events, strict, loose):
 )
 def test_a_complaint_means_one_of_our_checks(complaint, kind):
     assert kind_meant(Failure(kind="TestFailed", summary=complaint)) == kind
+
+
+@pytest.mark.parametrize(
+    ("complaint", "is_bug"),
+    [
+        ("2 committed but no majority", True),
+        ("2 servers applied 20 at index 2, which cannot have been committed", True),
+        ("only 1 of 3 servers applied index 2", False),
+        ("wrong value 5 committed for index 3; expected [4 5]", False),
+        ("too many RPCs (61) for 1 second of idleness", False),
+        ("3: two clients acquired lock 1", True),
+        ("Unreliable: Wrong number of puts: server 9 clnts &{5 3}", True),
+        ("Reliable: Wrong number of puts: server 4 clnts &{5 0}", True),
+        ("Reliable: Wrong number of puts: server 6 clnts &{5 1}", False),
+        ("Submit 4 in minority completed {1}", True),
+        ("Dec's in minority completed; Submit returns {}", False),
+        ("Operations completed too slowly 40ms/op > 33ms/op", False),
+        ("Shards wrong", True),
+    ],
+)
+def test_only_a_wrong_value_proves_a_bug_in_a_slow_run(complaint, is_bug):
+    assert is_wrong_at_any_pace(Failure(kind="TestFailed", summary=complaint)) is is_bug
 
 
 def test_only_a_testers_fatal_words_are_its_complaint(tmp_path):

@@ -3,7 +3,7 @@
 Many working Rafts break a rule now and then without any effect. So a rule counts only by the indexes of these calls.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from raftkit.commands.gotest.tracing.layout import title_of
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
@@ -26,6 +26,29 @@ def touched_index(written: WrittenTrace, operations: Sequence[ClerkOperation]) -
             ):
                 return start.index
     return None
+
+
+def missed_writes(
+    written: WrittenTrace, read: ClerkOperation, operations: Iterable[ClerkOperation]
+) -> list[ClerkOperation]:
+    """Return the Appends that a Get lacks, and whose indexes a service got wrongly."""
+    return [
+        each
+        for each in operations
+        if (read.called.kind, each.called.kind, each.called.key) == ("get", "append", read.called.key)
+        and each.called.value not in read.value_read
+        and any(_is_wrong_before(written, start.index, read) for start in each.starts)
+    ]
+
+
+def _is_wrong_before(written: WrittenTrace, index: int, read: ClerkOperation) -> bool:
+    """Whether the server that has answered a Get had got an index wrongly by then."""
+    objection, answer = written.wrong_indexes.get(index), read.last_answer
+    if (
+        objection is None or answer is None or read.history.group_of(0)
+    ):  # each group numbers its servers from 0
+        return False
+    return answer.target in objection.failure.servers and objection.at_ns <= answer.at_ns
 
 
 def unrelated_rule(written: WrittenTrace, history: RunHistory) -> tuple[str, ...]:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 
-from raftkit.commands.gotest.tracing.complaints import (
+from raftkit.commands.gotest.complaints import (
     OF_APPLIES,
     OF_SNAPSHOTS,
     UNKNOWN,
@@ -100,6 +100,35 @@ def explained_in_raft(
         learned=written.learned if written.objection else (),
     )
     return replace(result, failure=failure)
+
+
+def explained_rule(
+    result: Result,
+    written: WrittenTrace,
+    events: Sequence[Event],
+    recording_until: Callable[[int], Recording | None],
+    package: list[GoFile],
+    *,
+    has_service: bool,
+) -> Result:
+    """Return a result with the cause of the broken rule that has failed it, and write the servers' states."""
+    failure, objection = result.failure, written.objection
+    assert failure is not None
+    assert objection is not None
+    failure = replace(
+        failure,
+        where=failure.where and replace(failure.where, at_ns=objection.at_ns),
+        blame=Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken", is_final=True)
+        if has_service
+        else None,
+        learned=written.learned,
+    )
+    seen = [*events[: objection.line], TestEnded(objection.at_ns, "failed", result.reason)]
+    explained, states = explain(
+        replace(result, failure=failure), seen, recording_until(objection.line), go_package=package
+    )
+    write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
+    return replace(explained, reason=result.reason)
 
 
 def before_flood(result: Result, flood: Flood) -> Result | None:

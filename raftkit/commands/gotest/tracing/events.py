@@ -66,6 +66,8 @@ class TraceView:
         servers: In the order of their numbers in the trace. The clerks follow.
         has_service: Whether the Rafts are below a service of the lab's.
         is_loose: Whether services ignore old commands and snapshots, as the tester did until 2021.
+        is_complete: False for the schedules up to 4, whose traces must stay as they were recorded. They leave out what
+            a killed Raft has said, and the old snapshots that a loose service has installed.
         statement: Returns the text at a place in the test's source.
     """
 
@@ -73,6 +75,7 @@ class TraceView:
     clerks: int
     has_service: bool
     is_loose: bool
+    is_complete: bool
     names: NameTranslator
     statement: Callable[[str, int], str]
 
@@ -87,12 +90,15 @@ class SnapshotOffer:
 
 
 class EventWriter:
-    """Writes what some of a run's machines have done. What a server does after its crash is left out.
+    """Writes what some of a run's machines have done. Of a killed server, that is only what has reached another one.
 
     Attributes:
         parts: The recorder's records.
         incarnations: By the taps' number of a server, its number and its incarnation in the trace.
         offers: The snapshots that services have taken from applyCh. The trace lacks those that look ignored.
+        has_unshown_offer: Whether one of those may have been installed after all.
+        killed_line: The line at which a killed Raft first takes part again; see :meth:`_hear_killed`.
+        has_early_killed_raft: Whether that was before the tester's cleanup.
     """
 
     def __init__(self, layout: RunLayout, view: TraceView, trace: Trace) -> None:
@@ -110,6 +116,8 @@ class EventWriter:
         self.parts: list[RecordedPart] = []
         self.incarnations: dict[int, tuple[int, int]] = {}
         self.offers: list[SnapshotOffer] = []
+        self.has_unshown_offer = self.has_early_killed_raft = False
+        self.killed_line: int | None = None
 
     def write(self, run: Sequence[taps.Tap]) -> None:
         """Write the events of all taps."""
@@ -128,7 +136,7 @@ class EventWriter:
                 self._trace.emit(events.StepBegan(tap.at_ns, str(tap.line), tap.line, text))
             else:
                 self._last_line = 0
-                self._take(tap, self._layout.links.get(position, ""))
+                self._take(tap, position)
                 self._part = None
         self._links.settle()
 
@@ -140,14 +148,21 @@ class EventWriter:
         if self._part is not None:
             self._part.emitted_line = self._last_line
 
-    def _take(self, tap: taps.Tap, link: str) -> None:
+    def _take(self, tap: taps.Tap, position: int) -> None:
+        # Nearly all taps are of these kinds, and `match` is slow to tell them apart.
+        if isinstance(tap, taps.OfServer):
+            if life := self._lives.get(tap.server):
+                self._take_of_server(tap, life)
+        elif type(tap) is taps.Sent:
+            self._send(tap, self._layout.links[position])
+        elif type(tap) is taps.Delivered or type(tap) is taps.Replied or type(tap) is taps.Returned:
+            if call := self._calls.get(tap.call):
+                self._follow(tap, call)
+        else:
+            self._take_of_tester(tap, self._layout.links.get(position, ""))
+
+    def _take_of_tester(self, tap: taps.Tap, link: str) -> None:
         match tap:
-            case taps.Sent():
-                self._send(tap, link)
-            case taps.Delivered() | taps.Replied() | taps.Returned() if tap.call in self._calls:
-                self._follow(tap, self._calls[tap.call])
-            case taps.OfServer() if tap.server in self._lives:
-                self._take_of_server(tap, self._lives[tap.server])
             case taps.Making() if self._layout.instances[tap.server].name in self._numbers:
                 self._begin_life(tap)
             case taps.Paused():
@@ -190,6 +205,7 @@ class EventWriter:
         server = self._numbers[instance.name]
         for earlier in [life for life in self._lives.values() if life.server == server]:
             self._end_life(earlier)
+        self.has_early_killed_raft = self.killed_line is not None
         self._incarnations[server] += 1
         life = self._lives[tap.server] = _Life(server, self._incarnations[server], tap)
         self.incarnations[tap.server] = server, life.incarnation
@@ -208,11 +224,6 @@ class EventWriter:
     def _take_of_server(self, tap: taps.OfServer, life: _Life) -> None:
         server = life.server
         match tap:
-            case taps.Made():
-                sizes = life.making.state_bytes, life.making.snapshot_bytes
-                self._emit(events.ServerCreated, server, life.incarnation, *sizes)
-            case taps.Stopped():
-                self._end_life(life)
             case taps.SaveReturned():
                 self._emit(
                     events.Persisted,
@@ -220,6 +231,9 @@ class EventWriter:
                     tap.state_bytes,
                     tap.snapshot_bytes if tap.has_snapshot else None,
                 )
+            case taps.TookCommand() | taps.Snapshotting() | taps.TookSnapshot():
+                self._settle_offer(life, None)
+                self._take_of_service(tap, life)
             case taps.GetStateReturned():
                 self._emit(events.StateRead, server, tap.term, tap.leader)
             case taps.StartReturned() if (
@@ -231,9 +245,11 @@ class EventWriter:
                 self._print(life, tap.text)
             case taps.Installed():
                 self._settle_offer(life, tap.agrees)
-            case taps.Snapshotting() | taps.TookCommand() | taps.TookSnapshot():
-                self._settle_offer(life, None)
-                self._take_of_service(tap, life)
+            case taps.Made():
+                sizes = life.making.state_bytes, life.making.snapshot_bytes
+                self._emit(events.ServerCreated, server, life.incarnation, *sizes)
+            case taps.Stopped():
+                self._end_life(life)
 
     def _print(self, life: _Life, text: str) -> None:
         self._printed += len(text)
@@ -274,7 +290,10 @@ class EventWriter:
         if life.offer is None:
             return
         (tap, part), own_part, life.offer = life.offer, self._part, None
-        is_ignored = tap.index < life.last_applied and (agrees is None or self._view.is_loose)
+        is_confirmed = self._layout.asks_before_installing and self._view.is_complete
+        is_unknown = agrees is None or (self._view.is_loose and not is_confirmed)
+        is_ignored = tap.index < life.last_applied and is_unknown
+        self.has_unshown_offer |= is_ignored and bool(agrees)
         if agrees is not False and tap.index and not is_ignored:
             life.last_applied, life.restorable, self._part = tap.index, set(), part
             self._emit(events.SnapshotApplied, life.server, life.incarnation, tap.index, tap.term, tap.size)
@@ -284,22 +303,39 @@ class EventWriter:
 
     def _send(self, tap: taps.Sent, link: str) -> None:
         target = self._numbers.get(self._layout.targets.get(link, (0, "")))
+        is_of_raft = tap.server in self.incarnations and link in self._layout.instances[tap.server].links
         if life := self._lives.get(tap.server):
             source = life.server
         elif tap.server < 0 and (clerk := self._clerk_of(tap)) is not None:
             source = len(self._numbers) + clerk
+        elif (
+            tap.server in self.incarnations
+            and tap.call in self._layout.delivered
+            and self._hear_killed(is_of_raft)
+        ):
+            source = self.incarnations[tap.server][0]
         else:
             return
         if target is None:
             return
         method, args = tap.method.rpartition(".")[2], decode_for_display(bytes(tap.args))
-        if life and link in self._layout.instances[tap.server].links:
+        if is_of_raft:
             title, args = self._view.names.request(method, args)
         else:
             title = SERVICE_PREFIX + method
         ends = tap.call, source, target, title
         self._calls[tap.call] = _Call(ends, method, link, tap.server, self._links.is_cut(link))
         self._emit(events.RpcSent, *ends, len(tap.args), args)
+
+    def _hear_killed(self, is_of_raft: bool) -> bool:
+        """Note a message of a killed server that arrives. Return whether the trace shows it.
+
+        Kill only sets a flag, and a tester's cleanup cuts no link. So S0 may still grant a vote that elects S1. A
+        killed Raft need not keep any rule, and its saves are lost, so no oracle can judge what follows.
+        """
+        if is_of_raft and self.killed_line is None:
+            self.killed_line = self._trace.lines + 1
+        return self._view.is_complete
 
     def _clerk_of(self, tap: taps.Sent) -> int | None:
         """A clerk may send from a goroutine of its own. Then the arguments of a request show whose it is."""
@@ -314,9 +350,12 @@ class EventWriter:
             call.has_returned = True
             if call.caller < 0 or call.caller in self._lives:
                 self._return(call, tap.ok)
-        elif tap.server >= 0 and tap.server not in self._lives:
             return
-        elif isinstance(tap, taps.Delivered):
+        if tap.server >= 0 and tap.server not in self._lives:
+            is_of_raft = not call.ends[-1].startswith(SERVICE_PREFIX)
+            if not (tap.call in self._layout.answered and self._hear_killed(is_of_raft)):
+                return
+        if isinstance(tap, taps.Delivered):
             call.is_delivered = True
             self._emit(events.RpcDelivered, *call.ends, call.has_returned)
         else:
@@ -327,7 +366,7 @@ class EventWriter:
             self._emit(events.RpcReplied, *call.ends, len(tap.reply), reply)
 
     def _return(self, call: _Call, ok: bool) -> None:
-        if ok and call.is_replied:
+        if ok and (call.is_replied or self._view.is_complete):
             self._emit(events.RpcAnswered, *call.ends)
             return
         lost = "reply" if call.is_delivered else "request"

@@ -1,44 +1,45 @@
 """Repeats a test that has failed under ``--harsh`` with fewer pauses, to find the one that mattered."""
 
-from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
-from raftkit.commands.gotest.build import Package
-from raftkit.commands.gotest.go_test_output import read_output
-from raftkit.commands.gotest.harsh import judged_harshly
+from raftkit.commands.gotest.deciding_run import SeedRunner, with_taps
+from raftkit.commands.gotest.harsh import proves_bug
 from raftkit.commands.gotest.notes import Note
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.verdict import judge
 from raftkit.explain.needed_pause import with_needed_pause
-from raftkit.model import Failure, Result
+from raftkit.model import SECOND, Failure, Result
 from raftkit.model.evidence import Evidence
 from raftkit.model.slow_places import LastPause
+from raftkit.support.text import without_numbers
 
 MOST_EVENTS = 2_000_000
 """Of all repeats together. They have no taps, so this takes about 20 s of processor time."""
+MOST_CHECKED_EVENTS = 300_000
+"""The same for repeats that the oracles read."""
+LATER_NS = 2 * SECOND
+"""With other pauses, a rule may break so much later."""
 
 
-def with_pause(
-    result: Result, package: Package, program: GoTestProgram, should_stop: Callable[[], bool]
-) -> Result:
+def with_pause(result: Result, runner: SeedRunner) -> Result:
     """Return a traced failure with the pause that it needs."""
+    first = result.failure
+    assert first is not None
+    program, broken_ns = replace(runner.program, has_pauses=True), first.findings.rule_broken_ns
+    if broken_ns is not None:
+        program = replace(with_taps(program), stop_ns=broken_ns + LATER_NS)
 
     def repeat(last: LastPause) -> Failure | None:
-        with TemporaryDirectory(
-            prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
-        ) as scratch:
-            ended = replace(program, last_pause=last).run_test(
-                result.id, result.seed, Path(scratch), should_stop
-            )
-            output = read_output(ended.output, has_stacks=ended.has_stacks)
-        ending = judge(
-            result.id, ended, output, program.limits, package.root, package.folder, isolate=program.isolate
-        )
-        if ending is None:
+        with runner.starting(result.id, result.seed) as start:
+            run = start(replace(program, last_pause=last))
+            failure = run.failure if broken_ns is None else runner.check(run).broken_rule
+        if failure is None:
             return None
-        failure = judged_harshly(ending, output, package.root).failure
-        return replace(failure, evidence=Evidence(pause_site=ended.note(Note.LAST_PAUSE)))
+        is_same_complaint = first.variant and without_numbers(failure.variant) == without_numbers(
+            first.variant
+        )
+        if broken_ns is None and not (
+            is_same_complaint or proves_bug(failure, run.output, runner.package.root)
+        ):
+            return None
+        return replace(failure, evidence=Evidence(pause_site=run.ended.note(Note.LAST_PAUSE)))
 
-    return with_needed_pause(result, repeat, MOST_EVENTS)
+    return with_needed_pause(result, repeat, MOST_EVENTS if broken_ns is None else MOST_CHECKED_EVENTS)

@@ -1,6 +1,6 @@
-"""Gives the trace of one Raft group to the oracles of safety. Their findings change no verdict."""
+"""Gives the trace of one Raft group to the oracles of safety."""
 
-from collections.abc import Callable, Container
+from collections.abc import Container, Sequence
 from dataclasses import dataclass
 
 from raftkit.errors import RunFailed
@@ -8,7 +8,8 @@ from raftkit.model import USUAL_MODE, Failure, NotJudged, Quorum
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.suite import Test
-from raftkit.trace import Applied, Event, Restored, Trace
+from raftkit.trace import Applied, Event, Restored, ServerCrashed, SnapshotApplied, Trace
+from raftkit.trace.messages import SERVICE_PREFIX
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,20 +25,27 @@ class Judge:
     """Listens to a trace. The oracles of messages stop at their first objection, since they rest on each other.
 
     Args:
+        is_loose: Whether a service may go back to an old snapshot, if it then gets the same commands again.
         commands: Below a service, the ``repr`` of all that Start was given. Anything else on applyCh is a matter
             between Raft and its service, such as a snapshot of 2020, or a command whose map the service has changed.
 
     Attributes:
         wrong_apply: The first command or snapshot that a service must not get.
         wrong_indexes: All indexes that a service has missed, got again, or got with another command.
+        has_gap: Whether a service has passed over commands, rightly or not.
     """
 
     def __init__(
-        self, trace: Trace, servers: int, *, checks_order: bool, commands: Container[str] | None = None
+        self,
+        trace: Trace,
+        servers: int,
+        *,
+        checks_order: bool,
+        is_loose: bool = False,
+        commands: Container[str] | None = None,
     ) -> None:
         self._trace = trace
         self._judged = Trace()  # remarks of the oracles stay out of the run's trace
-        # With a clerk in the test, the oracles get only the messages of Raft.
         test = Test(
             id="",
             part="",
@@ -45,7 +53,7 @@ class Judge:
             suite="",
             line=0,
             servers=servers,
-            clerks=1,
+            clerks=0,
             judged_by="safety",
             steps=(),
         )
@@ -54,8 +62,13 @@ class Judge:
         self._wrong_message: Objection | None = None
         self.wrong_apply: Objection | None = None
         self.wrong_indexes: dict[int, Objection] = {}
+        self.has_gap = False
         self._commands = commands
         self._at_unknown_index: set[int] = set()
+        self._is_loose = is_loose
+        self._went_back: dict[int, Objection] = {}
+        self._applied_indexes: set[int] = set()
+        self._last_index: dict[int, int] = {}
         trace.subscribe(self._take_message)
         trace.subscribe(self._take_apply, *self._applies.reads)
 
@@ -70,21 +83,65 @@ class Judge:
         return None if self._oracles.has_unreadable_messages else self._wrong_message
 
     def _take_message(self, event: Event) -> None:
-        if not self._is_private(event):
-            self._wrong_message = self._wrong_message or self._ask(self._judged.announce, event)
+        if self._wrong_message or getattr(event, "method", "").startswith(SERVICE_PREFIX):
+            return
+        try:
+            if self._commands is None or not self._is_private(event):
+                self._judged.announce(event)
+        except RunFailed as error:
+            self._wrong_message = Objection(error.failure, self._trace.lines, event.at_ns)
 
     def _take_apply(self, event: Event) -> None:
-        if type(event) is Applied and self._is_private(event):
-            self._at_unknown_index.add(event.server)
-            return
-        if type(event) is Applied and event.server in self._at_unknown_index:
-            self._at_unknown_index.remove(event.server)
-            self._applies(Restored(event.at_ns, event.server, event.incarnation, event.index - 1))
-        if objection := self._ask(self._applies, event):
-            self.wrong_apply = self.wrong_apply or objection
-            self.wrong_indexes.setdefault(objection.failure.index or 0, objection)
-            if type(event) is Applied and objection.failure.variant != "again":  # go on from there
+        if type(event) is Applied:
+            self._take_command(event)
+        elif type(event) is ServerCrashed:
+            self._applies(event)
+            self._went_back.pop(event.server, None)
+            self._last_index.pop(event.server, None)
+            if self._is_loose:  # it need not apply its log again
                 self._at_unknown_index.add(event.server)
+        elif isinstance(event, SnapshotApplied | Restored):
+            self._take_snapshot(event)
+
+    def _take_snapshot(self, event: SnapshotApplied | Restored) -> None:
+        objection = self._check_apply(event)
+        self._last_index[event.server] = event.index
+        if objection is None:
+            self._went_back.pop(event.server, None)
+        elif self._is_loose:
+            self._went_back[event.server] = objection
+            self._continue_after(event, event.index)
+        else:
+            self._object(objection)
+
+    def _take_command(self, event: Applied) -> None:
+        server, went_back = event.server, self._went_back.pop(event.server, None)
+        if self._is_private(event):
+            self._at_unknown_index.add(server)
+            return
+        last = self._last_index.get(server, 0)
+        has_gap = event.index > last + 1
+        missed = [each for each in self._applied_indexes if last < each < event.index] if has_gap else []
+        self.has_gap |= bool(missed)
+        # Below a service, a Raft may keep the empty entries of new leaders to itself.
+        skips_own_entries = has_gap and not missed and self._commands is not None
+        if server in self._at_unknown_index or skips_own_entries:
+            self._at_unknown_index.discard(server)
+            self._continue_after(event, event.index - 1)
+        self._applied_indexes.add(event.index)
+        self._last_index[server] = max(last, event.index)
+        if objection := self._check_apply(event):
+            self._object(went_back if went_back and missed else objection, missed)
+            if objection.failure.variant != "again":  # go on from there
+                self._at_unknown_index.add(server)
+
+    def _continue_after(self, event: Applied | SnapshotApplied | Restored, index: int) -> None:
+        self._applies(Restored(event.at_ns, event.server, event.incarnation, index))
+
+    def _object(self, objection: Objection, missed: Sequence[int] = ()) -> None:
+        self.wrong_apply = self.wrong_apply or objection
+        for index in (objection.failure.index or 0, *missed):
+            self.wrong_indexes.setdefault(index, objection)
 
     def _is_private(self, event: Event) -> bool:
         return (
@@ -93,9 +150,9 @@ class Judge:
             and repr(event.command) not in self._commands
         )
 
-    def _ask(self, check: Callable[[Event], None], event: Event) -> Objection | None:
+    def _check_apply(self, event: Event) -> Objection | None:
         try:
-            check(event)
+            self._applies(event)
         except RunFailed as error:
             return Objection(error.failure, self._trace.lines, event.at_ns)
         return None

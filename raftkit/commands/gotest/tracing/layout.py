@@ -29,6 +29,9 @@ class RunLayout:
         targets: By the name of an end, the server that it leads to.
         links: By the position of a tap that uses an end, the name of that end.
         has_own_messages: Whether a service has received what is neither a command nor a snapshot.
+        has_snapshot_messages: Whether a service has received a snapshot in the way that is usual since 2021.
+        delivered: The calls that have reached a handler.
+        answered: The calls that have returned true.
         asks_before_installing: Whether a service calls CondInstallSnapshot.
     """
 
@@ -38,6 +41,8 @@ class RunLayout:
         self.links: dict[int, str] = {}
         self._ends: dict[int, str] = {}  # by address, which a later end may have again
         self._served: list[Name] = []
+        self.delivered = {tap.call for tap in run if type(tap) is taps.Delivered}
+        self.answered = {tap.call for tap in run if type(tap) is taps.Returned and tap.ok}
         for position, tap in enumerate(run):
             if type(tap) is taps.Sent:
                 self.links[position] = self._ends.get(tap.end, "")
@@ -56,6 +61,7 @@ class RunLayout:
         self.clerks = max((tap.clerk + 1 for tap in run if type(tap) is taps.Called), default=0)
         kinds = set(map(type, run))
         self.has_own_messages = taps.TookOther in kinds
+        self.has_snapshot_messages = taps.TookSnapshot in kinds
         self.asks_before_installing = taps.Installed in kinds
 
     @property

@@ -4,8 +4,9 @@ import threading
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.errors import RaftkitError
+from raftkit.runner.go_lab import declared_names
 from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned, names_of
+from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned
 from raftkit.trace.layouts import MethodLayouts
 from raftkit.worlds.go import built_edition
 
@@ -14,16 +15,19 @@ class LabNames:
     """Learns at the first message with unknown names, because that needs another build. Threads may share it."""
 
     def __init__(self, request: RunRequest) -> None:
-        self._request = request
         self._lessons = Lessons(
             request, snapshots=built_edition(request.location, isolate=request.mode.isolate).has_snapshots
         )
+        self._declared = declared_names(request.location)
         self._lock = threading.Lock()
         self._can_learn = True
 
     def translator(self) -> NameTranslator:
         """Return what translates the messages of one trace."""
-        return names_of(self._request, self._layouts)
+        names = NameTranslator(self._layouts)
+        if self._declared:
+            names.tell(*self._declared)
+        return names
 
     def _layouts(self, method: str) -> MethodLayouts | None:
         with self._lock:

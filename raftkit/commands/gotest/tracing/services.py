@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from raftkit.commands.gotest.complaints import OWN_CHECK, service_kind_meant
 from raftkit.commands.gotest.traceable import early_stops
 from raftkit.commands.gotest.tracing.answers import wrong_history
-from raftkit.commands.gotest.tracing.broken_rules import touched_index, unrelated_rule
+from raftkit.commands.gotest.tracing.broken_rules import missed_writes, touched_index, unrelated_rule
 from raftkit.commands.gotest.tracing.causes import CRASHES
-from raftkit.commands.gotest.tracing.complaints import OWN_CHECK, service_kind_meant
 from raftkit.commands.gotest.tracing.stacks import FinalStacks, source_at
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import from_trace
@@ -99,8 +99,8 @@ def _first_blame(written: WrittenTrace, *, has_raft: bool) -> Blame:
         return Blame(Layer.SERVICE, Basis.RULE, "this test has no Raft", is_final=True)
     if written.objection:
         text = "Raft broke a rule, but nothing links that to this failure"
-    elif written.not_judged:
-        text = "raftkit saw no broken rule of Raft, but cannot read all its messages"
+    elif written.blind_spot:
+        text = f"not all rules of Raft were checked: {written.blind_spot}"
     else:
         text = "raftkit saw no broken rule of Raft in this run"
     return Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)
@@ -112,7 +112,8 @@ def _with_proved_blame(
     """Add the blame that the failed calls prove, if any."""
     shown = [operations[number] for number in failure.findings.operations]
     if shown and shown[0].returned:
-        _, shown = wrong_answer(shown[0], shown, list(operations.values()))
+        missed = missed_writes(written, shown[0], operations.values())
+        shown = [*wrong_answer(shown[0], shown, list(operations.values()))[1], *missed]
     if (index := touched_index(written, shown)) is not None:
         text = f"Raft broke a rule at index {index}, which this call depends on"
         return replace(failure, index=index, blame=Blame(Layer.RAFT, Basis.RULE, text, is_final=True))

@@ -7,14 +7,15 @@ from math import inf
 from pathlib import Path
 
 from raftkit.cluster.network import NameTranslator
+from raftkit.commands.gotest.complaints import kind_meant
+from raftkit.commands.gotest.timing import HUNT_SCHEDULE
 from raftkit.commands.gotest.tracing import taps
-from raftkit.commands.gotest.tracing.complaints import kind_meant
 from raftkit.commands.gotest.tracing.events import EventWriter, SnapshotOffer, TraceView
 from raftkit.commands.gotest.tracing.judging import Judge, Objection
 from raftkit.commands.gotest.tracing.layout import Group, Instance, RunLayout, title_of
 from raftkit.model import NotJudged, Result
 from raftkit.runner.side_runs.recording_parts import RecordedPart
-from raftkit.trace import SCHEMA_VERSION, TestBegan, TestEnded, Trace
+from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,6 +42,7 @@ class WrittenTrace:
         group: Its only group; or of several, the one whose Raft has crashed or broken a rule.
         last_server: Whose goroutine has ended the test, if that is one of its servers.
         objection: The first broken rule. It may be ``wrong_apply``.
+        blind_spot: Why a rule may be broken although no oracle objects; mostly empty.
     """
 
     group: Group | None
@@ -51,6 +53,7 @@ class WrittenTrace:
     wrong_apply: Objection | None
     wrong_indexes: dict[int, Objection]
     not_judged: tuple[NotJudged, ...]
+    blind_spot: str
     parts: list[RecordedPart]
     incarnations: dict[int, tuple[int, int]]
     offers: list[SnapshotOffer]
@@ -94,14 +97,7 @@ class TappedRun:
         whole = self._write(file, None, is_alone=False)
         if has_crashed and (last := self._last_instance):
             return replace(whole, group=last.group)
-        worst = min(
-            (self._write(None, group, is_alone=True) for group in groups),
-            key=lambda each: (
-                not each.wrong_apply,
-                each.objection.at_ns if each.objection else inf,
-                not each.not_judged,
-            ),
-        )
+        worst = self.judge_groups()
         group = worst.group if worst.objection else None
         return replace(
             whole,
@@ -110,27 +106,64 @@ class TappedRun:
             wrong_apply=worst.wrong_apply,
             wrong_indexes=worst.wrong_indexes,
             not_judged=worst.not_judged,
+            blind_spot=worst.blind_spot,
         )
+
+    def judge_groups(self) -> WrittenTrace:
+        """Judge each group alone, without writing a file, and return the worst."""
+        return min(
+            (self._write(None, group, is_alone=True) for group in self.layout.groups),
+            key=lambda each: (
+                not each.wrong_apply,
+                each.objection.at_ns if each.objection else inf,
+                not each.not_judged,
+                not each.blind_spot,
+            ),
+        )
+
+    def events(self) -> list[Event]:
+        """Return the events of all machines, unjudged."""
+        events: list[Event] = []
+        self._write(None, None, is_alone=False, listener=events.append)
+        return events
 
     def write_group(self, file: Path, group: Group) -> WrittenTrace:
         """Write the trace of one group. It has the clerks only if they have no other servers."""
         return self._write(file, group, is_alone=len(group) < len(self.layout.servers))
 
-    def _write(self, file: Path | None, group: Group | None, *, is_alone: bool) -> WrittenTrace:
+    def _write(
+        self,
+        file: Path | None,
+        group: Group | None,
+        *,
+        is_alone: bool,
+        listener: Callable[[Event], None] | None = None,
+    ) -> WrittenTrace:
         setting, layout, result = self._setting, self.layout, self._setting.result
         view = TraceView(
             servers=group or layout.servers,
             clerks=0 if is_alone else layout.clerks,
             has_service=setting.has_service,
             is_loose=setting.is_loose,
+            is_complete=setting.schedule >= HUNT_SCHEDULE,
             names=setting.names(),
             statement=setting.statement,
         )
-        trace, size = Trace(file), len(view.servers)
-        # Old testers, and services with messages of their own, let a server skip indexes. A complaint overrules that.
-        is_blamed = result.failure is not None and kind_meant(result.failure) == "AppliedOutOfOrder"
-        checks_order = is_blamed or not (setting.is_loose or layout.has_own_messages)
-        judge = Judge(trace, size, checks_order=checks_order, commands=self._commands) if group else None
+        trace, size = Trace(file) if file else UnwrittenTrace(), len(view.servers)
+        if listener:
+            trace.subscribe(listener)
+        # A complaint about the order shows that this tester minds it.
+        is_blamed = (
+            result.failure is not None
+            and result.failure.findings.rule_broken_ns is None
+            and kind_meant(result.failure) == "AppliedOutOfOrder"
+        )
+        checks_order, is_loose = is_blamed or self._shows_order(view), view.is_loose and not is_blamed
+        judge = (
+            Judge(trace, size, checks_order=checks_order, is_loose=is_loose, commands=self._commands)
+            if group
+            else None
+        )
         writer = EventWriter(layout, view, trace)
         try:
             trace.emit(self._began(view, has_groups=group is None or is_alone))
@@ -140,7 +173,10 @@ class TappedRun:
         finally:
             trace.close()
         last = self._last_instance
-        objections = filter(None, (judge.wrong_message, judge.wrong_apply) if judge else ())
+        wrong_message = judge.wrong_message if judge else None
+        if wrong_message and wrong_message.line >= (writer.killed_line or inf):
+            wrong_message = None
+        objections = filter(None, (wrong_message, judge.wrong_apply if judge else None))
         return WrittenTrace(
             group=group,
             servers=size,
@@ -150,12 +186,35 @@ class TappedRun:
             wrong_apply=judge.wrong_apply if judge else None,
             wrong_indexes=judge.wrong_indexes if judge else {},
             not_judged=judge.not_judged if judge else (),
+            blind_spot=self._blind_spot(judge, writer, checks_order=checks_order) if judge else "",
             parts=writer.parts,
             incarnations=writer.incarnations,
             offers=writer.offers,
             last_server=view.servers.index(last.name) if last and last.name in view.servers else None,
             learned=view.names.learned_meanings,
         )
+
+    @cached_property
+    def _has_snapshots(self) -> bool:
+        return any(type(tap) is taps.SaveReturned and tap.snapshot_bytes for tap in self._run)
+
+    def _shows_order(self, view: TraceView) -> bool:
+        """Whether the trace has each step of a service. Until 2020, every lab had its own way to pass a snapshot."""
+        if self.layout.has_own_messages:
+            return False
+        shows_snapshots = self.layout.has_snapshot_messages or not self._has_snapshots
+        return not view.is_loose or (view.is_complete and shows_snapshots)
+
+    def _blind_spot(self, judge: Judge, writer: EventWriter, *, checks_order: bool) -> str:
+        if judge.not_judged:
+            return "raftkit cannot read all messages of this Raft"
+        if writer.has_early_killed_raft:
+            return "a killed Raft was still connected"
+        if writer.has_unshown_offer:
+            return "a service got an old snapshot, and may have installed it"
+        if judge.has_gap and not checks_order:
+            return "a service skipped indexes, perhaps by a snapshot that raftkit cannot see"
+        return ""
 
     def _began(self, view: TraceView, *, has_groups: bool) -> TestBegan:
         result, kinds = self._setting.result, set(map(type, self._run))

@@ -16,30 +16,29 @@ from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
 
 from raftkit.commands.gotest.build import Package, build_tests
+from raftkit.commands.gotest.deciding_run import SeedRunner
 from raftkit.commands.gotest.go_test_output import read_output, readable_output, without_dump
-from raftkit.commands.gotest.labs import is_service, raft_beside
+from raftkit.commands.gotest.labs import is_service
 from raftkit.commands.gotest.nil_raft import NIL_RAFT
-from raftkit.commands.gotest.notes import SHARED_FILE, Note
+from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
-from raftkit.commands.gotest.traceable import early_stops
-from raftkit.commands.gotest.tracing import taps
-from raftkit.commands.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft
+from raftkit.commands.gotest.traceable import early_stops, is_broken_rule
+from raftkit.commands.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft, explained_rule
 from raftkit.commands.gotest.tracing.fewer_pauses import with_pause
 from raftkit.commands.gotest.tracing.layout import Group, title_of
-from raftkit.commands.gotest.tracing.names import LabNames
 from raftkit.commands.gotest.tracing.services import explained_in_service, shows_hang, with_raft_blamed
 from raftkit.commands.gotest.tracing.stacks import final_stacks
-from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
-from raftkit.contract import Location, has_make
+from raftkit.commands.gotest.tracing.tap_reader import NoTrace, TapReader
+from raftkit.commands.gotest.tracing.tapped_run import TappedRun, WrittenTrace
+from raftkit.contract import Location
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
-from raftkit.errors import ContractError, MachineFault, RaftkitError
+from raftkit.errors import ContractError, MachineFault
 from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.records import Recording, Turn
 from raftkit.explain.watched.service import with_service_fields
 from raftkit.model import SHOWN_UP_TO, Failure, FailureLocation, Layer, Limits, Result, RunMode, seconds
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
 from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.explaining_limits import (
@@ -51,16 +50,19 @@ from raftkit.support.explaining_limits import (
 from raftkit.support.paths import states_file
 from raftkit.support.text import shorten
 from raftkit.trace import Event, TestBegan, read_trace
-from raftkit.worlds.go import Replacements, Survey, built_edition, go_reader, own_goroutines, put_taps
+from raftkit.worlds.go import (
+    NO_SERVERS,
+    Replacements,
+    Survey,
+    go_reader,
+    own_goroutines,
+    put_taps,
+)
 from raftkit.worlds.messages import SourceLoaded
 
 COMPARED_BYTES = 1 << 26
 LONGEST_STATEMENT = 100
 _PLACE = re.compile(r"(\.go:\d+)")
-
-
-class NoTrace(RaftkitError):
-    """A failure cannot be traced. The message says why."""
 
 
 @dataclass(frozen=True)
@@ -136,8 +138,8 @@ class Tracer:
             first_outline = first_outline or saved_outline(folder)
             search = partial(self._explain, result, first_outline, folder / TRACE_FILE, should_stop)
             traced = search() if self._recorded else within_limits(search, self._limits)
-            if self._mode.harsh and traced.verdict.is_failure:
-                return with_pause(traced, self._package, self._program, should_stop)
+            if traced.slow_ns and traced.verdict.is_failure:
+                return with_pause(traced, SeedRunner(self._package, self._program, self._mode, should_stop))
             return traced
         except PastLimits:
             why = f"explaining it needs more than {limits_text(self._limits)}"
@@ -165,12 +167,35 @@ class Tracer:
         self, result: Result, first_outline: str, file: Path, should_stop: Callable[[], bool]
     ) -> Result:
         repeat = partial(self._repeat, result, first_outline, should_stop)
+        if is_broken_rule(result):
+            return self._explain_rule(result, file, repeat)
         if flood := result.failure and result.failure.findings.flood:
             beginning = self._whole_run(result, file, repeat, [flood.began_ns])
             if explained := before_flood(self._explained_by(beginning, result, file, repeat), flood):
                 return explained
         run = self._whole_run(result, file, repeat, [*early_stops(result), None])
         return self._explained_by(run, result, file, repeat)
+
+    def _explain_rule(self, result: Result, file: Path, repeat: _Repeat) -> Result:
+        """Trace a run up to its broken rule; or to its end, if only later events show how to read that step."""
+        assert result.failure is not None
+        for stop_ns in (*early_stops(result), None):
+            run = self._whole_run(result, file, repeat, [stop_ns])
+            group, objection = run.written.group, run.written.objection
+            if group and objection and objection.at_ns == result.failure.findings.rule_broken_ns:
+                break
+        else:
+            raise NoTrace("a second run of its seed did not break the same rule")
+        if self._reader.has_service or len(run.tapped.layout.groups) > 1:
+            run = _group_run(run, group, file, repeat)
+        return explained_rule(
+            self._with_trace(result, run, file),
+            run.written,
+            run.events,
+            partial(self._recording, run.written),
+            self._files(self._raft),
+            has_service=self._reader.has_service,
+        )
 
     def _explained_by(self, run: _SecondRun, result: Result, file: Path, repeat: _Repeat) -> Result:
         has_service = is_service(self._package)
@@ -180,7 +205,8 @@ class Tracer:
             else None
         )
         is_in_raft = not has_service or bool(above and above.blame and above.blame.layer is Layer.RAFT)
-        group = run.written.group if is_in_raft else None
+        was_whole = self._recorded is not None and len(self._recorded.groups) > 1
+        group = run.written.group if is_in_raft and not was_whole else None
         if group and (has_service or len(run.tapped.layout.groups) > 1):
             run = _group_run(run, group, file, repeat)
         if self._recorded and self._recorded.groups and not group:
@@ -207,12 +233,19 @@ class Tracer:
     def _whole_run(self, result: Result, file: Path, repeat: _Repeat, stops: list[int | None]) -> _SecondRun:
         """Trace all machines, up to the first of these times at which a hang shows, or else up to the last."""
         # A service's tests are long, and most of its failures need no line of Raft.
-        watched = "" if is_service(self._package) else "all"
+        watched = "all"
+        if self._reader.has_service:
+            watched = NO_SERVERS if is_broken_rule(result) else ""
         for stop_ns in stops:
             tapped, stack = repeat(watched, stop_ns)
             written = tapped.write(file, has_crashed=self._is_in_raft(stack))
             run = _SecondRun(tapped, stack, written, list(read_trace(file)), stop_ns)
-            if stop_ns is None or run.end_ns < stop_ns or shows_hang(result, run.history):
+            if (
+                stop_ns is None
+                or stop_ns == stops[-1]
+                or run.end_ns < stop_ns
+                or shows_hang(result, run.history)
+            ):
                 break
         return run
 
@@ -264,7 +297,7 @@ class Tracer:
         stop_ns: int | None,
     ) -> tuple[TappedRun, str]:
         """Make a tapped run; return it, and the stack of its crash. If no Raft is watched, the service is."""
-        program = replace(self._program, watched=watched, stop_ns=stop_ns)
+        program = replace(self._program, watched=watched, stop_ns=stop_ns, has_pauses=bool(result.slow_ns))
         if not watched:
             with suppress(NoTrace):  # a trace without the service's fields is better than none
                 return self._run(
@@ -283,22 +316,9 @@ class Tracer:
                 raise NoTrace(
                     f"a second run of its seed, in which raftkit records the messages, {difference}"
                 )
-            run = taps.read_taps(Path(scratch, SHARED_FILE))
+            tapped = self._reader.read(ended, result, self._statement)
             has_crashed = result.failure is not None and result.failure.kind in CRASHES
             dump = read_output(ended.output).dump if has_crashed else ""
-        if not run or type(run[-1]) is not taps.Ended:
-            raise NoTrace("the run is too long for a trace")
-        setting = Setting(
-            result=result,
-            schedule=self._mode.schedule,
-            has_service=is_service(self._package),
-            is_loose=built_edition(self._raft, isolate=self._mode.isolate).allows_loose_applies,
-            names=self._names.translator,
-            statement=self._statement,
-        )
-        tapped = TappedRun(run, setting)
-        if not tapped.layout.servers:
-            raise NoTrace("raftkit saw no server start, neither through Make nor through labrpc")
         return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
 
     def _build(self, layer: Layer) -> Path:
@@ -324,23 +344,15 @@ class Tracer:
         return tapped
 
     @cached_property
+    def _reader(self) -> TapReader:
+        return TapReader(self._package, self._mode, self._program.limits)
+
+    @property
     def _raft(self) -> Location:
-        raft = raft_beside(self._package)
-        if raft is None or not has_make(raft.path.parent):
-            raise NoTrace("its module has no Raft with a function Make")
-        return raft
+        return self._reader.raft
 
     def _files(self, raft: Location) -> list[GoFile]:
         return go_reader(self._package.root, isolate=self._mode.isolate).package(raft.path.parent)
-
-    @cached_property
-    def _names(self) -> LabNames:
-        mode, limits = RunMode(isolate=self._mode.isolate), self._program.limits
-        return LabNames(
-            RunRequest(
-                suite="", test="", implementation=str(self._raft.path), seed=0, limits=limits, mode=mode
-            )
-        )
 
     def _statement(self, file: str, line: int) -> str:
         if file not in self._lines:
@@ -419,7 +431,8 @@ def _difference(first: Result, first_outline: str, second: ProcessResult, *, is_
         return f"was stopped at a limit ({second.strike})"
     if is_cut:  # then the stuck calls are compared, which must begin at the same nanoseconds
         return "" if second.note(Note.END) == "TIMEOUT" else "ended at another time"
-    if second.lab_ns != first.lab_ns or second.note(Note.END).startswith("PASS") != (first.failure is None):
+    is_same_verdict = second.note(Note.END).startswith("PASS") == (first.failure is None)
+    if second.lab_ns != first.lab_ns or not (is_same_verdict or is_broken_rule(first)):
         return "ended at another time"
     is_same = first_outline == outline(readable_output(second.output, COMPARED_BYTES))
     return "" if is_same else "printed other lines"

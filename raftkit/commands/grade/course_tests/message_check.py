@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 import msgspec
 
 from raftkit.commands.gotest.build import build_tests
-from raftkit.commands.gotest.labs import raft_beside
+from raftkit.commands.gotest.labs import WITHOUT_RAFT, raft_beside
 from raftkit.commands.gotest.notes import SHARED_FILE
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.select import part_of
@@ -26,7 +26,6 @@ from raftkit.runs.batch.task import RunTask
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.worlds.go import Replacements, Survey, put_taps
 
-WITHOUT_RAFT = ("kvsrv", "lock")
 TESTS_OF_A_PART = 2
 """The second is repeated only if no follower has applied a command in the first."""
 QUICK_SECONDS = 0.2

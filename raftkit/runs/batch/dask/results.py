@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from raftkit.model import Result
+from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder
 from raftkit.runs.batch.failure_signature import FailureSignature
@@ -38,6 +39,7 @@ class EncodedOutcome(OutcomeNotes, frozen=True, kw_only=True):
     result: bytes | None = None
     broke: bytes | None = None
     printed: str = ""
+    checks: tuple[CheckedRun, ...] = ()
     files: dict[str, bytes] = msgspec.field(default_factory=dict)
 
 
@@ -68,6 +70,7 @@ def encode_outcome(
         broke=folder.client_json(msgspec.json.encode(outcome.broke)) if outcome.broke else None,
         files={name: zlib.compress(data, 1) for name, data in files.items()},
         printed=outcome.printed,
+        checks=outcome.checks,
         **notes,
     )
 
@@ -92,6 +95,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
             result=None if encoded.result is None else _receive_run(task, encoded.result, encoded.files),
             broke=_decoded(msgspec.json, encoded.broke, FailureSignature) if encoded.broke else None,
             printed=encoded.printed,
+            checks=encoded.checks,
             **encoded.notes(),
         )
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from dask_cluster import MARK
-from packages import gotest, make_package, needs_go
+from packages import LAB, gotest, make_package, needs_go
 from raftkit_command import without_first_build
 from stress_fakes import start
 from waiting import wait_for
@@ -77,6 +77,17 @@ def test_each_ending_is_the_same_as_here(cluster, lab, tmp_path, mode):
         assert (done.returncode, without_first_build(done.stderr)) == (1, ""), done.stdout
     assert results(tmp_path / "far") == results(tmp_path / "here")
     assert ("DataRace" in done.stdout) is (mode == "--race")
+
+
+def test_a_hunt_has_the_same_findings_as_here(cluster, tmp_path):
+    folder = shutil.copytree(LAB, tmp_path / "lab")
+    file = folder / "src/raft/replication.go"
+    file.write_text(file.read_text().replace("rf.isMajority(count)", "count >= 2"))
+    for name, where in (("here", ["-j", "1"]), ("far", ["--dask", cluster.address])):
+        gotest(folder, "TestUnreliableAgree2C", "--seeds", "1..10", *where, *into(tmp_path / name))
+    here, far = (json.loads((tmp_path / f"{name}.json").read_text()) for name in ("here", "far"))
+    assert here["findings"]
+    assert (far["findings"], far["checked"]) == (here["findings"], here["checked"])
 
 
 def test_a_killed_worker_loses_no_result(cluster, lab, tmp_path):

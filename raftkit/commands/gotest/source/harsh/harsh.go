@@ -21,7 +21,8 @@ var harsh struct {
 }
 
 func init() {
-	if isMeasuring {
+	// One program serves the runs with pauses and those without, so a run without must draw no random number here.
+	if os.Getenv("RAFTKIT_PAUSES") == "" || isMeasuring && !slowsEveryTest {
 		return
 	}
 	slow.seed, runtime.RaftkitOnPlace = chance.Uint64(), atPlace

@@ -1,0 +1,102 @@
+"""What a hunt says of its checked runs and its findings."""
+
+from collections.abc import Sequence
+from typing import Any
+
+import msgspec
+
+from raftkit.report.advised_commands import more_text
+from raftkit.report.folding import wrap_words
+from raftkit.report.last_screen import ROWS, count_rows, shrunk
+from raftkit.report.short_failure import WHOLE, Detail, headline, short_place, short_report
+from raftkit.runs.batch.findings import Findings, HuntFinding
+from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
+
+LABEL = "finding: "
+LONGEST_HEADLINE = 100
+
+
+def finding_sentence(finding: HuntFinding) -> str:
+    """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
+    failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
+    if failure.findings.rule_broken_ns is None and not (failure.code and failure.code.headline):
+        what = f"a further run failed: {what}"
+    when = "with slow places, " if finding.has_pauses else ""
+    place = short_place(failure)
+    return f"The course's test passed, but {when}{what}{f' ({place})' if place else ''}."
+
+
+def finding_head(finding: HuntFinding, width: int, runs: int = 0) -> list[str]:
+    """Return the sentence, and in how many of all checked ``runs`` it has happened."""
+    rate = (
+        f"This happened in {format_count(finding.count)} of {pluralize(runs, 'checked run')}." if runs else ""
+    )
+    return wrap_words(
+        f"{finding_sentence(finding)} {rate}".rstrip(), width, initial_indent=LABEL, subsequent_indent="  "
+    )
+
+
+def finding_report(finding: HuntFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
+    """Return all that a summary says of a finding."""
+    more = more_text(finding.record)
+    return [
+        *finding_head(finding, width, runs),
+        *short_report(finding.record, width, detail),
+        *([f"  more    {more}"] if more else []),
+    ]
+
+
+def closing_findings(found: Sequence[HuntFinding], runs: int, below: Sequence[str], width: int) -> list[str]:
+    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``."""
+    first, *others = found
+    above = [line for each in reversed(others) for line in (*finding_report(each, runs, width), "")]
+
+    def last(detail: Detail, listed: int) -> list[str]:
+        names = [
+            f"also found, above: {short_place(each.record.failure)} {headline(each.record)}"
+            for each in others
+        ]
+        return [
+            *finding_report(first, runs, width, detail),
+            *(shorten(name, width) for name in names[:listed]),
+        ]
+
+    return [*above, *shrunk(last, width, ROWS - count_rows(below, width))]
+
+
+def checked_lines(findings: Findings) -> list[str]:
+    """Say what a hunt without findings has checked."""
+    if not findings.runs:
+        return []
+    if not findings.has_oracles:
+        return [f"no finding in {pluralize(findings.runs, 'further run')} with slow places"]
+    slow = f", {format_count(findings.slow_runs)} of them with slow places" if findings.slow_runs else ""
+    lines = [f"no finding in {pluralize(findings.runs, 'checked run')}{slow}"]
+    if findings.blind_runs:
+        runs = pluralize(findings.blind_runs, "run")
+        lines.append(f"not all rules of Raft were checked in {runs}: {sanitize_line(findings.blind_spot)}")
+    return lines
+
+
+def findings_json(findings: Findings, found: Sequence[HuntFinding]) -> dict[str, Any]:
+    """Return the fields of a JSON report."""
+    return {
+        "checked": {
+            "runs": findings.runs,
+            "with_slow_places": findings.slow_runs,
+            "in_part": findings.blind_runs,
+        },
+        "findings": [
+            {
+                "summary": finding_sentence(each),
+                "count": each.count,
+                "test": each.record.result.id,
+                "seed": each.record.result.seed,
+                "slow_places": each.has_pauses,
+                "repeat": each.record.repeat,
+                "folder": each.record.folder,
+                "failure": msgspec.to_builtins(each.record.failure),
+            }
+            for each in found
+        ],
+    }

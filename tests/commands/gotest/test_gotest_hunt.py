@@ -1,0 +1,170 @@
+"""A hunt checks some of the runs that pass, and reports what it finds without changing the verdict."""
+
+import json
+import shlex
+import shutil
+
+import pytest
+from packages import LAB, needs_go
+from raftkit_command import run_raftkit
+
+from raftkit.commands.gotest.hunt import checked_modes, is_hunt
+from raftkit.model import Clock, Limits, OracleSet, RunMode
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec
+
+HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
+
+
+def in_go(test):
+    return needs_go(pytest.mark.slow(test))
+
+
+@pytest.mark.parametrize(
+    ("seeds", "mode", "hunts"),
+    [
+        (9, RunMode(), False),
+        (10, RunMode(), True),
+        (None, RunMode(), True),
+        (10, RunMode(oracles=OracleSet.LAB), False),
+        (10, RunMode(checks_rules=True), False),
+        (10, RunMode(clock=Clock.REAL), False),
+    ],
+)
+def test_ten_seeds_make_a_hunt(seeds, mode, hunts):
+    assert (
+        is_hunt(BatchSpec(versions=(), tests=(), seeds=Seeds(count=seeds), limits=Limits(), mode=mode))
+        is hunts
+    )
+
+
+@pytest.mark.parametrize(
+    ("mode", "plain", "slow"),
+    [
+        (RunMode(), 13, 25),
+        (RunMode(calm=True), 13, 0),
+        (RunMode(schedule=4), 13, 0),
+        (RunMode(harsh=True), 0, 27),
+    ],
+)
+def test_a_long_hunt_checks_a_small_share(mode, plain, slow):
+    pauses = [each.harsh for place in range(1000) for each in checked_modes(mode, place)]
+    assert (pauses.count(False), pauses.count(True)) == (plain, slow)
+
+
+def changed_lab(folder, name, old, new):
+    file = shutil.copytree(LAB, folder / "lab") / "src/raft" / name
+    assert old in file.read_text()
+    file.write_text(file.read_text().replace(old, new))
+    return folder / "lab"
+
+
+def gotest(folder, *arguments, jobs=1):
+    done = run_raftkit(
+        "gotest", *arguments, "-j", str(jobs), "--json", "report.json", cwd=folder, timeout=600
+    )
+    assert (folder / "report.json").is_file(), done.stdout + done.stderr
+    return done, json.loads((folder / "report.json").read_text())
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    """Its leader commits with two of five servers. While all are connected, no tester sees that."""
+    return changed_lab(
+        tmp_path_factory.mktemp("hunt"), "replication.go", "rf.isMajority(count)", "count >= 2"
+    )
+
+
+@pytest.fixture(scope="module")
+def hunt(lab):
+    return gotest(lab, *HUNT, "-o", "hunt")
+
+
+@in_go
+def test_a_finding_has_its_line_and_fails_nothing(hunt):
+    done, report = hunt
+    (finding,) = report["findings"]
+    assert (done.returncode, report["counts"]["passed"], report["checked"]["runs"]) == (0, 10, 8)
+    assert (finding["failure"]["kind"], finding["seed"]) == ("CommittedWithoutMajority", 1)
+    last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
+    line = finding["failure"]["code"]["line"]
+    assert f"(replication.go:{line}). This happened in {finding['count']} of 8 checked runs." in last_screen
+
+
+@in_go
+def test_a_finding_opens_like_a_failure_and_a_fix_ends_it(lab, hunt):
+    def said(*words):
+        return run_raftkit(*words, cwd=lab, timeout=600).stdout
+
+    assert "CommittedWithoutMajority" in said("why", "hunt")
+    assert "report.html" in said("timeline", "hunt")
+    assert "\nREPEATED" in said("replay", "hunt")
+    assert "PASSES NOW" in said("replay", "hunt", "--impl", str(LAB))
+    done, report = gotest(lab, *shlex.split(hunt[1]["findings"][0]["repeat"])[2:])
+    assert (done.returncode, report["tests"][0]["failure"]["kind"]) == (1, "CommittedWithoutMajority")
+
+
+@in_go
+def test_neither_jobs_nor_a_break_change_the_findings(lab, hunt):
+    stopped, first = gotest(lab, *HUNT, "-x", "--fail-on-remarks", "-o", "parts", "--junit", "junit.xml")
+    assert (stopped.returncode, first["counts"]["failed"], first["not_run"] > 0) == (1, 0, True)
+    assert "<failure" in (lab / "junit.xml").read_text()
+    done, report = gotest(lab, "--resume", "parts", jobs=3)
+    assert (done.returncode, report["checked"], report["findings"]) == (
+        1,
+        hunt[1]["checked"],
+        hunt[1]["findings"],
+    )
+
+
+@in_go
+def test_the_labs_checks_alone_give_the_same_runs(lab, hunt):
+    _, report = gotest(lab, *HUNT, "--oracles", "lab")
+    assert (report["checked"]["runs"], report["findings"]) == (0, [])
+    assert [each["lab_seconds"] for each in report["tests"]] == [
+        each["lab_seconds"] for each in hunt[1]["tests"]
+    ]
+
+
+@in_go
+def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
+    done, report = gotest(tmp_path, *HUNT, "--impl", str(LAB))
+    assert (report["findings"], report["checked"]) == ([], {"runs": 8, "with_slow_places": 4, "in_part": 0})
+    assert "no finding in 8 checked runs" in done.stdout
+
+
+def test_rules_cannot_be_checked_in_real_time(tmp_path):
+    done = run_raftkit("gotest", "--oracles", "all", "--real", cwd=tmp_path)
+    assert (done.returncode, "--oracles" in done.stderr) == (4, True)
+
+
+PATIENT = """package raft
+
+import ("testing"; "time")
+
+func TestPatient2B(t *testing.T) {
+	cfg := makeConfig(t, "all apply what they have committed", 3)
+	defer cfg.cleanup()
+	time.Sleep(2 * time.Second)
+	for i := 0; i < 9; i++ {
+		cfg.server(i).Start(i)
+		time.Sleep(50 * time.Millisecond)
+	}
+	time.Sleep(30 * time.Second)
+	for i, rf := range cfg.servers {
+		if len(cfg.services[i].commands) <= rf.commitIndex {
+			t.Fatal("one is behind")
+		}
+	}
+}
+"""
+
+
+@in_go
+def test_a_lost_wake_up_is_not_excused_although_the_pauses_go_on(tmp_path):
+    waits = "for rf.installed == nil && rf.lastApplied >= rf.commitIndex &&"
+    folder = changed_lab(tmp_path, "raft.go", waits, "if rf.installed == nil &&")
+    (folder / "src/raft/patient_test.go").write_text(PATIENT)
+    done, report = gotest(folder, "TestPatient2B", "--harsh", "--seed", "1", "-n", "4")
+    assert done.returncode == 1
+    assert any(each["verdict"] == "failed" and each.get("slow_seconds") for each in report["tests"])

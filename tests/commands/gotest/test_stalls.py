@@ -1,0 +1,54 @@
+"""Which ends of a run prove that it was stuck, and which a correct lab can have, too."""
+
+import pytest
+
+from raftkit import trace as t
+from raftkit.commands.gotest.tracing.stalls import find_stall, has_late_pause
+from raftkit.model import SECOND
+
+LATE = 25 * SECOND
+ARGS = {"Term": 2, "PrevLogIndex": 0, "PrevLogTerm": 0, "Entries": [], "LeaderCommit": 0}
+LEADS = t.RpcSent(LATE, 1, 0, 1, "AppendEntries", 9, ARGS)
+APPLIED = [t.Applied(0, server, 1, 1, "a") for server in range(3)]
+CALLED = [t.OperationCalled(0, 0, 0, "get", "k", "", ""), t.Started(0, 0, "a", 1, 2, True, 0)]
+
+
+def run_of(events, clerks=0):
+    began = t.TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain", clerks=clerks, groups=(("", 3),))
+    return [began, *(t.Connected(0, each) for each in range(3)), *events, t.TestEnded(30 * SECOND, "", "")]
+
+
+@pytest.mark.parametrize(
+    ("events", "is_stuck"),
+    [
+        pytest.param([], True, id="no-leader"),
+        pytest.param([t.Disconnected(0, 0), t.Disconnected(0, 1)], False, id="no-majority"),
+        pytest.param([t.NetworkChanged(0, True, False)], False, id="lossy"),
+        pytest.param([*APPLIED, LEADS], False, id="all-done"),
+        pytest.param([*APPLIED[:2], LEADS], True, id="one-behind"),
+        pytest.param([*APPLIED[:2], t.Disconnected(0, 2), LEADS], False, id="cut-off"),
+        pytest.param([*APPLIED[:2], t.Connected(LATE, 2), LEADS], False, id="just-back"),
+        pytest.param([*APPLIED[1:], LEADS], False, id="leader-cannot-know"),
+        pytest.param([t.Started(0, 0, "a", 1, 2, True), LEADS], True, id="own-term"),
+        pytest.param([t.Started(0, 0, "a", 1, 1, True), LEADS], False, id="earlier-term"),
+    ],
+)
+def test_a_raft_is_stuck_if_it_owes_something(events, is_stuck):
+    assert bool(find_stall(run_of(events))) is is_stuck
+
+
+@pytest.mark.parametrize(
+    ("events", "is_stuck"),
+    [
+        pytest.param(APPLIED, True, id="lost-wake-up"),
+        pytest.param([], False, id="lost-entry"),
+        pytest.param([*APPLIED, t.OperationReturned(LATE, 1, 1, "ok", "")], False, id="only-slow"),
+    ],
+)
+def test_a_clerk_is_stuck_if_its_index_was_applied(events, is_stuck):
+    assert bool(find_stall(run_of([*CALLED, *events], clerks=2))) is is_stuck
+
+
+@pytest.mark.parametrize(("until_ns", "is_late"), [(10 * SECOND, False), (10 * SECOND + 1, True)])
+def test_the_end_of_a_pause_counts(until_ns, is_late):
+    assert has_late_pause(run_of([t.Held(9 * SECOND, 0, 1, "lock", until_ns, False)])) is is_late
