@@ -70,8 +70,11 @@ def test_the_tutorial_goes_as_it_is_written(tmp_path):
                 folder /= arguments[0]
             elif arguments != ["debug"] or has_delve():
                 done = run_raftkit(*arguments, cwd=folder, input="".join(TYPED.findall(quote)), timeout=600)
-                printed = outputs[command] = done.stdout.replace("(dlv) ", "")
-                assert done.returncode == ("TestFailed" in quote), f"{command}\n{printed}{done.stderr}"
+                printed = done.stdout.replace("(dlv) ", "")
+                outputs.setdefault(command, printed)  # the README shows the lab before its fix
+                assert done.returncode == ("TestFailed" in quote or "FAIL " in quote), (
+                    f"{command}\n{printed}{done.stderr}"
+                )
                 assert is_quoted_from(TYPED.sub("", quote), printed), f"{command}\n{printed}"
 
     ((_, block),) = BLOCK.findall((ROOT / "README.md").read_text())
