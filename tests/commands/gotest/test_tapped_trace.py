@@ -99,6 +99,6 @@ def test_an_old_snapshot_of_2021_is_wrong_if_commands_are_lost(then, is_shown, k
     ],
 )
 def test_a_service_must_not_skip_a_command(before, kind, is_blind):
-    starts = [taps.StartReturned(0, 1, 0, index, index, 1, True) for index in (1, 2, 3)]
+    starts = [taps.StartReturned(0, 1, 0, index, index, index, True) for index in (1, 2, 3)]
     run = tapped(*starts, *before, *took(1, 3), is_loose=True, has_service=True)
     assert (objection(run), bool(run.judge_groups().blind_spot)) == (kind, is_blind)

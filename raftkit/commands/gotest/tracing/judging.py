@@ -1,5 +1,6 @@
 """Gives the trace of one Raft group to the oracles of safety."""
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Container, Sequence
 from dataclasses import dataclass
 
@@ -28,11 +29,12 @@ class Judge:
         is_loose: Whether a service may go back to an old snapshot, if it then gets the same commands again.
         commands: Below a service, the ``repr`` of all that Start was given. Anything else on applyCh is a matter
             between Raft and its service, such as a snapshot of 2020, or a command whose map the service has changed.
+        indexes: Those that are known to have a command, sorted.
 
     Attributes:
         wrong_apply: The first command or snapshot that a service must not get.
         wrong_indexes: All indexes that a service has missed, got again, or got with another command.
-        has_gap: Whether a service has passed over commands, rightly or not.
+        has_unchecked_gap: Whether a service has passed over commands, while the order is not checked.
     """
 
     def __init__(
@@ -43,6 +45,7 @@ class Judge:
         checks_order: bool,
         is_loose: bool = False,
         commands: Container[str] | None = None,
+        indexes: Sequence[int] = (),
     ) -> None:
         self._trace = trace
         self._judged = Trace()  # remarks of the oracles stay out of the run's trace
@@ -62,12 +65,12 @@ class Judge:
         self._wrong_message: Objection | None = None
         self.wrong_apply: Objection | None = None
         self.wrong_indexes: dict[int, Objection] = {}
-        self.has_gap = False
+        self._checks_order, self.has_unchecked_gap = checks_order, False
         self._commands = commands
         self._at_unknown_index: set[int] = set()
         self._is_loose = is_loose
         self._went_back: dict[int, Objection] = {}
-        self._applied_indexes: set[int] = set()
+        self._indexes = indexes
         self._last_index: dict[int, int] = {}
         trace.subscribe(self._take_message)
         trace.subscribe(self._take_apply, *self._applies.reads)
@@ -121,14 +124,13 @@ class Judge:
             return
         last = self._last_index.get(server, 0)
         has_gap = event.index > last + 1
-        missed = [each for each in self._applied_indexes if last < each < event.index] if has_gap else []
-        self.has_gap |= bool(missed)
+        missed = self._indexes[bisect_right(self._indexes, last) : bisect_left(self._indexes, event.index)]
+        self.has_unchecked_gap |= bool(missed) and not self._checks_order
         # Below a service, a Raft may keep the empty entries of new leaders to itself.
         skips_own_entries = has_gap and not missed and self._commands is not None
         if server in self._at_unknown_index or skips_own_entries:
             self._at_unknown_index.discard(server)
             self._continue_after(event, event.index - 1)
-        self._applied_indexes.add(event.index)
         self._last_index[server] = max(last, event.index)
         if objection := self._check_apply(event):
             self._object(went_back if went_back and missed else objection, missed)

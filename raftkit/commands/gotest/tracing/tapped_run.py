@@ -9,6 +9,7 @@ from pathlib import Path
 from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.complaints import kind_meant
 from raftkit.commands.gotest.timing import HUNT_SCHEDULE
+from raftkit.commands.gotest.traceable import is_broken_rule
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.events import EventWriter, SnapshotOffer, TraceView
 from raftkit.commands.gotest.tracing.judging import Judge, Objection
@@ -152,18 +153,7 @@ class TappedRun:
         trace, size = Trace(file) if file else UnwrittenTrace(), len(view.servers)
         if listener:
             trace.subscribe(listener)
-        # A complaint about the order shows that this tester minds it.
-        is_blamed = (
-            result.failure is not None
-            and result.failure.findings.rule_broken_ns is None
-            and kind_meant(result.failure) == "AppliedOutOfOrder"
-        )
-        checks_order, is_loose = is_blamed or self._shows_order(view), view.is_loose and not is_blamed
-        judge = (
-            Judge(trace, size, checks_order=checks_order, is_loose=is_loose, commands=self._commands)
-            if group
-            else None
-        )
+        judge = self._judge(trace, view, group) if group else None
         writer = EventWriter(layout, view, trace)
         try:
             trace.emit(self._began(view, has_groups=group is None or is_alone))
@@ -186,13 +176,39 @@ class TappedRun:
             wrong_apply=judge.wrong_apply if judge else None,
             wrong_indexes=judge.wrong_indexes if judge else {},
             not_judged=judge.not_judged if judge else (),
-            blind_spot=self._blind_spot(judge, writer, checks_order=checks_order) if judge else "",
+            blind_spot=self._blind_spot(judge, writer) if judge else "",
             parts=writer.parts,
             incarnations=writer.incarnations,
             offers=writer.offers,
             last_server=view.servers.index(last.name) if last and last.name in view.servers else None,
             learned=view.names.learned_meanings,
         )
+
+    def _judge(self, trace: Trace, view: TraceView, group: Group) -> Judge:
+        result = self._setting.result
+        complaint = None if is_broken_rule(result) else result.failure
+        # Such a complaint shows that this tester minds the order, whatever its edition.
+        is_blamed = complaint is not None and kind_meant(complaint) == "AppliedOutOfOrder"
+        return Judge(
+            trace,
+            len(group),
+            checks_order=is_blamed or self._shows_order(view),
+            is_loose=view.is_loose and not is_blamed,
+            commands=self._commands,
+            indexes=self._command_indexes(group),
+        )
+
+    def _command_indexes(self, group: Group) -> list[int]:
+        """Those that a service has got, and those that the last leader has promised. Others may have been replaced."""
+        members = {number for number, each in self.layout.instances.items() if each.group == group}
+        taken = {tap.index for tap in self._run if type(tap) is taps.TookCommand and tap.server in members}
+        starts = [
+            tap
+            for tap in self._run
+            if type(tap) is taps.StartReturned and tap.accepted and tap.server in members
+        ]
+        last_term = max((tap.term for tap in starts), default=0)
+        return sorted(taken.union(tap.index for tap in starts if tap.term == last_term))
 
     @cached_property
     def _has_snapshots(self) -> bool:
@@ -205,14 +221,14 @@ class TappedRun:
         shows_snapshots = self.layout.has_snapshot_messages or not self._has_snapshots
         return not view.is_loose or (view.is_complete and shows_snapshots)
 
-    def _blind_spot(self, judge: Judge, writer: EventWriter, *, checks_order: bool) -> str:
+    def _blind_spot(self, judge: Judge, writer: EventWriter) -> str:
         if judge.not_judged:
             return "raftkit cannot read all messages of this Raft"
         if writer.has_early_killed_raft:
             return "a killed Raft was still connected"
         if writer.has_unshown_offer:
             return "a service got an old snapshot, and may have installed it"
-        if judge.has_gap and not checks_order:
+        if judge.has_unchecked_gap:
             return "a service skipped indexes, perhaps by a snapshot that raftkit cannot see"
         return ""
 
