@@ -35,10 +35,10 @@ _OF_OTHER_FILES = {"modfile", "overlay", "gcflags", "toolexec"}
 """With one of these in GOFLAGS, the user's ``go test`` may accept what Go refuses here."""
 _NOT_THE_LABS_FAULT = re.compile(
     r"GOPROXY=off|GOTOOLCHAIN=local|module cache|permission denied|read-only file system"
-    r"|out of memory|signal: |^vet: ",
+    r"|go: overlay |out of memory|signal: |^vet: ",
     re.MULTILINE,
 )
-"""Plain ``go test`` would download that module or that Go, and has no sandbox."""
+"""Plain ``go test`` would download that module or that Go, and has neither a sandbox nor an overlay."""
 
 
 def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:

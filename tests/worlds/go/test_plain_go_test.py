@@ -1,12 +1,15 @@
 """A lab that plain ``go test`` would refuse gets a remark with Go's words, and no other lab does."""
 
 import json
+import shutil
+import subprocess
+from zipfile import ZipFile
 
 import pytest
 from raftkit_command import run_raftkit
 from variants import copy_lab, needs_go
 
-from raftkit.worlds.go import GoSource, go_test_remarks
+from raftkit.worlds.go import GoSource, find_toolchain, go_test_remarks
 from raftkit.worlds.sandbox import isolation_here
 
 pytestmark = [needs_go, pytest.mark.slow]
@@ -87,6 +90,27 @@ def test_a_refusal_is_quoted(remarks_on, files, stored, words):
 )
 def test_no_refusal_is_made_up(remarks_on, files, stored):
     assert remarks_on(files, stored) == ()
+
+
+def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(remarks_on, tmp_path_factory, monkeypatch):
+    """Like Porcupine. Go downloads it from a folder; without its archive, Go would download it again."""
+    top = tmp_path_factory.mktemp("modules")
+    (versions := top / "proxy/a.org/b/@v").mkdir(parents=True)
+    (versions / "v1.0.0.mod").write_text("module a.org/b\n")
+    (versions / "v1.0.0.info").write_text('{"Version": "v1.0.0"}')
+    with ZipFile(versions / "v1.0.0.zip", "w") as archive:
+        archive.writestr("a.org/b@v1.0.0/b.go", "package b\n")
+    (top / "go.mod").write_text(REQUIRES["go.mod"])
+    monkeypatch.setenv("GOPROXY", (top / "proxy").as_uri())
+    monkeypatch.setenv("GOSUMDB", "off")
+    monkeypatch.setenv("GOMODCACHE", str(top / "downloads"))
+    subprocess.run([find_toolchain().go, "mod", "download", "-modcacherw", "a.org/b"], cwd=top, check=True)
+    files = REQUIRES | {"go.sum": (top / "go.sum").read_text()}
+    assert remarks_on(files) == ()
+    for isolate in {False, isolation_here().files}:
+        assert "min requires" in remarks_on(files | TOO_NEW, isolate=isolate)[0].summary
+    shutil.rmtree(top / "downloads/cache")
+    assert remarks_on(files | {"raft/least.go": "package raft\n"}) == ()
 
 
 def test_a_refusal_hides_no_finding_of_vet_and_ends_with_its_fix(remarks_on):
