@@ -13,6 +13,7 @@ from waiting import wait_for, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.runs.past.lookup import find_run
+from raftkit.support.paths import impls_dir
 from raftkit.support.run_names import FAILURE_ID
 
 pytestmark = pytest.mark.slow
@@ -62,6 +63,14 @@ def test_a_run_during_which_the_raft_was_saved_has_not_passed(lab, raftkit) -> N
     done = raftkit("test", "2A.yaml", "-j", "1")
     assert (done.returncode, done.stdout.splitlines()[-1].split()[0]) == (3, "INCONCLUSIVE")
     assert "warning: raft.py changed during the run" in done.stdout
+
+
+def test_a_save_of_the_service_counts_if_some_test_runs_it(lab, raftkit) -> None:
+    lab("if 'First' in request.test: open('kv.py', 'a').write('# saved')")
+    Path("kv.py").write_text((impls_dir() / "skeleton_kv/kv.py").read_text())
+    assert "changed during the run" not in raftkit("test", "2A.yaml", "--impl", "raft.py", "-j", "1").stdout
+    done = raftkit("test", "2A.yaml", "TestBasic3A", "--impl", "raft.py", "-j", "1")
+    assert "warning: kv.py changed during the run" in done.stdout
 
 
 def test_the_command_that_a_failure_prints_repeats_it(lab, raftkit) -> None:

@@ -16,6 +16,8 @@ from typer.main import get_command
 
 from raftkit import __version__
 from raftkit.cli import app
+from raftkit.model import Verdict
+from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import load_spec
 
@@ -76,7 +78,9 @@ def test_a_chaos_run_goes_on(lab: Path, raftkit: Command) -> None:
 def test_the_command_that_repeats_a_run_of_chaos_is_understood(lab: Path) -> None:
     """It names the schedule, as that is no longer the usual one."""
     asked = load_spec(lab / "drawn")
-    _, name, *arguments = shlex.split(repeat_run(asked, asked.tests[0], asked.versions[0], seed=1))
+    _, name, *arguments = shlex.split(
+        repeat_run(asked, Entry(test=asked.tests[0].name, seed=1, verdict=Verdict.FAILED))
+    )
     chaos: Any = get_command(app).commands[name]  # type: ignore[attr-defined]
     assert chaos.make_context(name, arguments).params["schedule"] == 1
 
