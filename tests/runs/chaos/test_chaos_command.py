@@ -11,6 +11,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 from raftkit.commands.stress.command import StressCommand
+from raftkit.model import Verdict
+from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import load_spec
 from raftkit.runs.chaos import ChaosOptions, HarshSeeds, draw_suite
@@ -130,8 +132,9 @@ def test_the_commands_that_repeat_and_show_a_run_draw_its_scenario(
     """Also where only some seeds of the run were harsh."""
     asked, options = load_spec(hunt[0] / "hunt"), ChaosOptions(harsh=HarshSeeds.ODD)
     tested = msgspec.structs.replace(asked.tests[0], chaos=options)
+    entry = Entry(test=tested.name, seed=seed, verdict=Verdict.FAILED)
     assert (
-        repeat_run(asked, tested, asked.versions[0], seed)
+        repeat_run(msgspec.structs.replace(asked, tests=(tested,), started_in=""), entry)
         == f"raftkit chaos {option}--impl {WRONG} --seeds {seed}"
     )
     suite = draw_suite(options, seed)
