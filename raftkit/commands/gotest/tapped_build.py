@@ -22,6 +22,15 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> Path | None:
     """
     raft = raft_beside(package)
     if shared_name(package.folder.name) in WITHOUT_RAFT or raft is None or not has_make(raft.path.parent):
+        if mode.checks_rules:
+            say(
+                [
+                    (
+                        "warning: no rules are checked, because these tests use no Raft with a function Make",
+                        "yellow",
+                    )
+                ]
+            )
         return None
     if mode.clock is Clock.REAL:
         raise ContractError(
@@ -38,7 +47,7 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> Path | None:
     except ContractError as error:
         why = "the lab does not compile with the code that raftkit adds to record messages"
         said = sanitize_line(shorten(" ".join(error.found.split()), 200))
-        if mode.checks_rules and not mode.harsh:
+        if mode.checks_rules:
             raise ContractError(why, found=said, advice="leave out --oracles all") from None
         say([(f"warning: Raft's rules are not checked, because {why}: {said}", "yellow")])
         return None

@@ -147,6 +147,11 @@ def test_a_hunt_finds_what_only_slow_places_show_even_without_a_raft(package):
     assert (done.returncode, finding["test"], finding["slow_places"]) == (0, "TestEndsRuntimePanic", True)
 
 
+def test_asking_for_rules_without_a_raft_is_not_passed_over_in_silence(package):
+    done, _ = run(package, "gotest", "TestLateLock", "--oracles", "all")
+    assert (done.returncode, "no rules are checked" in done.stdout) == (0, True)
+
+
 def test_plain_gotest_has_no_slow_places(package):
     assert found(run(package, "gotest", "TestLateLock", "--seed", "1", "-n", "30")[1]) == {
         "TestLateLock": {None}

@@ -4,9 +4,14 @@ import msgspec
 import pytest
 
 from raftkit.cluster.network import NameTranslator
+from raftkit.commands.gotest.build import Package
+from raftkit.commands.gotest.notes import SHARED_FILE, TAPS_AT
+from raftkit.commands.gotest.process import ProcessResult
 from raftkit.commands.gotest.tracing import taps
+from raftkit.commands.gotest.tracing.rule_check import check_rules
+from raftkit.commands.gotest.tracing.tap_reader import TapReader
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun
-from raftkit.model import SCHEDULE, Result, Verdict
+from raftkit.model import SCHEDULE, Limits, Result, RunMode, Verdict
 from raftkit.trace import RpcAnswered, RpcFailed, RpcSent, SnapshotApplied
 
 
@@ -66,6 +71,17 @@ def test_a_request_of_a_killed_raft_is_shown_and_leaves_the_rest_of_a_test_unche
     run = tapped(*KILLED, *election(2, 0, 1), making(3))
     assert [each.source for each in run.events() if type(each) is RpcSent] == [0, 0]
     assert run.judge_groups().blind_spot
+
+
+@pytest.mark.parametrize("written", [b"", b"\0\0\0\x09\xdd\0\0\0\x01nonsense!"], ids=["none", "forged"])
+def test_taps_that_cannot_be_read_are_neither_clean_nor_a_finding(tmp_path, written):
+    (tmp_path / SHARED_FILE).write_bytes(bytes(TAPS_AT) + written)
+    ended = ProcessResult(
+        code=0, strike="", output=tmp_path / "output", lab_ns=0, wall_seconds=0, cpu_seconds=0
+    )
+    reader = TapReader(Package(tmp_path, tmp_path, "raft"), RunMode(), Limits())
+    check = check_rules(reader, ended, seeks_stall=True)
+    assert (check.broken_rule, check.stall, bool(check.blind_spot)) == (None, "", True)
 
 
 def took(*indexes, server=0):

@@ -95,11 +95,17 @@ def test_a_seed_gives_the_same_trace_under_its_schedule(
 @pytest.mark.usefixtures("same_go")
 @pytest.mark.parametrize(("command", "name"), [("stress", "storms"), ("chaos", "drawn"), ("gotest", "tries")])
 @pytest.mark.parametrize("release", SCHEDULES)
-def test_an_interrupted_batch_goes_on(lab: Path, raftkit: Command, command: str, name: str) -> None:
+def test_an_interrupted_batch_goes_on(
+    lab: Path, raftkit: Command, command: str, name: str, release: str
+) -> None:
     journal, whole = lab / name / "journal.jsonl", runs(lab / f"whole/{name}.jsonl")
     before = journal.read_text()
     assert len(runs(journal)) < len(whole)
-    raftkit(command, "--resume", name, "-j", "1")
+    is_corrected = (release, command) == ("v7", "gotest")
+    if is_corrected:  # the --harsh of 1.2.0 has excused a test that also fails without pauses
+        left = {(test, seed) for test, seed, *_ in set(whole) - set(runs(journal)) if test == "TestLate2A"}
+        whole = [(test, seed, "failed" if (test, seed) in left else was, ns) for test, seed, was, ns in whole]
+    raftkit(command, "--resume", name, "-j", "1", code=int(is_corrected))
     assert journal.read_text().startswith(before)
     assert runs(journal) == whole
 
