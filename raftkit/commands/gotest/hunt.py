@@ -18,8 +18,10 @@ from raftkit.runs.batch.spec import BatchSpec
 FEWEST_SEEDS = 10
 EARLY_CHECKS, CHECK_EVERY = (0, 1, 2, 7), 100
 EARLY_SLOW_RUNS, SLOW_RUN_EVERY = (0, 2, 4, 9, 14, 24), 50
-"""Places of seeds, from 0. A checked run costs about three plain ones, so these add a fifth to 200 seeds, and a tenth
-to a long hunt. More of them are slow, because each seed makes other places slow."""
+"""Places of seeds, from 0. More of the runs are slow, because each seed makes other places slow."""
+LATER_FROM = 200
+"""A checked run costs three to five plain ones. So the early ones add a fifth to this many seeds, and the later ones
+about a tenth to the rest."""
 
 
 def is_hunt(spec: BatchSpec) -> bool:
@@ -32,11 +34,15 @@ def is_hunt(spec: BatchSpec) -> bool:
 def checked_modes(mode: RunMode, place: int) -> list[RunMode]:
     """Return the modes in which a hunt repeats the seed at a place."""
     checked = replace(mode, checks_rules=True)
-    modes = [checked] if place in EARLY_CHECKS or place % CHECK_EVERY == 0 else []
+    modes = [checked] if _is_chosen(place, EARLY_CHECKS, CHECK_EVERY) else []
     may_be_slow = mode.harsh or (mode.schedule >= HUNT_SCHEDULE and not mode.calm)
-    if may_be_slow and (place in EARLY_SLOW_RUNS or place % SLOW_RUN_EVERY == 0):
+    if may_be_slow and _is_chosen(place, EARLY_SLOW_RUNS, SLOW_RUN_EVERY):
         modes.append(replace(checked, harsh=True))
     return list(dict.fromkeys(modes))
+
+
+def _is_chosen(place: int, early: tuple[int, ...], every: int) -> bool:
+    return place in early if place < LATER_FROM else place % every == 0
 
 
 def check_seed(runner: SeedRunner, test: str, seed: int, place: int) -> tuple[CheckedRun, ...]:

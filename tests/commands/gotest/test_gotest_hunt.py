@@ -41,10 +41,10 @@ def test_ten_seeds_make_a_hunt(seeds, mode, hunts):
 @pytest.mark.parametrize(
     ("mode", "plain", "slow"),
     [
-        (RunMode(), 13, 25),
-        (RunMode(calm=True), 13, 0),
-        (RunMode(schedule=4), 13, 0),
-        (RunMode(harsh=True), 0, 27),
+        (RunMode(), 12, 22),
+        (RunMode(calm=True), 12, 0),
+        (RunMode(schedule=4), 12, 0),
+        (RunMode(harsh=True), 0, 24),
     ],
 )
 def test_a_long_hunt_checks_a_small_share(mode, plain, slow):

@@ -5,6 +5,7 @@ from dataclasses import replace
 from raftkit.commands.gotest.deciding_run import SeedRunner, with_taps
 from raftkit.commands.gotest.harsh import proves_bug
 from raftkit.commands.gotest.notes import Note
+from raftkit.commands.gotest.traceable import early_stops
 from raftkit.explain.needed_pause import with_needed_pause
 from raftkit.model import SECOND, Failure, Result
 from raftkit.model.evidence import Evidence
@@ -24,8 +25,14 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
     first = result.failure
     assert first is not None
     program, broken_ns = replace(runner.program, has_pauses=True), first.findings.rule_broken_ns
+    most_events = MOST_EVENTS
     if broken_ns is not None:
+        most_events = MOST_CHECKED_EVENTS
         program = replace(with_taps(program), stop_ns=broken_ns + LATER_NS)
+    elif stops := early_stops(
+        result
+    ):  # the trace of a hang ends early, but each repeat lasts until the limit
+        most_events = MOST_EVENTS * stops[0] // result.lab_ns
 
     def repeat(last: LastPause) -> Failure | None:
         with runner.starting(result.id, result.seed) as start:
@@ -42,4 +49,4 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
             return None
         return replace(failure, evidence=Evidence(pause_site=run.ended.note(Note.LAST_PAUSE)))
 
-    return with_needed_pause(result, repeat, MOST_EVENTS if broken_ns is None else MOST_CHECKED_EVENTS)
+    return with_needed_pause(result, repeat, most_events)
