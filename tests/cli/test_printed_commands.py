@@ -3,6 +3,7 @@
 import re
 import shlex
 import shutil
+import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -133,6 +134,7 @@ def test_an_id_opens_exactly_one_failure(project, monkeypatch):
         ({}, {"argument": None}, ""),
         ({}, {"repeat": "raftkit test T --isolate"}, "why timeline logs shrink"),
         ({}, {"repeat": "raftkit gotest T", "trace": "", "files": (("output", "o.txt"),)}, "why logs debug"),
+        ({}, {"implementation": sys.executable}, "why timeline logs shrink"),
         ({"clock": Clock.REAL}, {}, "why timeline logs"),
         ({"failure": Failure(kind=TOTAL_LIMIT, summary="")}, {"trace": ""}, "why"),
     ],

@@ -14,7 +14,6 @@ from raftkit.model import (
     MS,
     SECOND,
     US,
-    Clock,
     Code,
     CodeBasis,
     CodeMoment,
@@ -24,7 +23,6 @@ from raftkit.model import (
     ThreadPlace,
     seconds,
 )
-from raftkit.report.reported_result import can_be_debugged
 from raftkit.runner.debugger import parse_time
 from raftkit.runner.line_visits import Visit
 from raftkit.runner.recipe import SavedFailure
@@ -104,10 +102,3 @@ def test_a_line_inside_a_statement_means_that_statement():
 def test_each_time_of_a_report_can_be_typed():
     for at_ns in Random(1).sample(range(0, 1000 * SECOND, US), 500):
         assert parse_time(f"t={seconds(at_ns)}") == at_ns
-
-
-def test_the_debugger_is_not_offered_for_a_program_or_for_real_time(tmp_path):
-    (tmp_path / "raft").touch()
-    assert can_be_debugged(str(tmp_path), Clock.VIRTUAL)
-    assert not can_be_debugged(str(tmp_path), Clock.REAL)
-    assert not can_be_debugged(str(tmp_path / "raft"), Clock.VIRTUAL)
