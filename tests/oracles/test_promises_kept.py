@@ -201,8 +201,13 @@ def it_has_stood_itself():
     return history.append(0, 1, 1, (2, 1), success=False)
 
 
+def a_request_that_was_made_earlier_is_sent_later():
+    """Some followers refuse a request that ends before their log does, so that it cuts nothing off."""
+    return acknowledged().append(0, 1, 1, (1, 1), success=False)
+
+
 LEGAL = [
-    a_candidate_has_taken_it_to_another_term, it_has_stood_itself,
+    a_request_that_was_made_earlier_is_sent_later, a_candidate_has_taken_it_to_another_term, it_has_stood_itself,
     it_lacks_what_it_never_had, its_leader_names_a_wrong_term_for_the_entry,
     no_matching_heartbeat_was_accepted, only_a_heartbeat_was_accepted, another_leader_has_cut_it_off,
     its_leader_ignores_what_it_says_of_heartbeats, a_message_that_tells_what_is_committed_is_handled_first,
