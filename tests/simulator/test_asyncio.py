@@ -720,6 +720,7 @@ asyncio.run(Raft().main())
         "await asyncio.gather(boom(), asyncio.sleep(3), return_exceptions=True)",
         "done, _ = await asyncio.wait(begin())\nfor task in done: task.result()",
         "for task in begin(): await task",
+        "tasks = begin()\nfor task in tasks: await task",
         "for peer, task in zip('ab', begin()): await task",
         "for peer, task in dict(enumerate(begin())).items(): await task",
         "for result in asyncio.as_completed(begin()): await asyncio.sleep(2); await result",

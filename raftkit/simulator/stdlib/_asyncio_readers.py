@@ -29,12 +29,22 @@ DEPTH = 4
 def may_read(coroutine: Any, task: object) -> bool:
     """Whether a coroutine, or one that it awaits, loops over the task or will use a variable that holds it."""
     while (frame := getattr(coroutine, "cr_frame", None)) is not None:
-        # The iterator of a `for` loop has no name. Only the garbage collector shows it.
-        iterators = [each for each in gc.get_referents(coroutine) if isinstance(each, Iterator)]
-        if any(_holds(value, task, DEPTH) for value in (*iterators, *_values_used_later(frame))):
+        values = *_looped_over(coroutine, frame), *_values_used_later(frame)
+        if any(_holds(value, task, DEPTH) for value in values):
             return True
         coroutine = coroutine.cr_await
     return False
+
+
+def _looped_over(coroutine: Any, frame: FrameType) -> Iterator[object]:
+    """Yield the iterators of running loops. They have no names, so only the garbage collector shows them.
+
+    From Python 3.15 on, a loop over a list or a tuple has no iterator, and holds the sequence itself.
+    """
+    named = set(map(id, frame.f_locals.values()))
+    for value in gc.get_referents(coroutine):
+        if isinstance(value, Iterator) or (isinstance(value, list | tuple) and id(value) not in named):
+            yield value
 
 
 def _values_used_later(frame: FrameType) -> Iterator[object]:
@@ -61,7 +71,13 @@ def _rest_of(frame: FrameType) -> list[dis.Instruction]:
         # From Python 3.12 on, each await has a handler at the function's end, which jumps back and is no loop.
         if each.offset > frame.f_lasti and "JUMP_BACKWARD" in each.opname and before.opname != "CLEANUP_THROW"
     ]
-    first = min([frame.f_lasti, *loops])
+    # In `for call in calls`, the variable is loaded just before the loop.
+    heads = [
+        load.offset
+        for load, begin, loop in zip(code, code[1:], code[2:], strict=False)
+        if begin.opname == "GET_ITER" and loop.offset in loops
+    ]
+    first = min([frame.f_lasti, *loops, *heads])
     return [each for each in code if each.offset >= first]
 
 
