@@ -28,6 +28,7 @@ STAYS = (
     "must_happen",
     "declare first_index",  # A Go adapter spells it so, too: //raftkit:first_index.
     "journal_mode",
+    "transport_keeps_order",  # Only an adapter in Python gets that remark.
     "os._exit",
     "StateRead",
     "'NoneType'",

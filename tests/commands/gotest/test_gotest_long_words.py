@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.gotest import worker
+from raftkit.commands.gotest.history_pages import NOT_KEPT, with_kept_names
 from raftkit.commands.gotest.tracing import tracer
 from raftkit.commands.grade.execution.evidence import own_paths
 
 PATTERNS = {
     "comparing two runs": tracer.outline,
-    "renaming pages": lambda text: worker._renamed(f"{text} /src/package/", {}),
+    "renaming pages": lambda text: with_kept_names(f"{text} /src/package/", {}),
     "a student's report": lambda text: own_paths(text, Path("/grades/evidence/a/submission")),
 }
 
@@ -27,4 +27,4 @@ def test_a_long_word_takes_no_time(pattern, unit):
 
 def test_the_paths_of_pages_are_still_found():
     line = "info: wrote 0x12345678 to (/tmp/raftkit-a/run-b/src/package/1.html)"
-    assert worker._renamed(line, {}) == f"info: wrote 0x12345678 to (history.html{worker.NOT_KEPT})"
+    assert with_kept_names(line, {}) == f"info: wrote 0x12345678 to (history.html{NOT_KEPT})"

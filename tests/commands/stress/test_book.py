@@ -91,8 +91,9 @@ def test_a_run_that_is_in_the_journal_twice_counts_once(progress):
 
 
 @pytest.mark.parametrize("order", [range(100, 106), range(105, 99, -1), (104, 100, 103, 105, 102, 101)])
-def test_few_traces_are_kept_of_each_kind(progress, order):
+def test_few_traces_are_kept_of_each_kind(progress, order, monkeypatch):
     """Those with the lowest seeds, in whichever order runs end; the others are repeated by their seed."""
+    monkeypatch.chdir(progress.folder.parent)  # a long path would leave no room for the row `look`
     for seed in order:
         (progress.folder / f"Test0-{seed}").mkdir()
         (progress.folder / f"Test0-{seed}/trace.jsonl").touch()
@@ -106,7 +107,7 @@ def test_few_traces_are_kept_of_each_kind(progress, order):
     assert (group.count, group.first[0].test, group.first[0].seed) == (6, "Test0", 100)
     assert group.broke.summary == "it broke at 100"
     text = "\n".join(line for line, _ in summary_lines(progress))
-    assert f"look     raftkit logs {progress.folder}/Test0-100" in text
+    assert f"look     raftkit logs {progress.folder.name}/Test0-100" in text
 
 
 @pytest.mark.parametrize(
