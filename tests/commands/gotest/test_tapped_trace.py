@@ -88,6 +88,13 @@ def took(*indexes, server=0):
     return [taps.TookCommand(0, server, index, index) for index in indexes]
 
 
+@pytest.mark.parametrize(("saved_bytes", "kind"), [(9, None), (0, "StateMachineSafetyViolated")])
+def test_a_server_whose_saved_state_the_tester_has_dropped_is_a_new_machine(saved_bytes, kind):
+    first_life = [*took(1), taps.SaveReturned(0, 0, saved_bytes, 0, False), taps.Stopped(0, 0)]
+    run = tapped(*first_life, making(3), taps.TookCommand(0, 3, 1, "other"))
+    assert (objection(run), bool(run.judge_groups().blind_spot)) == (kind, kind is None)
+
+
 OLD_SNAPSHOT = [*took(1, 2, 3), taps.TookSnapshot(0, 0, 1, 1, 9)]
 
 

@@ -99,6 +99,8 @@ class EventWriter:
         has_unshown_offer: Whether one of those may have been installed after all.
         killed_line: The line at which a killed Raft first takes part again; see :meth:`_hear_killed`.
         has_early_killed_raft: Whether that was before the tester's cleanup.
+        renewed_line: The line from which a server's name means a new machine, with an empty persister. Since 2025, a
+            group of the sharded lab can leave, and a new one can join under its number.
     """
 
     def __init__(self, layout: RunLayout, view: TraceView, trace: Trace) -> None:
@@ -118,6 +120,8 @@ class EventWriter:
         self.offers: list[SnapshotOffer] = []
         self.has_unshown_offer = self.has_early_killed_raft = False
         self.killed_line: int | None = None
+        self.renewed_line: int | None = None
+        self._saved_bytes: dict[int, int] = {}
 
     def write(self, run: Sequence[taps.Tap]) -> None:
         """Write the events of all taps."""
@@ -205,6 +209,8 @@ class EventWriter:
         server = self._numbers[instance.name]
         for earlier in [life for life in self._lives.values() if life.server == server]:
             self._end_life(earlier)
+        if self._saved_bytes.get(server) and not tap.state_bytes:
+            self.renewed_line = self.renewed_line or self._trace.lines + 1
         self.has_early_killed_raft = self.killed_line is not None
         self._incarnations[server] += 1
         life = self._lives[tap.server] = _Life(server, self._incarnations[server], tap)
@@ -225,6 +231,7 @@ class EventWriter:
         server = life.server
         match tap:
             case taps.SaveReturned():
+                self._saved_bytes[server] = tap.state_bytes
                 self._emit(
                     events.Persisted,
                     server,

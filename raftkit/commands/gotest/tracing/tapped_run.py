@@ -163,18 +163,21 @@ class TappedRun:
         finally:
             trace.close()
         last = self._last_instance
-        wrong_message = judge.wrong_message if judge else None
-        if wrong_message and wrong_message.line >= (writer.killed_line or inf):
-            wrong_message = None
-        objections = filter(None, (wrong_message, judge.wrong_apply if judge else None))
+        renewed = writer.renewed_line or inf
+        wrong_message = (
+            _before(judge.wrong_message, min(renewed, writer.killed_line or inf)) if judge else None
+        )
+        wrong_apply = _before(judge.wrong_apply, renewed) if judge else None
+        wrong_indexes = judge.wrong_indexes if judge else {}
+        objections = filter(None, (wrong_message, wrong_apply))
         return WrittenTrace(
             group=group,
             servers=size,
             lines=trace.lines,
             digest=trace.digest,
             objection=min(objections, key=lambda each: each.line, default=None),
-            wrong_apply=judge.wrong_apply if judge else None,
-            wrong_indexes=judge.wrong_indexes if judge else {},
+            wrong_apply=wrong_apply,
+            wrong_indexes={index: each for index, each in wrong_indexes.items() if each.line < renewed},
             not_judged=judge.not_judged if judge else (),
             blind_spot=self._blind_spot(judge, writer) if judge else "",
             parts=writer.parts,
@@ -224,6 +227,8 @@ class TappedRun:
     def _blind_spot(self, judge: Judge, writer: EventWriter) -> str:
         if judge.not_judged:
             return "raftkit cannot read all messages of this Raft"
+        if writer.renewed_line:
+            return "the test replaced a group by a new one of the same name"
         if writer.has_early_killed_raft:
             return "a killed Raft was still connected"
         if writer.has_unshown_offer:
@@ -250,3 +255,7 @@ class TappedRun:
             data_model=("versions" if has_versions else "append") if view.clerks else "",
             groups=tuple((title_of(group), len(group)) for group in groups),
         )
+
+
+def _before(objection: Objection | None, line: float) -> Objection | None:
+    return objection if objection and objection.line < line else None
