@@ -24,7 +24,7 @@ def runs(context: typer.Context) -> None:
 
 @app.command("list", short_help="List past runs, newest first.")
 def list_runs() -> None:
-    """List past runs, the newest first. Each line shows a run's verdict, tests, seed, time and first failure."""
+    """List past runs, the newest first, each with its verdict, tests, seed, time, and first failure or finding."""
     from raftkit.runs.past.lookup import all_runs, last_run_id
     from raftkit.runs.past.text import runs_table
     from raftkit.support.paths import RUNS
@@ -50,7 +50,7 @@ def show(
         ),
     ] = "last",
 ) -> None:
-    """Show the results of a run. Each failure has a command that repeats it."""
+    """Show the results of a run. Each failure and finding has a command that repeats it."""
     from raftkit.runs.past.lookup import find_run
     from raftkit.runs.past.text import run_text
 

@@ -16,14 +16,19 @@ LABEL = "finding: "
 LONGEST_HEADLINE = 100
 
 
-def finding_sentence(finding: HuntFinding) -> str:
-    """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
+def finding_reason(finding: HuntFinding) -> str:
+    """Return ``S2 became leader with too few votes (election.go:88)``."""
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     if failure.findings.rule_broken_ns is None and not (failure.code and failure.code.headline):
         what = f"a further run failed: {what}"
-    when = "with slow places, " if finding.has_pauses else ""
     place = short_place(failure)
-    return f"The course's test passed, but {when}{what}{f' ({place})' if place else ''}."
+    return f"{what} ({place})" if place else what
+
+
+def finding_sentence(finding: HuntFinding) -> str:
+    """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
+    when = "with slow places, " if finding.has_pauses else ""
+    return f"The course's test passed, but {when}{finding_reason(finding)}."
 
 
 def finding_head(finding: HuntFinding, width: int, runs: int = 0) -> list[str]:
@@ -76,6 +81,21 @@ def checked_lines(findings: Findings) -> list[str]:
         runs = pluralize(findings.blind_runs, "run")
         lines.append(f"not all rules of Raft were checked in {runs}: {sanitize_line(findings.blind_spot)}")
     return lines
+
+
+def finding_listing(finding: HuntFinding) -> dict[str, Any]:
+    """Return a finding for ``run.json``. That says enough even if the hunt ends before it writes the folder."""
+    record = finding.record
+    return {
+        "id": record.result.id,
+        "verdict": record.result.verdict.value,
+        "reason": finding_reason(finding),
+        "seed": record.result.seed,
+        "repeat": record.repeat,
+        "folder": finding.folder,
+        "count": finding.count,
+        "slow_places": finding.has_pauses,
+    }
 
 
 def findings_json(findings: Findings, found: Sequence[HuntFinding]) -> dict[str, Any]:

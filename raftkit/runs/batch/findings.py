@@ -28,9 +28,10 @@ class FindingRun:
 
 @dataclass(frozen=True, slots=True)
 class HuntFinding:
-    """One defect: the run that shows it, and how many checked runs had it."""
+    """One defect: the run that shows it, and how many checked runs had it. Its ``folder`` may not be written yet."""
 
     record: ReportedResult
+    folder: str
     has_pauses: bool
     count: int
 
@@ -77,7 +78,8 @@ class Findings:
         for run in self.first_runs:
             assert run.entry.broke is not None
             record = for_screen(reported_run(self._folder, run.spec, run.entry, is_kept))
-            kinds[record.repeat] = HuntFinding(record, run.spec.mode.harsh, self._counts[run.entry.broke.key])
+            count = self._counts[run.entry.broke.key]
+            kinds[record.repeat] = HuntFinding(record, run.entry.folder, run.spec.mode.harsh, count)
         return [
             replace(
                 kinds[defect.shown.repeat],

@@ -38,7 +38,7 @@ LOOKS_SECONDS = 1.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PageProblem:
-    """Failures of one cause.
+    """Failures of one cause, or a finding of a hunt.
 
     Attributes:
         where: Tests, or people, in which it was met.
@@ -60,6 +60,7 @@ class PageProgress:
     Attributes:
         total: How many runs there will be; None if unknown.
         seconds_left: At this pace; None if unknown.
+        checked: The further runs of a hunt, in which the ``findings`` were made.
     """
 
     title: str
@@ -68,6 +69,8 @@ class PageProgress:
     failed: int
     seconds_left: float | None
     problems: Sequence[PageProblem]
+    checked: int = 0
+    findings: Sequence[PageProblem] = ()
 
 
 @contextlib.contextmanager
@@ -125,6 +128,8 @@ class LivePage:
             "failed": progress.failed,
             "seconds_left": progress.seconds_left,
             "problems": [self._problem(problem) for problem in progress.problems[:MOST_PROBLEMS]],
+            "checked": progress.checked,
+            "findings": [self._problem(finding) for finding in progress.findings[:MOST_PROBLEMS]],
         }
 
     def _problem(self, problem: PageProblem) -> dict[str, Any]:

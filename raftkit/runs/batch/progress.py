@@ -18,6 +18,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import is_silenced
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects, reported_run
 from raftkit.runs.batch.failure_groups import Group, Tally
+from raftkit.runs.batch.finding_text import finding_listing
 from raftkit.runs.batch.findings import Findings, HuntFinding
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.planner import Planner
@@ -252,8 +253,9 @@ class RunProgress:
             report["pid"] = os.getpid()
         else:
             report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
-        if findings := self.list_findings():
-            report["findings"] = [{"folder": each.record.folder} for each in findings]
+        if self.findings.runs:
+            report["checked_runs"] = self.findings.runs
+            report["findings"] = [finding_listing(each) for each in self.list_findings()]
         return encode_json(report | corrections) + b"\n"
 
     def _listing(self, entry: Entry) -> dict[str, Any]:

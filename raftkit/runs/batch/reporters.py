@@ -9,6 +9,7 @@ from typing import Any
 from raftkit.model import Verdict
 from raftkit.report.junit import NOT_RUN, JunitCase, JunitOutcome, command_junit_xml, junit_outcome
 from raftkit.report.terminal import say
+from raftkit.runs.batch.finding_text import finding_sentence
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_page import LOOKS_SECONDS, LivePage, PageProblem, PageProgress
 from raftkit.runs.batch.progress import RunProgress
@@ -49,7 +50,7 @@ class View(BatchReporter, ABC):
 
 
 class PageReporter(BatchReporter):
-    """Serves the page of ``--page``, which lists the defects in the order of the last screen."""
+    """Serves the page of ``--page``, which lists the defects and the findings in the order of the last screen."""
 
     def __init__(self) -> None:
         self._page = LivePage()
@@ -75,6 +76,16 @@ class PageReporter(BatchReporter):
             )
             for defect, group in zip(found.defects, map(found.merged, found.defects), strict=True)
         ]
+        findings = [
+            PageProblem(
+                title=finding_sentence(finding),
+                count=finding.count,
+                where=f"first in {finding.record.result.id}",
+                repeat=finding.record.repeat,
+                folder=progress.folder / finding.folder if finding.record.trace else None,
+            )
+            for finding in progress.list_findings()
+        ]
         state = PageProgress(
             title=progress.spec.titles[0],
             done=progress.done,
@@ -82,6 +93,8 @@ class PageReporter(BatchReporter):
             failed=progress.tally.all.failed,
             seconds_left=progress.seconds_left,
             problems=problems,
+            checked=progress.findings.runs,
+            findings=findings,
         )
         self._page.show(state)
 

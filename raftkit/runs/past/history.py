@@ -72,6 +72,13 @@ class DefectReport(msgspec.Struct):
     folder: str = ""
 
 
+class FindingReport(TestReport):
+    """A finding of a hunt: the first checked run that shows it, and how many do."""
+
+    count: int = 1
+    slow_places: bool = False
+
+
 class RunReport(msgspec.Struct):
     """What ``run.json`` says. A stress run counts all of its runs, and lists those that left a folder."""
 
@@ -89,7 +96,9 @@ class RunReport(msgspec.Struct):
     tests: list[TestReport] = msgspec.field(default_factory=list)
     defects: list[DefectReport] = msgspec.field(default_factory=list)
     """The one to start with comes first. A run that has not ended has none, and neither has one of an older version."""
-    findings: list[DefectReport] = msgspec.field(default_factory=list)
+    checked_runs: int = 0
+    """The further runs of a hunt. They are in none of the counts above."""
+    findings: list[FindingReport] = msgspec.field(default_factory=list)
 
     @property
     def count(self) -> int:
@@ -148,6 +157,16 @@ class SavedRun:
         return sorted(there, key=lambda name: (places.get(name, len(known)), name))
 
     @property
+    def cases_to_mend(self) -> list[str]:
+        """The folders of its defects and then of its findings, the one to start with first."""
+        if self.report is None:
+            return []
+        defects, findings = self.report.defects, self.report.findings
+        there = set(_folders(self.path))
+        named = [each.folder for each in defects] + [each.folder for each in findings]
+        return [folder for folder in named if folder in there]
+
+    @property
     def trace(self) -> Path:
         """The trace of the test that is meant.
 
@@ -202,10 +221,9 @@ class SavedRun:
         return test if found is None else found
 
     def _first_failure(self) -> str:
+        if first := self.cases_to_mend:
+            return first[0]
         cases = self.cases
-        for defect in (*self.report.defects, *self.report.findings) if self.report else ():
-            if defect.folder in cases:
-                return defect.folder
         listed = {test.name: test for test in self.report.tests} if self.report else {}
         for case in cases:
             test = listed.get(case) or _decoded(self.path / case / RESULT_FILE, TestReport)

@@ -21,13 +21,13 @@ from raftkit.report.server_logs import server_logs
 from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
-from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
+from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
 from raftkit.support.run_names import (
     run_argument,
 )
 from raftkit.support.stored_texts import read_failure
-from raftkit.support.text import sanitize_line
+from raftkit.support.text import pluralize, sanitize_line
 
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
 _NUMBERS = frozenset({"passed", "virtual s", "seed"})
@@ -70,15 +70,21 @@ def _row(run: SavedRun, last: str) -> tuple[str, ...]:
 
 
 def _first(run: SavedRun, report: RunReport) -> str:
-    """The first failure, and how many more there are."""
-    failures = report.failures
+    """The first failure, or else the first finding, and how many more there are."""
+    failures, findings = report.failures, report.findings
+    if findings and not report.failed:
+        return sanitize_line(f"finding: {findings[0].reason}{_and_more(len(findings))}")
     if not failures:
         return ""
-    more = f" (and {report.failure_count - 1:,} more)" if report.failure_count > 1 else ""
+    more = _and_more(report.failure_count) + (f"; {pluralize(len(findings), 'finding')}" if findings else "")
     folders = [defect.folder for defect in report.defects[:1]]
     first = next((test for test in failures if test.name in folders), failures[0])
     failure = read_failure(run.load_test(first).failure)  # its folder has the latest blame
     return sanitize_line(f"{first.name}: {blamed_headline(first.reason, failure)}{more}")
+
+
+def _and_more(count: int) -> str:
+    return f" (and {count - 1:,} more)" if count > 1 else ""
 
 
 def _verdict(run: SavedRun, report: RunReport) -> str:
@@ -106,7 +112,7 @@ def _seed(run: SavedRun) -> str:
 
 
 def run_text(run: SavedRun) -> Iterator[str]:
-    """Yield what a run came to, and its failures; of a test that was named, it alone.
+    """Yield what a run came to, its failures and its findings; of a test that was named, it alone.
 
     Raises:
         NoSuchRun: Its report cannot be read.
@@ -120,6 +126,9 @@ def run_text(run: SavedRun) -> Iterator[str]:
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
+    if report.checked_runs:
+        found = pluralize(len(report.findings), "finding") if report.findings else "no finding"
+        yield f"checked  {found} in {pluralize(report.checked_runs, 'further run')}"
     yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
     yield f"folder   {relative_path(str(run.path))}"
     if report.count > len(report.tests):
@@ -128,6 +137,9 @@ def run_text(run: SavedRun) -> Iterator[str]:
     for test in report.tests:
         if run.case in ("", test.name):
             yield from _test_text(run, run.load_test(test) if test.has_failed else test)
+    for finding in report.findings:
+        if run.case in ("", finding.name):
+            yield from _finding_text(run, finding, report.checked_runs)
 
 
 def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
@@ -149,7 +161,7 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
         yield from decided_lines(decided, width)
     elif _is_worth_a_search(test):
         yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(f'raftkit replay {record.argument} --when-decided')}"
-    order = [defect.folder for defect in run.report.defects if defect.folder] if run.report else []
+    order = run.cases_to_mend
     if run.case in order[:-1]:
         command = f"raftkit why {run_argument(run.path, order[order.index(run.case) + 1])}"
         yield f"  {'next':<{LABEL_WIDTH}} {sanitize_line(command)}"
@@ -205,8 +217,19 @@ def _test_text(run: SavedRun, test: TestReport) -> Iterator[str]:
     line = f"{verdict:<10}  {sanitize_line(test.id)}  seed {test.seed}  {test.lab_seconds:.1f} s virtual"
     yield line if test.has_failed else f"{line}  {sanitize_line(test.title)}"
     if test.has_failed:
-        for row in failure_text(_record(run, test)).split("\n"):
-            yield f"    {row}".rstrip()
+        yield from _indented_failure(run, test)
+
+
+def _finding_text(run: SavedRun, finding: FindingReport, checked_runs: int) -> Iterator[str]:
+    seed = f"seed {finding.seed}{' with slow places' if finding.slow_places else ''}"
+    rate = f"in {finding.count:,} of {pluralize(checked_runs, 'checked run')}"
+    yield f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
+    yield from _indented_failure(run, run.load_test(finding))
+
+
+def _indented_failure(run: SavedRun, test: TestReport) -> Iterator[str]:
+    for row in failure_text(_record(run, test)).split("\n"):
+        yield f"    {row}".rstrip()
 
 
 def _record(run: SavedRun, test: TestReport) -> ReportedResult:

@@ -3,6 +3,7 @@
 import json
 import shlex
 import shutil
+from contextlib import closing
 
 import pytest
 from packages import LAB, needs_go
@@ -10,8 +11,11 @@ from raftkit_command import run_raftkit
 
 from raftkit.commands.gotest.hunt import checked_modes, is_hunt
 from raftkit.model import Clock, Limits, OracleSet, RunMode
+from raftkit.runs.batch.live_page import LivePage
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.reporters import PageReporter
 from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.spec import BatchSpec, load_spec
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
 
@@ -102,6 +106,34 @@ def test_a_finding_opens_like_a_failure_and_a_fix_ends_it(lab, hunt):
     assert "PASSES NOW" in said("replay", "hunt", "--impl", str(LAB))
     done, report = gotest(lab, *shlex.split(hunt[1]["findings"][0]["repeat"])[2:])
     assert (done.returncode, report["tests"][0]["failure"]["kind"]) == (1, "CommittedWithoutMajority")
+
+
+@in_go
+def test_runs_shows_a_finding(lab, hunt):
+    (finding,) = hunt[1]["findings"]
+    listed = run_raftkit("runs", cwd=lab).stdout.splitlines()
+    (row,) = (line for line in listed if line.startswith("hunt "))
+    assert "PASS" in row
+    assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
+    shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
+    assert f"seed 1  in {finding['count']} of 8 checked runs" in shown
+    assert finding["repeat"] in shown
+
+
+@in_go
+def test_the_page_shows_a_finding(lab, hunt, monkeypatch, tmp_path):
+    (finding,) = hunt[1]["findings"]
+    folder, states = shutil.copytree(lab / "hunt", tmp_path / "hunt"), []
+    monkeypatch.setattr(LivePage, "show", lambda _, state: states.append(state))
+    progress = RunProgress(folder, load_spec(folder), 1)
+    progress.resume()
+    with closing(PageReporter()) as reporter:
+        reporter.finish(progress)
+    (state,) = states
+    (shown,) = state.findings
+    assert (state.failed, state.problems, state.checked) == (0, [], 8)
+    assert (shown.title, shown.count) == (finding["summary"], finding["count"])
+    assert shown.folder == folder / finding["folder"]
 
 
 @in_go

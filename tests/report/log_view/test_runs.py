@@ -163,6 +163,35 @@ def test_a_stress_run_counts_what_it_does_not_list(raftkit, runs: Path) -> None:
     assert "      repeat     raftkit test TestB2A --seed 7" in said
 
 
+def make_hunt(tests: list[dict[str, Any]], verdict: str, *reasons: str) -> str:
+    """Its findings have no folders yet, as after Ctrl-C."""
+    file = make_run("20260401T000000Z-1-1", tests, verdict) / "run.json"
+    findings = [result("TestD2A", "failed", reason=each, count=7, slow_places=True) for each in reasons]
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"checked_runs": 8, "findings": findings}))
+    return file.parent.name
+
+
+@pytest.mark.parametrize(
+    ("verdict", "reasons", "first", "checked"),
+    [
+        ("passed", (), "1/1 3.5 1", "no finding"),
+        ("passed", ("too few votes (raft.go:8)",), "finding: too few votes (raft.go:8)", "1 finding"),
+        ("passed", ("too few votes", "a\x1b[2J"), "finding: too few votes (and 1 more)", "2 findings"),
+        ("failed", ("too few votes",), "TestA2A-7: term 2 has 2 leaders; 1 finding", "1 finding"),
+    ],
+)
+def test_a_hunt_is_shown_with_its_findings(raftkit, verdict, reasons, first, checked) -> None:
+    name = make_hunt([result("TestA2A", verdict)], verdict, *reasons)
+    row = raftkit("runs").out.splitlines()[1].split()
+    shown = raftkit("runs", "show", name).out.splitlines()
+
+    assert (row[3], " ".join(row).endswith(first)) == (verdict[:4].upper(), True)
+    assert f"checked  {checked} in 8 further runs" in shown
+    head = "FINDING     TestD2A  seed 7 with slow places  in 7 of 8 checked runs"
+    assert shown.count(head) == shown.count("      repeat     raftkit test TestD2A --seed 7") == len(reasons)
+    assert all(line.isprintable() for line in shown)
+
+
 BROKEN = [b"", b"{", b"[]", b"\xff\x00", b'{"tests": 3}', b'{"tests": [null]}', b"[" * 100_000]
 
 

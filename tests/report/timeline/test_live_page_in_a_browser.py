@@ -63,3 +63,24 @@ def test_what_is_marked_or_has_the_focus_stays_while_numbers_change(browser, ser
         assert page.evaluate("getSelection().toString()") == "raftkit test a"
         assert "Causeb" in page.evaluate("document.activeElement.innerText")
     page.close()
+
+
+def test_findings_have_their_own_list_and_count_as_no_failure(browser, served):
+    def show(done, **hunt):
+        served.show(
+            PageProgress(
+                title="raft", done=done, total=99, failed=3, seconds_left=None, problems=problems(3), **hunt
+            )
+        )
+        page.wait_for_function("n => document.querySelector('#numbers b')?.textContent == n", arg=str(done))
+        return page.locator("#numbers > span").all_inner_texts()[1:], page.locator("#hunt").is_visible()
+
+    page = browser.new_page()
+    page.goto(served.address)
+    assert show(3) == (["3 failed"], False)
+    assert show(4, checked=1) == (["3 failed", "0 findings in 1 checked run"], False)
+    assert show(5, checked=8, findings=problems(7)) == (["3 failed", "1 finding in 8 checked runs"], True)
+    assert page.locator("#problems li > b").all_inner_texts() == ["3 ×"]
+    assert page.locator("#findings li > b").all_inner_texts() == ["7 ×"]
+    assert page.title().startswith("3 failed, 1 finding,")
+    page.close()
