@@ -55,7 +55,7 @@ def show(
     from raftkit.runs.past.text import run_text
 
     answer_about_run(run)
-    for line in run_text(find_run(run)):
+    for line in run_text(find_run(run), open_screen().width):
         print_text(rename_tests(line))
 
 

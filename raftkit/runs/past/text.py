@@ -32,6 +32,7 @@ from raftkit.support.text import pluralize, sanitize_line
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
 _NUMBERS = frozenset({"passed", "virtual s", "seed"})
 _GAP = "  "
+_INDENT = "    "
 _SPARE = frozenset({"when", "virtual s", "seed"})
 """Columns that a narrow terminal does without: a run's id has its time and its seed."""
 _WIDE = 120
@@ -111,7 +112,7 @@ def _seed(run: SavedRun) -> str:
 # --- one run ---
 
 
-def run_text(run: SavedRun) -> Iterator[str]:
+def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     """Yield what a run came to, its failures and its findings; of a test that was named, it alone.
 
     Raises:
@@ -136,10 +137,10 @@ def run_text(run: SavedRun) -> Iterator[str]:
     yield ""
     for test in report.tests:
         if run.case in ("", test.name):
-            yield from _test_text(run, run.load_test(test) if test.has_failed else test)
+            yield from _test_text(run, run.load_test(test) if test.has_failed else test, width)
     for finding in report.findings:
         if run.case in ("", finding.name):
-            yield from _finding_text(run, finding, report.checked_runs)
+            yield from _finding_text(run, finding, report.checked_runs, width)
 
 
 def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
@@ -212,24 +213,26 @@ def _is_worth_a_search(test: TestReport) -> bool:
     return not recipe.mode.isolate and recipe.implementation.spec.partition(":")[0].endswith(".py")
 
 
-def _test_text(run: SavedRun, test: TestReport) -> Iterator[str]:
+def _test_text(run: SavedRun, test: TestReport, width: int | None) -> Iterator[str]:
     verdict = sanitize_line(test.verdict).replace("_", " ").upper()
     line = f"{verdict:<10}  {sanitize_line(test.id)}  seed {test.seed}  {test.lab_seconds:.1f} s virtual"
     yield line if test.has_failed else f"{line}  {sanitize_line(test.title)}"
     if test.has_failed:
-        yield from _indented_failure(run, test)
+        yield from _indented_failure(run, test, width)
 
 
-def _finding_text(run: SavedRun, finding: FindingReport, checked_runs: int) -> Iterator[str]:
+def _finding_text(
+    run: SavedRun, finding: FindingReport, checked_runs: int, width: int | None
+) -> Iterator[str]:
     seed = f"seed {finding.seed}{' with slow places' if finding.slow_places else ''}"
     rate = f"in {finding.count:,} of {pluralize(checked_runs, 'checked run')}"
     yield f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
-    yield from _indented_failure(run, run.load_test(finding))
+    yield from _indented_failure(run, run.load_test(finding), width)
 
 
-def _indented_failure(run: SavedRun, test: TestReport) -> Iterator[str]:
-    for row in failure_text(_record(run, test)).split("\n"):
-        yield f"    {row}".rstrip()
+def _indented_failure(run: SavedRun, test: TestReport, width: int | None) -> Iterator[str]:
+    for row in failure_text(_record(run, test), width and width - len(_INDENT)).split("\n"):
+        yield f"{_INDENT}{row}".rstrip()
 
 
 def _record(run: SavedRun, test: TestReport) -> ReportedResult:

@@ -13,6 +13,7 @@ from logs_data import DATA
 from raftkit.errors import RaftkitError
 from raftkit.runs.past.history import past_runs
 from raftkit.runs.past.lookup import find_run, find_trace
+from raftkit.runs.past.text import run_text
 
 OLD, NEW, PASSED = "20260301T101500Z-7-1", "20260302T101500Z-8-2", "20260302T101501Z-9-3"
 
@@ -190,6 +191,22 @@ def test_a_hunt_is_shown_with_its_findings(raftkit, verdict, reasons, first, che
     head = "FINDING     TestD2A  seed 7 with slow places  in 7 of 8 checked runs"
     assert shown.count(head) == shown.count("      repeat     raftkit test TestD2A --seed 7") == len(reasons)
     assert all(line.isprintable() for line in shown)
+
+
+def test_stored_findings_come_after_the_defects(runs: Path) -> None:
+    file = runs / OLD / "run.json"
+    findings = [{"folder": "TestD2A-7+checked"}, {"folder": "TestB2A-7"}]
+    order = {"defects": [{"folder": "TestA2A-7"}], "findings": findings}
+    file.write_text(json.dumps(json.loads(file.read_text()) | order))
+
+    assert find_run(OLD).cases_to_mend == ["TestA2A-7", "TestB2A-7"]
+
+
+def test_a_failure_is_wrapped_once_for_a_narrow_terminal() -> None:
+    folder = make_run("20260401T000000Z-1-1", [result("TestA2A", "failed", reason="word " * 30)])
+    rows = [line for line in run_text(find_run(folder.name), 80) if "word" in line]
+
+    assert (len(rows), max(map(len, rows)) <= 80) == (3, True)
 
 
 BROKEN = [b"", b"{", b"[]", b"\xff\x00", b'{"tests": 3}', b'{"tests": [null]}', b"[" * 100_000]
