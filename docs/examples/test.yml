@@ -16,6 +16,14 @@ jobs:
         env:
           RAFTKIT: https://github.com/OWNER/raftkit # the address from which you cloned raftkit
 
+      # Without the cache, each push would first compile Go's library for a minute.
+      - name: Restore raftkit's cache
+        uses: actions/cache/restore@v4
+        with:
+          path: ~/.cache/raftkit
+          key: raftkit-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: raftkit-
+
       # raftkit downloads nothing, and the tests of 2025 and later need Porcupine. The runner has a Go of its own.
       - name: Download the lab's modules
         run: find . -name go.mod -not -path '*/vendor/*' -exec sh -c 'cd "${1%/*}" && go mod download' sh {} ';'
@@ -24,6 +32,15 @@ jobs:
       # For a Raft in Python, use: raftkit stress --impl . -n 100 --for 15m -o raftkit-results
       - name: Run each test 100 times, or until 15 minutes are over
         run: raftkit gotest -n 100 --for 15m -o raftkit-results --junit junit.xml
+        env:
+          RAFTKIT_CACHE_SIZE: 500MiB # each run uploads it
+
+      - name: Save raftkit's cache, also if a test has failed
+        if: ${{ !cancelled() }}
+        uses: actions/cache/save@v4
+        with:
+          path: ~/.cache/raftkit
+          key: raftkit-${{ github.run_id }}-${{ github.run_attempt }}
 
       # To see a timeline, download the artifact and open report.html in the folder of a failed test.
       - name: Keep the failures and their timelines

@@ -12,6 +12,7 @@ from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags
 from raftkit.worlds.go._go_command import build_progress, build_settings, cache, require_c_compiler, run_go
+from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
@@ -103,6 +104,7 @@ __all__ = [
     "run_go",
     "runtime_settings",
     "setting_notes",
+    "share_gob_engines",
     "toolchain_for",
     "try_build",
     "unusable_for_snapshots",

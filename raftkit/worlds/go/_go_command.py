@@ -9,7 +9,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from shutil import which
@@ -29,6 +29,8 @@ FEWER_COLLECTIONS = {"GOGC": "400", "GOMEMLIMIT": "512MiB"}
 """This saves Go's tools a twelfth of their time, and the limit keeps large packages in bounds."""
 OBJECTS = "objects"
 """The folder of Go's own cache."""
+LAST_TRIM = "trim.txt"
+"""In that folder: when Go last removed old packages, in seconds since 1970. See Trim in cmd/go/internal/cache."""
 LISTEN_SECONDS = 0.2
 """How often a wait counts as progress: far more often than any idle limit."""
 LONGEST_WORDS = 8_000
@@ -128,10 +130,24 @@ def _checked_words(code: int, words: IO[bytes]) -> str:
 
 
 def _run(command: list[str], folder: Path, settings: dict[str, str], out: IO[bytes], err: IO[bytes]) -> int:
+    _put_off_trimming(cache() / OBJECTS)
     # Go believes PWD if that leads to the same folder. Through a symbolic link, no path of the overlay would match.
     environment = _environment() | followed_settings(command[0]) | {"PWD": str(folder)} | settings
     start = partial(subprocess.Popen, cwd=folder, env=environment, preexec_fn=_born, start_new_session=True)
     return _wait(start(command, stdin=subprocess.DEVNULL, stdout=out, stderr=err))
+
+
+def _put_off_trimming(objects: Path) -> None:
+    """Tell Go that it has just trimmed raftkit's cache, which has a limit of its own.
+
+    Once a day, Go would remove each package that has not been used for five days, such as the library for ``--race``.
+    """
+    with suppress(OSError):
+        objects.mkdir(exist_ok=True)
+        # Another command may be reading the file, and Go trims if it finds it empty.
+        with tempfile.NamedTemporaryFile("w", dir=objects, delete=False) as note:
+            note.write(str(int(time.time())))
+        os.replace(note.name, objects / LAST_TRIM)
 
 
 def build_settings(toolchain: Toolchain) -> list[object]:

@@ -85,6 +85,28 @@ def add_gob_caches(seen: Replacements, toolchain: Toolchain) -> None:
         seen.put(folder / f"raftkit_{file.name}", file.read_text("utf-8"))
 
 
+def share_gob_engines(seen: Replacements, toolchain: Toolchain, *, race: bool) -> None:
+    """Let all decoders share the code that reads descriptions of types, if this release of Go has the known lines.
+
+    ``labrpc`` makes a decoder for each message, and each compiles that code again: a fifth of a test's time. That
+    changes the run of a seed, so only a lab's own tests have it.
+    """
+    file = toolchain.root / "src" / "encoding" / "gob" / "decode.go"
+    text = seen.read(file)
+    lookup, call = "\tdecoderMap, ok := dec.decoderCache[rt]\n", "dec.decodeStruct(*enginePtr, value)\n"
+    if text.count(lookup) == text.count(call) == 1:
+        shared = (
+            "; if remoteId == tWireType && rt == raftkitWireType { decoderMap, ok = raftkitEngines, true }\n"
+        )
+        text = text.replace(lookup, lookup.rstrip() + shared)
+        text = text.replace(f"\t{call}", f"\tstate.{call}")  # unless the caches of gob have done so
+        variables = "raftkitWireType, raftkitEngines = reflect.TypeOf(&wireType{}), map[typeId]**decEngine{}"
+        seen.put(file, f"{text}\nvar {variables}\n")
+        if race:  # the first goroutine that decodes would write what all others read. Go runs the files' init by name.
+            start = "NewDecoder(nil).getDecEnginePtr(tWireType, userType(raftkitWireType))"
+            seen.put(file.with_name("zraftkit.go"), f"package gob\n\nfunc init() {{ {start} }}\n")
+
+
 def gob_digest(folder: Path) -> str:
     """Return a hash of the files of gob that the caches rely on; empty if one is missing."""
     try:

@@ -23,6 +23,7 @@ from raftkit.worlds.go._cache import own_source
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
 from raftkit.worlds.go._go_command import build_settings, cache, locked
 from raftkit.worlds.go._go_test_remarks import read_findings, refusal_remark, vet_remark
+from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._refusals import lacks_module
@@ -46,14 +47,13 @@ def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:
     # In the sandbox, vet reads Go's library anew after each save, for ten seconds. Only gotest waits for that.
     vet = source.with_tests or not source.isolate
     try:
-        return build_from_one_source(
-            source.root, partial(_kept_or_asked, replace(source, with_tests=True), vet)
-        )
+        return build_from_one_source(source.root, partial(_kept_or_asked, source, vet))
     except ContractError:  # the build says so
         return ()
 
 
 def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Remark, ...]:
+    is_for_gotest, source = source.with_tests, replace(source, with_tests=True)
     inputs.add(source.inputs())
     toolchain = toolchain_for(source.root)
     key = name_for(source, vet, build_settings(toolchain), toolchain.settings, own_source(), inputs.states)
@@ -64,16 +64,16 @@ def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Re
             return msgspec.json.decode(kept.read_bytes(), type=tuple[Remark, ...])
         with TemporaryDirectory(prefix="build-", dir=cache(), ignore_cleanup_errors=True) as folder:
             checks = toolchain.flags.get("vet", "") if vet else "off"
-            remarks = _ask(source.survey(Path(folder), inputs), f"-vet={checks}")
+            remarks = _ask(source.survey(Path(folder), inputs), f"-vet={checks}", is_for_gotest)
         inputs.check()
         kept.write_bytes(msgspec.json.encode(remarks))
     return remarks
 
 
-def _ask(survey: Survey, vet: str) -> tuple[Remark, ...]:
-    remarks = []
+def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[Remark, ...]:
+    remarks, compile_tests = [], partial(_compile, survey, is_for_gotest=is_for_gotest)
     if _can_build_as_the_user(survey):
-        if not (said := _compile_as_the_user(survey, vet)):
+        if not (said := compile_tests(*_build_of_the_user(survey, vet))):
             return ()
         if findings := read_findings(said, survey.root):
             return (vet_remark(findings),)
@@ -83,7 +83,7 @@ def _ask(survey: Survey, vet: str) -> tuple[Remark, ...]:
         return tuple(remarks)
     # Go has not come as far as vet. With raftkit's go.mod it may.
     seen, mod = survey.overlay(survey.folder)
-    if findings := read_findings(_compile(survey, seen, [vet, "-modfile", str(mod)], {}), survey.root):
+    if findings := read_findings(compile_tests(seen, [vet, "-modfile", str(mod)], {}), survey.root):
         remarks.append(vet_remark(findings))
     return tuple(remarks)
 
@@ -110,7 +110,8 @@ def _is_only_for_raftkit(survey: Survey, said: str) -> bool:
     return lacks_a_part and not source_files(survey.package, "*_test.go")
 
 
-def _compile_as_the_user(survey: Survey, vet: str) -> str:
+def _build_of_the_user(survey: Survey, vet: str) -> tuple[Replacements, list[str], dict[str, str]]:
+    """Return the files, options and variables of the user's own ``go test``."""
     toolchain, folder = survey.toolchain, survey.folder / "plain"
     folder.mkdir()
     settings, options = survey.module_settings | {"GOFLAGS": toolchain.plain_flags}, [vet]
@@ -121,18 +122,23 @@ def _compile_as_the_user(survey: Survey, vet: str) -> str:
             is_readable = str(survey.root / name) in survey.inputs.states
             (folder / name).write_text(read_text(survey.root / name) if is_readable else "", encoding="utf-8")
         options += ["-modfile", str(folder / "go.mod")]
-    return _compile(survey, Replacements(folder), options, settings)
+    return Replacements(folder), options, settings
 
 
-def _compile(survey: Survey, seen: Replacements, options: list[str], settings: dict[str, str]) -> str:
+def _compile(
+    survey: Survey, seen: Replacements, options: list[str], settings: dict[str, str], *, is_for_gotest: bool
+) -> str:
     """Compile and vet the package's tests; return what Go says if it refuses them."""
     toolchain, clock = survey.toolchain, _use_compiled_library(survey, seen)
+    if is_for_gotest and clock is Clock.VIRTUAL:
+        share_gob_engines(seen, toolchain, race=False)  # gotest has compiled this gob already
     command = [
         *(toolchain.go, "test", "-c"),
         *(*program_flags(toolchain, clock), NOT_OPTIMIZED, "-overlay", str(seen.save()), *options),
         *("-o", str(survey.folder / "tests"), f"./{survey.package.relative_to(survey.root).as_posix()}"),
     ]
-    code, said = run_build(command, survey, seen, clock, settings=settings)
+    library = seen.below(toolchain.root / "src") if survey.isolate else None
+    code, said = run_build(command, survey, seen, clock, library, settings=settings)
     return seen.with_original_paths(said, survey.root) if code else ""
 
 

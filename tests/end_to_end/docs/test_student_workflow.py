@@ -13,10 +13,11 @@ import yaml
 from raftkit_command import run_raftkit, without_first_build
 
 from raftkit.course.go.command import packaged_go
+from raftkit.worlds.go import cache
 
 ROOT = Path(__file__).parents[3]
 WORKFLOW = (ROOT / "docs/examples/test.yml").read_text()
-*_, DOWNLOAD, TEST, UPLOAD = yaml.safe_load(WORKFLOW)["jobs"]["raft"]["steps"]
+*_, RESTORE, DOWNLOAD, TEST, SAVE, UPLOAD = yaml.safe_load(WORKFLOW)["jobs"]["raft"]["steps"]
 FOR_GO = shlex.split(TEST["run"])[1:]
 FOR_PYTHON = shlex.split(re.findall("use: raftkit (.*)", WORKFLOW)[0])
 RESULTS, JUNIT = UPLOAD["with"]["path"].split()
@@ -107,3 +108,12 @@ def test_the_workflow_downloads_modules_wherever_the_lab_is(tmp_path):
         ["sh", "-c", DOWNLOAD["run"]], cwd=tmp_path, env={"PATH": f"{tmp_path}:{os.defpath}"}, check=True
     )
     assert (module / "asked").read_text() == "mod download\n"
+
+
+def test_the_workflow_keeps_the_folder_that_raftkit_builds_in(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("XDG_CACHE_HOME", raising=False)
+    restored, saved = RESTORE["with"], SAVE["with"]
+    assert cache().is_relative_to(Path(saved["path"]).expanduser().resolve())
+    assert restored["path"] == saved["path"]
+    assert saved["key"].startswith(restored["restore-keys"])

@@ -5,8 +5,17 @@ import time
 
 import pytest
 
+from raftkit.course.go.command import packaged_go
 from raftkit.errors import ContractError, MachineFault
-from raftkit.worlds.go import BuildInputs, build_from_one_source, cache, cached, notes_file
+from raftkit.worlds.go import (
+    BuildInputs,
+    build_from_one_source,
+    cache,
+    cached,
+    find_toolchain,
+    notes_file,
+    run_go,
+)
 from raftkit.worlds.go._cache_size import MEASURED, MOST_PROGRAMS, SIZE_VARIABLE, trim_cache
 
 
@@ -107,3 +116,18 @@ def test_the_folder_of_a_killed_build_is_removed_and_that_of_a_running_build_sta
     os.utime(folder / "go-build1", (0, 0))
     trim_cache(folder)
     assert [path.name for path in folder.glob("*build*")] == ["build-running"]
+
+
+@pytest.mark.skipif(not packaged_go(), reason="no Go toolchain here")
+@pytest.mark.parametrize("is_users_own", [False, True])
+def test_go_removes_a_package_of_last_week_only_from_the_users_own_cache(
+    folder, tmp_path, monkeypatch, is_users_own
+):
+    objects = tmp_path / "own" if is_users_own else folder / "objects"
+    monkeypatch.delenv("GOCACHE", raising=False)
+    if is_users_own:
+        monkeypatch.setenv("GOCACHE", str(objects))
+    old = put(objects / "00" / f"{0:064}-d", 7 * 24 * 60, 1)
+    (objects / "trim.txt").write_text(str(int(old.stat().st_mtime)))
+    assert run_go([find_toolchain().go, "build", "internal/goos"], tmp_path) == (0, "")
+    assert old.exists() != is_users_own
