@@ -4,7 +4,8 @@ One bug fails many tests, and a different check may notice it in each. So a defe
 or else a kind of wrong step. Only a failure without either is known by its check.
 
 Defects in earlier parts of the lab are listed first. Within a part, functions that are not written yet come
-first, then defects with a cause, then those that fail the most tests.
+first, then defects with a cause, then those that fail the most tests. Of the defects that only storms have found,
+those that can cost points come first.
 """
 
 from collections.abc import Iterable
@@ -71,6 +72,7 @@ class Defect:
             "code": code and {"file": code.file, "line": code.line, "basis": code.basis},
             "inconclusive": self.is_inconclusive,
             "folder": shown.folder,
+            "needs": shown.needs and {"text": shown.needs.text, "can_cost_points": shown.can_cost_points},
             "tests": [{"id": each.result.id, "seed": each.result.seed} for each in self.records],
             "likely": [{"id": each.result.id, "seed": each.result.seed} for each in self.likely],
         }
@@ -121,7 +123,8 @@ def _check(failure: Failure) -> tuple[str, str]:
 def _rank(defect: Defect) -> tuple[int, ...]:
     is_unexplained = not has_cause(defect.shown.failure)
     is_last = defect.is_inconclusive, defect.is_total_limit
-    return *is_last, defect.part, not defect.is_unwritten, is_unexplained, -len(defect.tests)
+    points = (True, None, False).index(defect.shown.can_cost_points)
+    return *is_last, defect.part, points, not defect.is_unwritten, is_unexplained, -len(defect.tests)
 
 
 def _is_likely_from(results: Defect, reason: Defect) -> bool:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from raftkit.model import SCHEDULE, Failure, Result
+from raftkit.report.needs import Needs
 from raftkit.support.run_names import (
     command_from_here,
 )
@@ -26,6 +27,7 @@ class ReportedResult:
         group: Equal for failures of one cause, if the command knows that better than the failure's fields do.
         implementation: Its absolute spec, by which the files of ``failure.code`` are found; may be empty.
         gotest: The command that runs the course's own tests, if the lab has them and they lack the failed check.
+        needs: What its defect needs, if raftkit has searched for that.
     """
 
     result: Result
@@ -37,6 +39,17 @@ class ReportedResult:
     group: tuple[str, ...] = ()
     implementation: str = ""
     gotest: str = ""
+    needs: Needs | None = None
+
+    @property
+    def can_cost_points(self) -> bool | None:
+        """Whether the course's tests have all that its defect needs; None if no search has decided that."""
+        return self.needs.can_cost_points if self.needs else None
+
+    @property
+    def course_command(self) -> str:
+        """The command for the course's own tests, unless they are known to lack what its defect needs."""
+        return "" if self.can_cost_points is False else self.gotest
 
     @property
     def failure(self) -> Failure:

@@ -31,6 +31,7 @@ from raftkit.report.failure_layout import (
 )
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.folding import wrap_words
+from raftkit.report.needs import needs_row
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.service_rows import call_rows, has_telling_blame, is_symptom
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
@@ -84,6 +85,7 @@ def short_report(
     is_unexplained = lacks_cause(failure) or (failure.explanation is None and bool(failure.watch_note))
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
+    label, needs, most = needs_row(record.needs, record.result.drawn, detail.prose)
     return [
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
@@ -92,12 +94,12 @@ def short_report(
             for text in warnings
             for line in _row("warning", with_argument(text, record.argument), room, min(detail.prose, 3))
         ),
-        *_row("setup", record.result.drawn, room, detail.prose),
+        *_row(label, needs, room, most),
         *_row(
             "assumes", with_argument(ASSUMES, record.argument) if failure.learned else "", room, LONGEST_HEAD
         ),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
-        *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.gotest else []),
+        *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),
         *(
             _row("likely", f"the same reason in {_tests(likely)}", room, LONGEST_HEAD)

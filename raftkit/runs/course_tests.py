@@ -1,9 +1,11 @@
-"""Answers "Will this cost me points?" for a failure by a check that the course's tester does not make."""
+"""Answers "Will this cost me points?" where that takes no further run; ``raftkit.commands.needs`` makes such runs."""
 
 import shlex
+from collections.abc import Iterable
 
-from raftkit.course.names import is_lab_test, name_among
+from raftkit.course.names import LAB_TESTS, is_lab_test, name_among
 from raftkit.errors import ContractError
+from raftkit.model import KV, Result, comes_last
 
 ONLY_IN_RAFTKIT = frozenset(
     """
@@ -20,6 +22,13 @@ that is committed without a majority.
 """
 SEEDS = 100
 """One run says little: the tester notices such a bug only in those runs in which it does harm."""
+
+
+def has_course_test(results: Iterable[Result]) -> bool:
+    """Whether one of the results is from raftkit's version of a test of the course."""
+    return any(
+        each.part in LAB_TESTS or (each.part == KV and not comes_last(each.part, each.id)) for each in results
+    )
 
 
 def gotest_command(kind: str, test: str, spec: str, named: str) -> str:

@@ -19,7 +19,7 @@ from raftkit.oracles import ORACLES
 
 ROOT = Path(raftkit.__file__).parent
 
-COMMANDS = ("stress", "bisect", "shrink", "when_decided", "explore", "gotest", "debug", "zoo", "grade")
+COMMANDS = ("shrink", "needs", "stress", "bisect", "when_decided", "explore", "gotest", "debug", "zoo", "grade")
 ROOMS_UPWARDS = (
     *("model", "errors", "support", "course"),
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability", "explain", "report"),

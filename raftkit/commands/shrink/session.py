@@ -185,7 +185,7 @@ def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
     failure = plan_replay(find_run(options.run), named=named, spec=spec)
     for change in failure.changes:
         screen.line(f"note: {sanitize_line(change)}")
-    return ShrinkTarget(request=failure.request, named=failure.named, sound=_sound(failure.request))
+    return ShrinkTarget(request=failure.request, named=failure.named, sound=sound_for(failure.request))
 
 
 def _named(options: ShrinkOptions) -> ShrinkTarget:
@@ -206,10 +206,10 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
         limits=Limits(),
         mode=USUAL_MODE,
     )
-    return ShrinkTarget(request=request, named=named, sound=_sound(request))
+    return ShrinkTarget(request=request, named=named, sound=sound_for(request))
 
 
-def _sound(request: RunRequest) -> str:
+def sound_for(request: RunRequest) -> str:
     """Return a correct Raft with the optional parts that the test needs."""
     from raftkit.runner.find_test import find_test
 

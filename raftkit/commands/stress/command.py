@@ -95,6 +95,9 @@ class StressCommand(BatchCommand):
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
         watch_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
+        from raftkit.commands.needs.session import find_needs  # only failures need it
+
+        find_needs(progress.folder, progress.find_defects().defects, jobs, progress.warn)
 
     def after_pass(self, progress: RunProgress) -> str:
         return next_step(progress.spec, progress.done)

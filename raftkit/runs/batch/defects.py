@@ -6,6 +6,7 @@ from pathlib import Path
 from raftkit.model import Failure, Result
 from raftkit.report.defects import Defect, find_defects
 from raftkit.report.failure_layout import relative_path
+from raftkit.report.needs import load_needs
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause
 from raftkit.runs.batch.failure_groups import Group
@@ -34,6 +35,7 @@ def reported_run(folder: Path, spec: BatchSpec, entry: Entry, is_kept: bool) -> 
         folder=entry.folder if own else "",
         implementation=spec.versions[0].spec,
         repeat=repeat_run(spec, entry),
+        needs=load_needs(own) if own else None,
         files=saved_files(kept) if kept else (),
         argument=run_argument(folder, entry.folder) if kept else None,
         group=entry.broke.key if entry.broke and not is_explained else (),

@@ -17,6 +17,7 @@ from raftkit.report.ending import count_texts
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
+from raftkit.report.needs import needs_row
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
 from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
@@ -254,9 +255,10 @@ def _defect_lines(
     rows = [("in", tests_of(group))] if detail.has_extras else []
     likely = dict.fromkeys(each.result.id for each in defect.likely)
     rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
-    if kept is first and (drawn := drawn_in(progress.folder / first.folder)):
-        lines = wrap(sanitize_line(drawn), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
-        rows += [("" if number else "setup", line) for number, line in enumerate(lines)]
+    drawn = drawn_in(progress.folder / first.folder) if kept is first else ""
+    label, needs, most = needs_row(defect.shown.needs, drawn, detail.prose)
+    lines = wrap(sanitize_line(needs), max(width - 18, 20), max_lines=most, placeholder=" …")
+    rows += [("" if number else label, line) for number, line in enumerate(lines)]
     rows += [("repeat", repeat_run(progress.spec, first))]
     if detail.has_extras:
         commands = advised_commands(defect.shown)

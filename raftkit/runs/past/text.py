@@ -16,6 +16,7 @@ from raftkit.report.decided import load_decided
 from raftkit.report.ending import RunVerdict, count_texts, verdict_word
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.last_screen import shrunk
+from raftkit.report.needs import load_needs
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_logs import server_logs
 from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
@@ -249,6 +250,7 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
     return ReportedResult(
         result=result,
         gotest=_gotest(result, recipe),
+        needs=load_needs(run.path / test.name),
         repeat=repeat_stored(test.repeat, test.recipe, test.started_in),
         argument=run_argument(run.path, test.name) if (run.path / test.name).is_dir() else None,
         trace=trace,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.commands.shrink.session import _sound
+from raftkit.commands.shrink.session import sound_for
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
 from raftkit.suite import suites_dir
@@ -18,6 +18,6 @@ from raftkit.suite import suites_dir
 )
 def test_the_correct_raft_fits_the_test(suite, test, file):
     path = str(suites_dir() / f"{suite}.yaml")
-    assert _sound(RunRequest(suite=path, test=test, implementation="", seed=1, limits=Limits())).endswith(
+    assert sound_for(RunRequest(suite=path, test=test, implementation="", seed=1, limits=Limits())).endswith(
         file
     )

@@ -34,8 +34,13 @@ CUTS: dict[str, Cut] = {
 
 def is_smaller(candidate: Tree, failing: Candidate) -> bool:
     """Whether a candidate is a valid suite, and smaller than the failing one."""
+    return is_valid(candidate) and size(candidate) < size(failing.tree)
+
+
+def is_valid(candidate: Tree) -> bool:
+    """Whether the loader accepts a candidate."""
     try:
         load_suite("candidate.yaml", text=suite_text(candidate).encode())
     except SuiteError:
         return False
-    return size(candidate) < size(failing.tree)
+    return True

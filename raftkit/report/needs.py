@@ -1,0 +1,122 @@
+"""What a defect needs: the result of the search, its file, and the sentences of the row ``needs``."""
+
+import contextlib
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+NEEDS_FILE = "needs.json"
+"""In the folder of the failure that a defect's report shows."""
+FEWEST_FAILURES = 5
+"""If an ingredient makes no difference, the first five failures are all in runs with it once in 32 searches."""
+FEWEST_WITHOUT = 10
+"""Even if every run with an ingredient fails, a few passes without it show only that failures are rarer there."""
+LACKED = "which the course's tests do not have"
+HAVE = "and the course's tests have"
+
+
+class SeedComparison(msgspec.Struct, frozen=True, kw_only=True):
+    """Runs with and without the ingredients that the course's tests lack. No run without them had the defect.
+
+    Attributes:
+        instead: What the course's tests have in their place, if that can be said.
+        failed: How many of the ``runs`` with them had the defect. The run in which it was found is not among them.
+        passed_without: Runs without them that did not fail.
+        unclear_without: Runs without them that failed in a new way. One bug can fail several checks, so these may
+            have the defect, too.
+    """
+
+    ingredients: tuple[str, ...]
+    instead: str = ""
+    runs: int = 0
+    failed: int = 0
+    passed_without: int = 0
+    unclear_without: int = 0
+
+    @property
+    def is_clear(self) -> bool:
+        """Whether the runs support that the defect needs one of the ingredients."""
+        has_enough_without = self.passed_without >= max(self.runs, FEWEST_WITHOUT)
+        return self.failed >= FEWEST_FAILURES and has_enough_without and not self.unclear_without
+
+
+class Needs(msgspec.Struct, frozen=True, kw_only=True):
+    """What is known about the ingredients of a defect.
+
+    Attributes:
+        enough: A run that had only these ingredients has failed. Some of them may be needless.
+        is_like_course: Whether the test asks only for what the course's labs do, and not for changes of members, say.
+        comparison: None if the course's tests have all of ``enough``, or if they cannot be compared.
+    """
+
+    enough: tuple[str, ...]
+    is_like_course: bool = True
+    comparison: SeedComparison | None = None
+
+    @property
+    def can_cost_points(self) -> bool | None:
+        """Whether the course's tests have all that the defect needs; None if that is not known."""
+        if not self.is_like_course:
+            return None
+        if self.comparison is None:
+            return True
+        return False if self.comparison.is_clear else None
+
+    @property
+    def text(self) -> str:
+        """One sentence. What matters most comes first, since a small screen has room only for its beginning."""
+        enough = _enough_text(self.enough)
+        if not self.is_like_course:
+            return f"Besides the test's own calls, it needs {enough}."
+        if (compared := self.comparison) is None:
+            if self.enough[1:]:
+                return f"It can cost you points: it needs {enough}."
+            return f"It needs {enough}, so it can cost you points."
+        lacking = _listed(compared.ingredients, "or")
+        if not compared.is_clear:
+            return f"It may need {lacking}, {LACKED}; the repeats were not enough to tell."
+        return f"It needs {lacking}, {f'{HAVE} {compared.instead}' if compared.instead else LACKED}."
+
+    @property
+    def text_with_evidence(self) -> str:
+        """The sentence, and the runs that it rests on."""
+        if (compared := self.comparison) is None:
+            return self.text
+        unclear = (
+            f", and {compared.unclear_without} failed in another way" if compared.unclear_without else ""
+        )
+        counts = (
+            f" With that, {compared.failed} of {compared.runs} other seeds had this failure. Without it, "
+            f"{compared.passed_without} passed{unclear}."
+        )
+        has_runs = compared.runs or compared.passed_without or compared.unclear_without
+        return f"{self.text}{counts if has_runs else ''} It has failed with {_listed(self.enough, 'and')}."
+
+
+def load_needs(folder: Path) -> Needs | None:
+    """Return what was found for the failure in a folder; None if nothing was, or the file is damaged."""
+    with contextlib.suppress(OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        needs = msgspec.json.decode((folder / NEEDS_FILE).read_bytes(), type=Needs)
+        return needs if needs.comparison is None or (needs.comparison.ingredients and needs.enough) else None
+    return None
+
+
+def needs_row(needs: Needs | None, drawn: str, prose: int) -> tuple[str, str, int]:
+    """Return the label, the text and the most lines of the row. Without a search, it lists what the seed has ``drawn``.
+
+    Args:
+        prose: The lines for a cause. When these get few, this row gives way first.
+    """
+    label, text = ("needs", needs.text) if needs else ("setup", drawn)
+    return label, text, prose if prose > 2 else 1
+
+
+def _enough_text(ingredients: Sequence[str]) -> str:
+    if not ingredients:
+        return "no fault"
+    return f"{'no more than' if ingredients[1:] else 'only'} {_listed(ingredients, 'and')}"
+
+
+def _listed(names: Sequence[str], word: str) -> str:
+    return f"{', '.join(names[:-1])} {word} {names[-1]}" if names[1:] else names[0]
