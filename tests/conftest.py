@@ -29,7 +29,9 @@ UNSET = (
 for name in UNSET:
     os.environ.pop(name, None)
 os.environ |= {"TERM": "xterm", DRAWN_SEED: "1987654321"}
-os.environ["RAFTKIT_NEEDS_EVENTS"] = "0"  # each failed storm would be run 35 times more; see tests/commands/needs
+os.environ["RAFTKIT_NEEDS_EVENTS"] = (
+    "0"  # each failed storm would be run 35 times more; see tests/commands/needs
+)
 
 settings.register_profile(
     "repeatable", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]

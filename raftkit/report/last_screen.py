@@ -71,17 +71,23 @@ def closing_lines(
     width: int | None = None,
     height: int | None = None,
     report: Report = defect_report,
+    *,
+    are_grouped: bool = True,
 ) -> list[str]:
-    """Return all reports. The list, the first report and the lines ``below``, which the caller prints, fit a screen."""
-    width = width or COLUMNS
+    """Return all reports. The list, the first report and the lines ``below``, which the caller prints, fit a screen.
+
+    Args:
+        are_grouped: False if their lines were not looked for. One bug may then be several of the ``defects``.
+    """
+    width, noun = width or COLUMNS, "defect" if are_grouped else "symptom"
     lines: list[str] = []
     for number, defect in reversed([*enumerate(defects, 1)][1:]):
-        word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else "defect"
+        word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else noun
         lines += [f"{word} {number}", *report(defect, width, WHOLE), ""]
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
 
     def last(detail: Detail, listed: int) -> list[str]:
-        return [*_overview(defects, counts, listed, width), *report(defects[0], width, detail)]
+        return [*_overview(defects, counts, listed, width, noun), *report(defects[0], width, detail)]
 
     return [*lines, *shrunk(last, width, rows)]
 
@@ -105,7 +111,7 @@ def count_rows(lines: Sequence[str], width: int) -> int:
     return sum(max(1, -(-cells.width(row) // width)) for row in rows)
 
 
-def _counts_text(defects: Sequence[Defect], counts: Counts) -> str:
+def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str) -> str:
     """Return ``2 defects, 8 failed tests``, with the numbers of the last line."""
     found = sum(not (defect.is_inconclusive or defect.is_total_limit) for defect in defects)
     results = (each.result for defect in defects for each in (*defect.records, *defect.likely))
@@ -113,7 +119,7 @@ def _counts_text(defects: Sequence[Defect], counts: Counts) -> str:
     unit = (
         "failed test" if len(tests) == counts.failed else "failed run"
     )  # a test can fail with several seeds
-    text = f"{pluralize(found, 'defect')}, {pluralize(counts.failed, unit)}" if found else "no defect found"
+    text = f"{pluralize(found, noun)}, {pluralize(counts.failed, unit)}" if found else "no defect found"
     if inconclusive := counts.shown["inconclusive"]:
         text += f", {inconclusive:,} inconclusive"
     if counts.over_limit or any(defect.is_total_limit for defect in defects):
@@ -121,9 +127,9 @@ def _counts_text(defects: Sequence[Defect], counts: Counts) -> str:
     return text
 
 
-def _overview(defects: Sequence[Defect], counts: Counts, most: int, width: int) -> Iterator[str]:
+def _overview(defects: Sequence[Defect], counts: Counts, most: int, width: int, noun: str) -> Iterator[str]:
     """The counts, and a list of at most so many rows. A single defect needs no list."""
-    text = _counts_text(defects, counts)
+    text = _counts_text(defects, counts, noun)
     if len(defects) == 1:
         code = defects[0].shown.failure.code
         yield shorten(f"{text}: {headline(defects[0].shown)}", width) if code and code.headline else text

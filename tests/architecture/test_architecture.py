@@ -19,7 +19,18 @@ from raftkit.oracles import ORACLES
 
 ROOT = Path(raftkit.__file__).parent
 
-COMMANDS = ("shrink", "needs", "stress", "bisect", "when_decided", "explore", "gotest", "debug", "zoo", "grade")
+COMMANDS = (
+    "shrink",
+    "needs",
+    "stress",
+    "bisect",
+    "when_decided",
+    "explore",
+    "gotest",
+    "debug",
+    "zoo",
+    "grade",
+)
 ROOMS_UPWARDS = (
     *("model", "errors", "support", "course"),
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability", "explain", "report"),

@@ -182,20 +182,21 @@ class LiveView(TerminalScreen, _TableView):
         from rich.text import Text
 
         size, left = progress.planner.size, progress.seconds_left
-        foot = Text(no_wrap=True, overflow="ellipsis")
-        if size:
-            filled = round(BAR_WIDTH * progress.done / size)
-            foot.append("━" * filled, "green" if not progress.tally.all.failed else "red")
-            foot.append("━" * (BAR_WIDTH - filled) + "  ", "bright_black")
-        foot.append(progress_text(progress))
         ending = (
-            "stopping"
-            if progress.is_stopping
-            else f"{format_duration(left)} left"
-            if left is not None
-            else ""
+            "stopping" if progress.is_stopping else "" if left is None else f"{format_duration(left)} left"
         )
-        foot.append(f"   {format_duration(progress.seconds)}" + (f", {ending}" if ending else ""), "dim")
+        times = f"   {format_duration(progress.seconds)}" + (f", {ending}" if ending else "")
+        # In a narrow terminal, the bar and the rates make room for the counts and the times.
+        room = self._console.width - len(times)
+        bar = min(BAR_WIDTH, self._console.width // 6) if size else 0
+        text = progress_text(progress, room - bar - 2 if bar else room)
+        foot = Text(no_wrap=True, overflow="ellipsis")
+        if size and bar + 2 + len(text) <= room:
+            filled = round(bar * progress.done / size)
+            foot.append("━" * filled, "green" if not progress.tally.all.failed else "red")
+            foot.append("━" * (bar - filled) + "  ", "bright_black")
+        foot.append(text)
+        foot.append(times, "dim")
         return foot
 
     def _groups(self, progress: RunProgress, groups: list[Group]) -> list[tuple[str, str]]:

@@ -59,6 +59,8 @@ class RunProgress:
         """Runs that were done when this session began."""
         self.news: list[tuple[Group, Entry]] = []
         """New kinds of failure that have not been shown yet; with ``is_verbose``, all new failures."""
+        self.lacks_causes = False
+        """Whether the search for the causes of its failures was left out or cut short, as by Ctrl-C."""
         self.is_verbose = False
         self.is_kept = True
         """Whether the folder stays when the command ends."""

@@ -89,19 +89,22 @@ def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
     }
 
 
-def progress_text(progress: RunProgress) -> str:
-    """How far, how fast, how long: ``1,204 of 28,000 runs, 3 failed, 38 a second, 12 min left``."""
+def progress_text(progress: RunProgress, room: int | None = None) -> str:
+    """How far and how fast: ``1,204 of 28,000 runs, 3 failed, 38 a second``. Rates beyond the ``room`` are left out."""
     done, size = progress.done, progress.planner.size
     of = f" of {format_count(size)}" if size is not None else ""
     failed = sum(tally.all.failed for tally in progress.tallies)
     open_ = progress.ending.counts.inconclusive
     parts = [f"{format_count(done)}{of} runs", f"{format_count(failed)} failed"]
     parts += [f"{format_count(open_)} inconclusive"] if open_ else []
+    counts = len(parts)
     if progress.seconds > 1 and done > progress.before:
         speed = (done - progress.before) / progress.seconds
         parts.append(f"{speed:.0f} a second" if speed >= 9.5 else f"{60 * speed:.0f} a minute")
     if failed:
         parts.append(f"{progress.failures_a_minute:.1f} failures a minute")
+    while room is not None and len(parts) > counts and len(", ".join(parts)) > room:
+        parts.pop()
     return ", ".join(parts)
 
 
@@ -141,12 +144,31 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         yield from map(_styled, [*finding_report(finding, checked, width or COLUMNS), ""])
     for finding in (others or findings)[:1]:
         below[:0] = map(_styled, finding_head(finding, width or COLUMNS, checked))
+    caveat = _without_causes(found.defects) if progress.lacks_causes else []
+    below[:0] = ((text, "yellow") for text in caveat)
     report = partial(_defect_lines, progress, found)
     for text in closing_lines(
-        found.defects, ending.counts, [text for text, _ in below], width, report=report
+        found.defects,
+        ending.counts,
+        [text for text, _ in below],
+        width,
+        report=report,
+        are_grouped=not caveat,
     ):
         yield text, "red" if text[5:8] == " × " else line_style(text)
     yield from below
+
+
+def _without_causes(defects: list[Defect]) -> list[str]:
+    """Failures become one defect by their line of code, which only the search for causes finds."""
+    without_line = [defect.shown for defect in defects if not defect.shown.failure.code]
+    if not (defects[1:] and without_line):
+        return []
+    why = advised_commands(without_line[0]).get("why")
+    return [
+        "these may all be one bug: raftkit was stopped before it found their lines",
+        *([f"to find a line: {why}"] if why else []),
+    ]
 
 
 def _styled(text: str) -> Line:

@@ -233,9 +233,14 @@ class SavedRun:
             return cases[0]
         verdict = self.report.verdict if self.report else ""
         why = f"it {verdict}" if verdict == "passed" else "no trace of its tests was saved"
+        keeping = (
+            "to keep the runs that pass too, repeat that command with `--keep all`"
+            if (self.path / STRESS_FILE).exists()
+            else "`raftkit test --trace DIR` also keeps traces of tests that pass"
+        )
         raise NoSuchRun(
             f"run {self.id} has no failure to show: {why}",
-            advice="`raftkit runs` lists other runs; `raftkit test --trace DIR` also keeps traces of tests that pass",
+            advice=f"`raftkit runs` lists other runs; {keeping}",
         )
 
 

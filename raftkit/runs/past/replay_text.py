@@ -84,7 +84,12 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
         told = describe_difference(done.parting)
         head += _plain(*_settings(told))
         difference, lines = _difference(told), [""] if is_brief else _events(told, "before", "now")
-    head += [(f"NOT REPEATED  {difference}", "" if done.passes_now else "bold red")]
+    # After a fix, another run is what the user hopes for.
+    head += [
+        (f"first difference: {difference}", "")
+        if done.passes_now
+        else (f"NOT REPEATED  {difference}", "bold red")
+    ]
     if done.is_judged_earlier:
         lines += [
             "the new run fails because this version of raftkit has new checks. Before this failure, both runs are "

@@ -17,9 +17,10 @@ from raftkit.report.folding import fit
 from raftkit.runs.batch.failure_groups import Tally
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
-from raftkit.runs.batch.live_view import PlainView, rows
+from raftkit.runs.batch.live_view import LiveView, PlainView, rows
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_test
+from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.summary import summary_lines
 from raftkit.runs.past.history import SavedRun
@@ -219,6 +220,36 @@ def test_each_test_has_its_own_rate(progress):
     put(progress, *(entry(seed, Verdict.FAILED, "Test1") for seed in range(100, 108)))
     ending = "\n".join(line for line, _ in summary_lines(progress)).partition("8 of 16 failed: ")[2]
     assert ending.startswith("Test1 in 8 of 8, above 69 %; Test0 in 0 of 8, below 31 %\n")
+
+
+@pytest.mark.parametrize(
+    ("kinds", "lacks_causes", "head"),
+    [("AB", True, "2 symptoms, "), ("AB", False, "2 defects, "), ("AA", True, "1 defect, ")],
+)
+def test_failures_whose_lines_were_not_looked_for_are_not_called_several_defects(
+    progress, kinds, lacks_causes, head
+):
+    for seed, kind in enumerate(kinds, 100):
+        (progress.folder / f"Test0-{seed}").mkdir()
+        broke = FailureSignature(kind=kind, summary="it broke")
+        put(progress, entry(seed, Verdict.FAILED, folder=f"Test0-{seed}", broke=broke))
+    progress.lacks_causes = lacks_causes
+    lines = [line for line, _ in summary_lines(progress)]
+    assert any(line.startswith(head) for line in lines)
+    assert any(line.startswith("to find a line: raftkit why ") for line in lines) == ("symptom" in head)
+
+
+@pytest.mark.parametrize("width", [60, 80, 160])
+def test_the_live_line_keeps_the_counts_and_the_time_left(tmp_path, monkeypatch, width):
+    monkeypatch.setenv("COLUMNS", str(width))
+    progress = RunProgress(tmp_path, asked(tests=4, seeds=Seeds(first=100, count=7_000)), jobs=1)
+    progress.began -= 100
+    put(progress, *(entry(seed, Verdict.FAILED) for seed in range(100, 200)))
+    line = LiveView(io.StringIO())._foot(progress).plain
+    assert len(line) <= width
+    assert "100 of 28,000 runs, 100 failed" in line
+    assert line.endswith(" left")
+    assert ("failures a minute" in line) == (width == 160)
 
 
 def test_a_defect_is_shown_with_what_its_seed_has_drawn(progress):

@@ -92,6 +92,15 @@ def test_a_name_that_means_nothing_is_refused(name: str, says: str) -> None:
         find_trace(name)
 
 
+def test_after_a_pass_the_advice_is_an_option_of_the_command_that_has_passed() -> None:
+    with pytest.raises(RaftkitError, match="raftkit test --trace DIR"):
+        find_trace("last")
+    Path(f".raftkit/runs/{PASSED}/stress.json").touch()
+    with pytest.raises(RaftkitError, match="repeat that command with `--keep all`") as refusal:
+        find_trace("last")
+    assert "--trace" not in str(refusal.value)
+
+
 @pytest.mark.parametrize(
     ("file", "advice"),
     [("kept.yaml", "raftkit test kept.yaml"), (f".raftkit/runs/{NEW}/run.json", f"use its folder: .*{NEW}")],

@@ -84,6 +84,8 @@ def test_a_mended_implementation_is_told_by_what_it_does_now(raftkit: Raftkit) -
     )
     assert "note: two_leaders.py has changed since the failure\n" in output.stdout
     assert "    now: passed\n" in output.stdout
+    assert "\nfirst difference: at " in output.stdout
+    assert "NOT REPEATED" not in output.stdout
     assert (
         "used to say that it leads term 2; now it says that it is in term 2, and does not lead\n"
         in output.stdout
