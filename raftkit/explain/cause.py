@@ -5,7 +5,17 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from raftkit.explain.history import RunHistory
-from raftkit.model import MS, Code, ExplanationStep, FailedCall, Failure, FieldFact, ThreadPlace, seconds
+from raftkit.model import (
+    MS,
+    Code,
+    ExplanationStep,
+    FailedCall,
+    Failure,
+    FieldFact,
+    ThreadPlace,
+    UnrelatedStep,
+    seconds,
+)
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
@@ -108,6 +118,7 @@ class Cause:
     call: FailedCall | None = None
     waits: tuple[ThreadPlace, ...] = ()
     also_seen: Sequence[str] = ()
+    unrelated: UnrelatedStep | None = None
     is_final: bool = False
 
     @property

@@ -142,7 +142,7 @@ def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
     if cause.name:
         return _with_new_cause(failure, history, cause, known, look="")
     text = ". ".join(filter(None, (known.broken_by, cause.text)))
-    known = replace(known, broken_by=text, also_seen=tuple(cause.also_seen))
+    known = replace(known, broken_by=text, also_seen=tuple(cause.also_seen), unrelated=cause.unrelated)
     return replace(failure, code=cause.code, advice=cause.advice or failure.advice, explanation=known)
 
 
@@ -184,6 +184,7 @@ def _with_new_cause(
         call=cause.call or known.call,
         waits=cause.waits,
         also_seen=tuple(cause.also_seen),
+        unrelated=cause.unrelated,
         is_final=cause.is_final,
     )
     return replace(

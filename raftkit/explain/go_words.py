@@ -68,8 +68,11 @@ def _failure_in_go(failure: Failure, fork: CourseFork) -> Failure:
 
 
 def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanation:
+    if step := explanation.unrelated:
+        step = replace(step, text=go_text(step.text, fork), advice=go_text(step.advice, fork))
     return replace(
         explanation,
+        unrelated=step,
         rule=go_text(explanation.rule, fork),
         broken_by=go_text(explanation.broken_by, fork),
         moments=tuple(replace(moment, text=go_text(moment.text, fork)) for moment in explanation.moments),

@@ -148,6 +148,7 @@ class Explanation:
         call: Above Raft, the call that failed.
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
+        unrelated: One of those steps with its line, if it came first, and so does not follow from the cause either.
         is_final: Whether each wrong step that a watched run could find would only follow from this cause.
     """
 
@@ -167,6 +168,7 @@ class Explanation:
     call: FailedCall | None = None
     waits: tuple[ThreadPlace, ...] = ()
     also_seen: tuple[str, ...] = ()
+    unrelated: "UnrelatedStep | None" = None
     is_final: bool = False
 
 
@@ -198,6 +200,14 @@ class CodeBasis(StrEnum):
     )
 
 
+class BugPattern(StrEnum):
+    """A bug that many Rafts have, and that shows at several lines. One remedy ends all its forms."""
+
+    SNAPSHOT_SENT_BY_HANDLER = "snapshot_sent_by_handler"
+    DEPOSED_LEADER_SENDS = "deposed_leader_sends"
+    HALF_AS_MAJORITY = "half_as_majority"
+
+
 @dataclass(frozen=True, slots=True)
 class CodeMoment:
     """Which execution of a line is meant: the last one that a server has begun by a time.
@@ -221,6 +231,7 @@ class Code:
         basis: None in results of older versions.
         headline: The defect in a few words, such as ``persist saves nothing yet``; may be empty.
         moment: Where ``raftkit debug`` stops. None if no single execution is meant, and in results of older versions.
+        pattern: The well-known bug of which the wrong step is a form, if any.
     """
 
     file: str
@@ -230,6 +241,22 @@ class Code:
     basis: CodeBasis | None = None
     headline: str = ""
     moment: CodeMoment | None = None
+    pattern: BugPattern | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnrelatedStep:
+    """A step that has broken a rule in a failed run, and from which the trace does not lead to the failure.
+
+    Attributes:
+        cause: The name of its kind, as in ``Explanation``.
+        text: Which server did what, and when.
+    """
+
+    cause: str
+    text: str
+    advice: str
+    code: Code
 
 
 MOST_FIELD_FACTS = 3

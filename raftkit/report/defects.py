@@ -1,22 +1,24 @@
 """Sorts the failures of a run into defects, the most basic first. Every view of a run takes its order from here.
 
 One bug fails many tests, and a different check may notice it in each. So a defect is a line of the implementation,
-or else a kind of wrong step. Only a failure without either is known by its check.
+or else a kind of wrong step. Only a failure without either is known by its check. Several lines are one defect if one
+change mends them: they are forms of a well-known bug, or the same kind of step in the same piece of code.
 
 Defects in earlier parts of the lab are listed first. Within a part, functions that are not written yet come
 first, then defects with a cause, then those that fail the most tests. Of the defects that only storms have found,
 those that can cost points come first.
 """
 
-from collections.abc import Iterable
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import chain, product
 from pathlib import PurePath
 from typing import Any
 
 from raftkit.course.names import LAB_TESTS
-from raftkit.model import NEVER_SYNCS, CodeBasis, Failure, Verdict
+from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, Verdict
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import has_cause, headline, own_frames
+from raftkit.report.short_failure import UNRELATED, has_cause, headline, own_frames
 from raftkit.support.text import without_numbers
 
 
@@ -26,10 +28,12 @@ class Defect:
 
     Attributes:
         likely: Further results that probably have this reason: vacuous ones, and failures that were not watched.
+        is_unrelated: Whether it is only a broken rule in the runs of ``records``, which have failed for another reason.
     """
 
     records: list[ReportedResult]
     likely: list[ReportedResult] = field(default_factory=list)
+    is_unrelated: bool = False
 
     @property
     def shown(self) -> ReportedResult:
@@ -84,10 +88,7 @@ def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
     Each part of the lab builds on those before it, so earlier parts come first. Within a part, an unwritten function
     comes first, then what has a cause, then what fails the most tests, then the order of the results.
     """
-    by_key: dict[tuple[str, ...], Defect] = {}
-    for record in records:
-        by_key.setdefault(defect_key(record), Defect([])).records.append(record)
-    found = sorted(by_key.values(), key=_rank)
+    found = sorted(map(Defect, _by_bug([*records])), key=_rank)
     with_line = [defect for defect in found if defect.shown.failure.code]
     for defect in [each for each in found if not each.shown.failure.code]:
         if reason := next((other for other in with_line if _is_likely_from(defect, other)), None):
@@ -96,8 +97,83 @@ def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
     return found
 
 
+def with_unrelated(defects: Sequence[Defect]) -> list[Defect]:
+    """Add a defect for each rule that their runs have broken without an effect on the failure.
+
+    These fail no test yet, so they follow the defects that do.
+    """
+    records = [record for defect in defects for record in defect.records]
+    steps = [*filter(None, map(_as_own_failure, records))]
+    # The records come first, so a group begins with a step only if no test has failed because of that bug.
+    groups = _by_bug([*records, *steps]) if steps else []
+    unrelated = [Defect(same, is_unrelated=True) for same in groups if same[0].failure.kind == UNRELATED]
+    return sorted([*defects, *unrelated], key=lambda each: (each.is_inconclusive, each.is_total_limit))
+
+
+def _as_own_failure(record: ReportedResult) -> ReportedResult | None:
+    """Return a result as if its unrelated step had failed it; None if it has none."""
+    if record.failure.explanation is None or (step := record.failure.explanation.unrelated) is None:
+        return None
+    failure = Failure(
+        kind=UNRELATED,
+        summary=step.code.headline,
+        explanation=Explanation(source="", rule="", broken_by=step.text, cause=step.cause),
+        code=step.code,
+        advice=step.advice,
+        watch_note=f"this happened in {record.result.id}, but that test is not known to fail because of it",
+    )
+    result = replace(record.result, failure=failure, drawn="")
+    return ReportedResult(result=result, repeat=record.repeat, implementation=record.implementation)
+
+
+def _by_bug(records: list[ReportedResult]) -> list[list[ReportedResult]]:
+    """Group the results of one bug, also those that are alike only through a third. All keep their order."""
+    places: dict[tuple[str, ...], list[int]] = {}
+    for number, record in enumerate(records):
+        places.setdefault(defect_key(record), []).append(number)
+    groups: list[list[int]] = []
+    for numbers in places.values():
+        alike = [
+            group
+            for group in groups
+            if any(_is_one_bug(records[one], records[other]) for one, other in product(numbers, group))
+        ]
+        groups = [*(group for group in groups if group not in alike), sorted(chain(numbers, *alike))]
+    return [[records[number] for number in group] for group in sorted(groups)]
+
+
+def _is_one_bug(first: ReportedResult, second: ReportedResult) -> bool:
+    """Whether one change mends two failures, although other lines are marked in them.
+
+    The same kind of step is not enough: a vote that is not saved and an entry that is not saved are two bugs.
+    """
+    one, other = first.failure, second.failure
+    if one.code is None or other.code is None or first.group or second.group:
+        return False
+    if one.code.pattern and one.code.pattern is other.code.pattern:
+        return True
+    if not _cause(one) or _cause(one) != _cause(other):
+        return False
+    is_same_function = (one.code.file, one.code.function) == (other.code.file, other.code.function)
+    has_same_advice = bool(one.advice) and one.advice == other.advice
+    return (
+        (is_same_function and has_same_advice)
+        or _leads_through(one.code, other.code)
+        or _leads_through(other.code, one.code)
+    )
+
+
+def _leads_through(code: Code, other: Code) -> bool:
+    """Whether the lines that led to one wrong step include the marked line of another."""
+    return any((line.file, line.line) == (other.file, other.line) for line in code.lines)
+
+
+def _cause(failure: Failure) -> str:
+    return failure.explanation.cause if failure.explanation else ""
+
+
 def defect_key(record: ReportedResult) -> tuple[str, ...]:
-    """Return what is equal for the failures of one defect."""
+    """Return the place of a failure. Failures at one place are one defect, and a defect may have further places."""
     failure, code = record.failure, record.failure.code
     if record.group:
         return record.group

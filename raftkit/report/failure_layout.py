@@ -53,7 +53,6 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     room = _room(width)
     result, failure = record.result, record.failure
     blamed = failure.explanation.broken_by + noticed_elsewhere(failure) if failure.explanation else ""
-    also_seen = failure.explanation.also_seen if failure.explanation else ()
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
         ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
@@ -62,7 +61,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         ("setup", _prose(result.drawn, room)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
-        *(("also seen", _prose(text, room)) for text in also_seen),
+        *(("also seen", _prose(text, room)) for text in other_steps(failure)),
         *(("warning", _prose(with_argument(text, record.argument), room)) for text in result.warnings),
         ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
@@ -86,7 +85,28 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         details = short_server_names(sanitize_lines(cut_lines(failure.details)))
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
+    lines += _unrelated_step(record, room, width)
     return "\n".join(lines)
+
+
+def other_steps(failure: Failure) -> list[str]:
+    """Return the other wrong steps of a run, without those that are told as its cause or as a defect."""
+    if (known := failure.explanation) is None:
+        return []
+    told = [known.broken_by, known.unrelated.text if known.unrelated else ""]
+    return [text for text in known.also_seen if not any(text in each for each in told)]
+
+
+def _unrelated_step(record: ReportedResult, room: int, width: int | None) -> list[str]:
+    """The rule that the run has also broken, with its own line and advice."""
+    if record.failure.explanation is None or (step := record.failure.explanation.unrelated) is None:
+        return []
+    return [
+        "  another defect, which is not known to lead to this failure",
+        _row("step", _prose(step.text, room)),
+        *code_lines(step.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width),
+        *([_row("try", _prose(step.advice, room))] if step.advice else []),
+    ]
 
 
 def code_lines(code: Code | None, implementation: str, label: str, width: int | None) -> list[str]:

@@ -16,7 +16,7 @@ above them.
 from collections.abc import Callable, Iterator, Sequence
 
 from raftkit.course.names import rename_tests
-from raftkit.report.defects import Defect
+from raftkit.report.defects import Defect, with_unrelated
 from raftkit.report.ending import Counts
 from raftkit.report.folding import fit
 from raftkit.report.log_view import cells
@@ -80,10 +80,12 @@ def closing_lines(
         are_grouped: False if their lines were not looked for. One bug may then be several of the ``defects``.
     """
     width, noun = width or COLUMNS, "defect" if are_grouped else "symptom"
+    defects = with_unrelated(defects)
     lines: list[str] = []
     for number, defect in reversed([*enumerate(defects, 1)][1:]):
         word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else noun
-        lines += [f"{word} {number}", *report(defect, width, WHOLE), ""]
+        told = short_report(defect.shown, width) if defect.is_unrelated else report(defect, width, WHOLE)
+        lines += [f"{word} {number}", *told, ""]
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
 
     def last(detail: Detail, listed: int) -> list[str]:
@@ -148,7 +150,7 @@ def _end_of(place: str) -> str:
 
 def _table(defects: Sequence[Defect], width: int) -> Iterator[str]:
     places = [_end_of(short_place(defect.shown.failure)) for defect in defects]
-    tests = [pluralize(len(defect.tests), "test") for defect in defects]
+    tests = ["no test" if each.is_unrelated else pluralize(len(each.tests), "test") for each in defects]
     place_width, tests_width = max(map(len, places)), max(map(len, tests))
     room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), SHORTEST_HEADLINE)
     texts = []

@@ -27,6 +27,7 @@ from raftkit.report.failure_layout import (
     code_lines,
     deferred_watch,
     noticed_elsewhere,
+    other_steps,
     relative_path,
 )
 from raftkit.report.field_facts import fact_lines
@@ -49,6 +50,8 @@ NARROWEST = 40
 LABEL_WIDTH = 7
 DEFERRED = "no source yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
+UNRELATED = "BrokenRule"
+"""Stands for the kind of failure in the report of a wrong step that has caused none."""
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
 
 
@@ -81,7 +84,7 @@ def short_report(
 ) -> list[str]:
     """Return a failure's paragraph, with the tests of all results that have its reason, or ``likely`` have it."""
     room, failure = _room(width), record.failure
-    also_seen = failure.explanation.also_seen if failure.explanation and detail.has_extras else ()
+    also_seen = other_steps(failure) if detail.has_extras else []
     is_unexplained = lacks_cause(failure) or (failure.explanation is None and bool(failure.watch_note))
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
@@ -282,6 +285,8 @@ def cause_of(failure: Failure) -> tuple[str, str]:
 def _cause_of(failure: Failure) -> tuple[str, str]:
     explanation = failure.explanation
     if explanation is not None and (blamed := explanation.broken_by):
+        if failure.kind == UNRELATED:
+            return "step", blamed
         if (bare := explanation.bare_cause) is None:
             return "seen" if is_symptom(failure) else "cause", blamed + noticed_elsewhere(failure)
         if has_trait(failure.kind, Trait.NAMES_STEP):

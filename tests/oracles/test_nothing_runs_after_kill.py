@@ -1,4 +1,4 @@
-"""``nothing_runs_after_kill`` tells each place once, with all servers; many places are counted."""
+"""``nothing_runs_after_kill`` tells each kind of thread once."""
 
 from raftkit.oracles import NothingRunsAfterKill, Warns
 from raftkit.trace import RanOn
@@ -22,29 +22,26 @@ def test_nobody_is_blamed_for_nothing() -> None:
     assert told() == []
 
 
-def test_a_place_is_told_once() -> None:
-    """Whatever number Python has given to its threads."""
+def test_a_thread_has_the_same_warning_in_every_test() -> None:
+    """A command prints each text once. Tests differ in their servers, and in where the kill has found the thread."""
     (warning,) = told(
         ran_on(2, "Thread-7 (_tick)", "raft.py:20 in _tick"),
-        ran_on(0, "Thread-12 (_tick)", "raft.py:20 in _tick"),
+        ran_on(0, "Thread-12 (_tick)", "raft.py:25 in _tick"),
     )
     assert warning.startswith(
-        "thread 'Thread-N (_tick)' of servers 0, 2 still runs after kill(), in raft.py:20 in _tick: a long loop"
+        "thread 'Thread-N (_tick)' still runs after kill(), in raft.py in _begin: a long loop"
     )
+    assert told(ran_on(4, "Thread-1 (_tick)", "raft.py:90 in _send")) == [warning]
 
 
-def test_many_places_are_counted() -> None:
+def test_only_three_threads_are_named() -> None:
     """Three are enough to begin with."""
-    warnings = told(*(ran_on(1, "ticker", f"raft.py:{line} in _tick") for line in range(20, 26)))
-    assert len(warnings) == 4
-    assert warnings[0].startswith("thread 'ticker' of server 1 still runs")
-    assert warnings[-1] == "other threads still run after kill(), at 3 more place(s) in the code"
+    warnings = told(*(ran_on(1, name, "raft.py:20 in _tick") for name in "fedcba"))
+    assert [warning.split()[1] for warning in warnings[:3]] == ["'a'", "'b'", "'c'"]
+    assert warnings[3:] == ["other threads still run after kill(), too"]
 
 
 def test_a_task_of_asyncio_is_to_be_cancelled() -> None:
     """It need not test anything in each round."""
     (warning,) = told(ran_on(1, "Task-9", "raft.py:20 in _tick"))
-    assert (
-        warning
-        == "task 'Task-N' of server 1 still runs after kill(), in raft.py:20 in _tick: cancel it in kill()"
-    )
+    assert warning == "task 'Task-N' still runs after kill(), in raft.py in _begin: cancel it in kill()"

@@ -6,7 +6,18 @@ from typing import Any
 
 import pytest
 
-from raftkit.model import Code, CodeBasis, Explanation, Failure, NotJudged, Result, SourceLine, Verdict
+from raftkit.model import (
+    BugPattern,
+    Code,
+    CodeBasis,
+    Explanation,
+    Failure,
+    NotJudged,
+    Result,
+    SourceLine,
+    UnrelatedStep,
+    Verdict,
+)
 from raftkit.report.console import Console
 from raftkit.report.defects import find_defects
 from raftkit.report.ending import CommandEnding
@@ -100,6 +111,55 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
 def test_one_line_is_one_defect_whichever_check_has_noticed_it() -> None:
     assert grouped(failed("A2B", "X", code=code(7)), failed("B2B", "Y", code=code(7))) == [["A2B", "B2B"]]
     assert grouped(failed("A2B", "X", code=code(7)), failed("B2B", "X", code=code(8))) == [["A2B"], ["B2B"]]
+
+
+def caused(test: str, cause: str, place: Code, advice: str = "", **told: Any) -> ReportedResult:
+    explanation = replace(UNKNOWN, broken_by="S0 did it", cause=cause, **told)
+    return failed(test, code=place, advice=advice, explanation=explanation)
+
+
+HALF = BugPattern.HALF_AS_MAJORITY
+
+
+@pytest.mark.parametrize(
+    ("cause", "place", "advice", "is_one"),
+    [
+        pytest.param("not_saved", code(50), "save", True, id="same step and advice in one function"),
+        pytest.param("not_saved", code(50), "restore", False, id="other advice"),
+        pytest.param("not_saved", replace(code(50), function="g"), "save", False, id="other function"),
+        pytest.param(
+            "not_saved", replace(code(22), function="g"), "", True, id="its lines have the marked one"
+        ),
+        pytest.param("voted_twice", code(22), "save", False, id="other kind of step"),
+    ],
+)
+def test_two_lines_are_one_defect_only_if_one_change_mends_both(
+    cause: str, place: Code, advice: str, is_one: bool
+) -> None:
+    found = grouped(caused("A2C", "not_saved", code(20), "save"), caused("B2C", cause, place, advice))
+    assert (len(found) == 1) == is_one
+
+
+def test_a_pattern_joins_its_lines_with_all_failures_there() -> None:
+    first, second = (replace(code(line), pattern=HALF) for line in (20, 50))
+    records = caused("A2C", "x", code(20)), caused("B2C", "y", second), caused("C2C", "z", first)
+    assert grouped(*records) == [["A2C", "B2C", "C2C"]]
+
+
+def test_a_rule_that_is_broken_on_the_side_is_a_defect_of_its_own_unless_it_fails_a_test() -> None:
+    cut = code(50, headline="S1 deleted an entry")
+    step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=cut)
+    record = caused("A2D", "wrong_apply", code(20), unrelated=step, also_seen=(step.text, "S0 did it"))
+    rows = printed([record], height=40)
+    assert rows[rows.index("defect 2") + 1 :][:2] == [
+        "BrokenRule: S1 deleted an entry",
+        "  step    S1 cut its log",
+    ]
+    assert "2 defects, 1 failed test" in rows
+    assert "  2  S1 deleted an entry  raft.go:50  no test" in rows
+    assert not [row for row in rows if row.startswith("  also")]
+    assert "  try        keep it" in failure_text(record)
+    assert "2 defects, 2 failed tests" in printed([record, caused("B2D", "entry_deleted", cut)])
 
 
 def test_an_unwritten_function_is_one_defect_at_any_of_its_lines() -> None:

@@ -19,7 +19,7 @@ def test_a_loop_that_never_asks_whether_it_was_killed(tmp_path: Path, mode: RunM
     result = run(wrong(tmp_path, (DIES, "            pass\n")), mode)
     assert result.verdict is Verdict.PASSED
     (warning,) = result.warnings[:1]
-    assert warning.startswith("thread 'ticker' of servers 0, 1, 2 still runs after kill(), in ")
+    assert warning.startswith("thread 'ticker' still runs after kill(), in ")
     assert "in _run_ticker: a long loop must test" in warning
     ran_on = [event for event in read_trace(tmp_path / "trace.jsonl") if type(event) is RanOn]
     assert {event.server for event in ran_on} == {0, 1, 2}

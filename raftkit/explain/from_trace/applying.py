@@ -204,7 +204,8 @@ def _applied_again_cause(step: Applied, previous: _Given) -> Cause:
         advice = "apply only the entry at last_applied + 1, and never lower last_applied"
     else:
         advice = (
-            "after a snapshot, apply only entries beyond its index, and drop those that were still waiting"
+            "send snapshots and entries from one thread. After a snapshot, apply only entries beyond its index, and "
+            "drop those that were still waiting"
         )
     return with_suspects("applied_again", step, text, (), advice, [previous])
 
@@ -232,7 +233,7 @@ def _index_skipped_cause(history: RunHistory, step: Applied, previous: _Given | 
         fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not got"
         suspects.append(Suspect(arrival, fact))
         if call.last_index == step.index - 1:  # with that snapshot before it, the step would be right
-            advice = "give the service a snapshot before any entry that follows it"
+            advice = "give the service a snapshot before any entry that follows it, both from one thread"
     elif beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step):
         suspects.append(beyond)
     return with_suspects("index_skipped", step, text, suspects, advice, [previous] if previous else [])
@@ -279,7 +280,7 @@ def _applied_at_other_index_cause(start: Started, applied: Applied) -> Cause:
 def _snapshot_went_back_cause(step: SnapshotApplied, previous: _Given, origin: Suspect | None) -> Cause:
     """Say that a server gave its service an older snapshot than what the service had."""
     text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {previous.index}"
-    advice = "just before a snapshot goes to the service, drop it unless it ends after the last applied index"
+    advice = "let the thread that sends the entries send snapshots, too, and drop one unless it ends after last_applied"
     return with_suspects("snapshot_went_back", step, text, [origin] if origin else [], advice, [previous])
 
 

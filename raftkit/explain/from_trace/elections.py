@@ -312,7 +312,8 @@ def _win_ignored_cause(
         (server,),
         f"{who(deciding_vote)}: it had {len({server, *votes})} of {history.size} votes in term {term}, its own "
         "included, but never acted as leader of that term",
-        f"become leader at {history.quorum.majority} votes, the server's own included, and send heartbeats at once",
+        f"become leader at {history.quorum.majority} votes of current_term, the server's own included, and "
+        "send heartbeats at once",
         step=deciding_vote,
         proofs=[vote for vote in votes.values() if vote is not deciding_vote],
         absences=[

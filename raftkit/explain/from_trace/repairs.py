@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
+from raftkit.explain import remedies
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.history import RunHistory
@@ -293,7 +294,7 @@ def _about_a_refusal(history: RunHistory, loop: Cause, refusal: Handling) -> Cau
         return replace(by_follower, advice=advice)
     if _has_tried_earlier(history, follower, prev_index):
         return by_leader
-    return replace(by_leader, advice="after a refusal, lower next_index for that follower")
+    return replace(by_leader, advice=remedies.GO_BACK)
 
 
 def _hints_in(refusal: Handling) -> dict[str, int]:
@@ -387,7 +388,7 @@ def _repeated_exchange_cause(stall: _Stall) -> Cause:
 def _not_going_on_cause(loop: Cause, accepted: Call) -> Cause:
     """Add to a loop that the leader does not go on from where an accepted request has ended."""
     cause = _with_fact(loop, f"The last accepted request ends at index {accepted.last_index}")
-    advice = "after a success, set next_index to the index after the last entry of that request"
+    advice = f"{remedies.AFTER_SUCCESS}, raise next_index to the index after the last entry of that request"
     return replace(cause, advice=advice)
 
 
@@ -406,7 +407,7 @@ def _snapshot_ignored_cause(history: RunHistory, loop: Cause, snapshot: Handling
         _with_fact(loop, fact, snapshot.delivery),
         name="snapshot_ignored",
         servers=(follower, leader),
-        advice="install a leader's snapshot that ends after last_applied, and send it on apply_ch",
+        advice=remedies.INSTALL_SNAPSHOT,
         absences=[Absence(follower, gives_index_to_service, history.restart(follower))],
         rule=AFTER_A_SNAPSHOT,
     )
@@ -420,6 +421,6 @@ def _stuck_after_snapshot_cause(history: RunHistory, loop: Cause, snapshot: Hand
     return replace(
         _with_fact(loop, fact, shown_by),
         name="stuck_after_snapshot",
-        advice="after the reply to a snapshot, set next_index to its last_included_index + 1",
+        advice="after the reply to a snapshot of current_term, raise next_index to its last_included_index + 1",
         rule=AFTER_A_SNAPSHOT,
     )

@@ -6,6 +6,7 @@ A leader accepts the entry and sends it. Followers acknowledge it. The leader co
 from collections.abc import Iterator
 from itertools import takewhile
 
+from raftkit.explain import remedies
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, listed_servers, no_request, who
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers, reaches
 from raftkit.explain.from_trace.logs import contradicted_exchange
@@ -178,10 +179,10 @@ def _not_applied_cause(
     """Say how a server knew that an index is committed, and claim that it has not applied it since its restart."""
     if type(knew) is RpcSent:
         how = f"it told S{knew.target} that index {index} is committed"
-        advice = "whenever commit_index grows, send each entry up to it on apply_ch, also on the leader"
+        advice = f"on the leader, too, {remedies.ONE_APPLIER}"
     else:
         how = f"it accepted an AppendEntries that says that index {index} is committed"
-        advice = "raise a follower's commit_index as leader_commit allows, and send each entry up to it on apply_ch"
+        advice = f"raise a follower's commit_index as leader_commit allows; {remedies.ONE_APPLIER}"
     text = f"{who(knew)}: {how}, but it has not applied this entry"
     if not history.all(Applied):
         text += ". No server has ever applied anything"
@@ -263,7 +264,8 @@ def _majority_ignored_cause(
     def announces(call: Call) -> bool | None:
         return call.term == start.term and _may_announce_commit(call, index)
 
-    advice = "after a success, update match_index, and raise commit_index to an entry of this term that a majority has"
+    advice = f"{remedies.AFTER_SUCCESS}, raise match_index, and raise commit_index to an entry of this term "
+    advice += "that a majority has"
     return Cause(
         "majority_ignored",
         (leader,),

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from raftkit.explain import remedies
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.history import RunHistory
 from raftkit.explain.wording import name_of
@@ -128,7 +129,7 @@ def _old_term_accepted_cause(handling: Handling, own: TermEvidence) -> Cause:
         (call.target, call.source),
         f"{who(reply)}: it accepted an AppendEntries of term {call.term} from S{call.source}, though it "
         f"had been in term {own.term} since {at(own.by)}",
-        "refuse a request whose term is below current_term",
+        remedies.REFUSE_OLD_TERM,
         step=reply,
         proofs=[own.by],
         rule=TERMS,
@@ -157,7 +158,7 @@ def _term_ignored_cause(call: Call, answer: Event, in_old_term: list[Call]) -> C
         (call.source, call.target),
         f"{who(answer)}: it got a reply with term {call.reply_term} from S{call.target}, but has sent "
         f"it {len(in_old_term):,} more requests of term {call.term}",
-        "when a reply has a term above current_term, adopt that term and become a follower",
+        remedies.ADOPT_TERM,
         step=in_old_term[0].request,
         proofs=[answer],
         rule=TERMS,

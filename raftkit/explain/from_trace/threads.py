@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from textwrap import indent
 
+from raftkit.explain import remedies
 from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, Failure, seconds
@@ -102,7 +103,7 @@ def lock_over_call(context: FailureContext) -> Iterator[Cause]:
             (longest.server,),
             f"S{longest.server} until {at(longest)}: a thread held a lock while it waited for {longest.over}; other "
             f"threads waited {seconds(longest.waited_ns)} for this lock",
-            "release the lock before call(), and take it again afterwards",
+            remedies.UNLOCK_FOR_CALL,
             longest,
             headline=f"server {longest.server} held a lock during a call",
             thread=f"server {longest.server}, thread {longest.holder!r} held {longest.lock} while it waited for "

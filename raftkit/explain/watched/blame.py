@@ -59,6 +59,12 @@ _OF_ENTRIES = frozenset(
 """These harm only the entries that exist when they are taken. A wrong start of the log shifts later ones, too."""
 _OWN_WORD = ("TermWentBack", "VotedTwice", "AskedAfterVoting")
 """A server has contradicted itself. Another server may have the same bug, and may have shown it earlier."""
+_OF_ONE_SERVER = (
+    *("AppliedOutOfOrder", "OldCommandApplied", "SnapshotWentBack", "SnapshotMismatch", "SnapshotCorrupt"),
+    *("AnsweredBeforeSaving", "EntriesNotSaved", "TermNotSaved", "VoteNotSaved", "VoteNotKept"),
+    "AcknowledgedEntryLost",
+)
+"""A server has wronged its own service, disk or log. Another server has a part in that only by what it has sent."""
 _OF_ELECTIONS = (paper.ONE_VOTE, paper.NEW_VOTE, paper.MAJORITY_OF_VOTES, paper.TERMS)
 """A later election undoes the breach of these rules, so one that is long ago explains no standstill."""
 
@@ -201,17 +207,39 @@ def _leads_to(
     )  # an oracle points at this very event
     if not (finding.has_effect or is_convicted):
         return False
+    if (
+        failure.kind in _OF_ONE_SERVER
+        and failure.servers
+        and not _reaches(history, finding, failure.servers[0])
+    ):
+        return False
     if failure.kind == "ElectedWithoutMajority" and finding.at.server not in failure.servers:
         return False  # the check counts every vote that was granted, however wrongly, so no voter is to blame
     if failure.term is not None and harm_of(failure) is Harm.VOTES:
         return _concerns_term(finding, failure.term)
     if has_trait(failure.kind, Trait.SAFETY):
-        return failure.index is None or _concerns_index(
-            history, finding, failure.index, is_convicted=is_convicted
-        )
-    if has_trait(failure.kind, Trait.PROGRESS) and _is_of_past_election(history, finding):
+        return failure.index is None or is_convicted or _concerns_index(history, finding, failure.index)
+    if has_trait(failure.kind, Trait.PROGRESS) and (
+        _is_of_past_election(history, finding) or _is_of_settled_entries(history, finding)
+    ):
         return False
-    return finding.at.at_ns >= since_ns or _may_still_hold_up(history, finding)
+    is_undone = finding.breach.rule in _OF_ELECTIONS or _is_of_settled_entries(history, finding)
+    return finding.at.at_ns >= since_ns or not is_undone
+
+
+def _reaches(history: History, finding: Finding, server: int) -> bool:
+    """Whether a step is the server's own, is a message to it, or has spoiled a snapshot that it may have got since."""
+    place = finding.step.place
+    if place.server == server:
+        return True
+    if finding.breach.rule is paper.SNAPSHOT and isinstance(place, Write):
+        later = (got for got in history.received if got.server == server and got.position > place.position)
+        return any(got.delivered and got.delivered.is_snapshot for got in later)
+    # A server that has no right to lead sends to all, but only its first request is a finding.
+    is_false_leader = finding.breach.rule in (paper.ONE_LEADER, paper.MAJORITY_OF_VOTES)
+    return is_false_leader or (
+        isinstance(place, TraceMark) and bool(place.sent and place.sent.target == server)
+    )
 
 
 def _is_of_past_election(history: History, finding: Finding) -> bool:
@@ -233,13 +261,13 @@ def _reaches_crashed_server(finding: Finding, failure: Failure) -> bool:
 
 
 def _stays_in_range(finding: Finding, failure: Failure) -> bool:
-    """Whether a crash is about an index out of range, while a step has vouched only for entries that the log has.
+    """Whether a crash is about an index out of range, while a step has harmed only entries that the log has by then.
 
-    An entry that is committed too early is still there, so reading it cannot fail for that reason.
+    An entry that is committed too early is still there, and a deleted one may be back. Reading it cannot fail.
     """
-    highest, log = _highest_index(finding), finding.at.life.state_at(END).log
+    entries, log = _harmed_entries(finding), finding.at.life.state_at(END).log
     is_about_range = failure.kind == "IndexError" or "out of range" in failure.summary  # Go's own words
-    return is_about_range and highest is not None and log is not None and highest <= log.last
+    return is_about_range and entries is not None and log is not None and entries.stop - 1 <= log.last
 
 
 def _concerns_term(finding: Finding, term: int) -> bool:
@@ -251,22 +279,38 @@ def _concerns_term(finding: Finding, term: int) -> bool:
     return term in terms or finding.breach in _LASTING
 
 
-def _concerns_index(history: History, finding: Finding, index: int, *, is_convicted: bool) -> bool:
+def _concerns_index(history: History, finding: Finding, index: int) -> bool:
     """Whether a step can have harmed the entry at an index. A wrong commit of index 3 does not explain index 40."""
-    highest = _highest_index(finding)
-    if highest is not None and history.layout.counts_commands and not is_convicted:
-        return highest >= index
+    entries = _harmed_entries(finding)
+    if entries is not None and history.layout.counts_commands:
+        return index in entries
+    if _is_vote_without_effect(history, finding):
+        return False
     if finding.breach in _OF_ENTRIES:  # some log must have got as far as just before that entry
         logs = (life.state_at(finding.at.position).log for life in history.lives)
         return any(log is None or log.last + 1 >= index for log in logs)
     return True
 
 
-def _may_still_hold_up(history: History, finding: Finding) -> bool:
-    """Whether a step long ago can explain a standstill now: not if it is about elections, or about settled entries."""
+def _is_vote_without_effect(history: History, finding: Finding) -> bool:
+    """Whether a wrong vote has made no wrong leader. Only a leader can harm an entry.
+
+    A second vote needs two leaders in its term. A vote for an outdated log needs that its candidate has won.
+    """
+    place = finding.step.place
+    if finding.breach.rule is paper.ONE_VOTE:
+        return len(history.leaders_of(place.state.term)) < 2
+    if finding.breach is Breach.VOTED_FOR_OUTDATED_LOG and isinstance(place, TraceMark) and place.call:
+        is_last_step = place.at_ns == history.trace.end_ns  # the check has failed at this very vote
+        return not is_last_step and place.call.source not in history.leaders_of(place.call.term)
+    return False
+
+
+def _is_of_settled_entries(history: History, finding: Finding) -> bool:
+    """Whether a step has harmed only entries that all servers have applied since, so that it holds nothing up."""
     applied_everywhere = min((index for index, _ in history.trace.reached.values()), default=0)
-    highest = _highest_index(finding)
-    return finding.breach.rule not in _OF_ELECTIONS and (highest is None or highest > applied_everywhere)
+    entries = _harmed_entries(finding)
+    return entries is not None and entries.stop - 1 <= applied_everywhere
 
 
 def _is_read(history: History, step: Taken | Omitted, inputs: Collection[str]) -> bool:
@@ -278,6 +322,12 @@ def _is_read(history: History, step: Taken | Omitted, inputs: Collection[str]) -
         return any(history.name(each) in inputs for each in getattr(step, "variables", OF_THE_LOG))
     part = step.value if isinstance(step, Taken) and isinstance(step.value, str) else ""
     return history.name(step.place.variable) in inputs and (not part or mentions(part, inputs))
+
+
+def _harmed_entries(finding: Finding) -> range | None:
+    """Return the indexes of the entries that a step has harmed; None if it may have harmed any."""
+    highest = _highest_index(finding)
+    return finding.entries if highest is None else range(highest + 1)
 
 
 def _highest_index(finding: Finding) -> int | None:

@@ -4,10 +4,13 @@
 2. the first forbidden step that leads to the failure, or the step whose delays explain it;
 3. the write of a wrong value that the failure's own step depends on;
 4. the cause from the trace, with the line of the failure's own step.
+
+A forbidden step that does not lead to the failure is never the cause. The first such step is a defect of its own.
 """
 
 from dataclasses import replace
 
+from raftkit.explain import remedies
 from raftkit.explain.cause import Cause
 from raftkit.explain.unwritten import unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
@@ -19,11 +22,13 @@ from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
 from raftkit.explain.watched.rules.applying import refused_snapshot
+from raftkit.explain.watched.rules.elections import builds_request_when_deposed
+from raftkit.explain.watched.snapshot_sender import with_remedy
 from raftkit.explain.watched.stale import find_stale_read, with_stale_read
 from raftkit.explain.watched.step_story import marks_of_call, story_of_step
 from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
-from raftkit.model import Code, CodeBasis, Failure
+from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep
 from raftkit.model.failure_kinds import Trait, has_trait
 
 MOST_OTHERS = 3
@@ -40,7 +45,41 @@ def wrong_step(failure: Failure, history: History) -> Cause:
         return unwritten
     uses = (shown,) if shown and crash_inputs else ()
     cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, shown, uses)
-    return replace(cause, also_seen=[each.text for each in others[:MOST_OTHERS]])
+    others = _not_told_yet(
+        others, cause.text or (failure.explanation.broken_by if failure.explanation else "")
+    )
+    return replace(
+        cause,
+        also_seen=[each.text for each in others[:MOST_OTHERS]],
+        unrelated=_unrelated_step(failure, history, cause, others),
+    )
+
+
+def _not_told_yet(findings: list[Finding], told: str) -> list[Finding]:
+    """Leave out what the cause or an earlier finding says already. Two rules may find one step, in the same words."""
+    texts, news = [told], []
+    for finding in findings:
+        if not any(text and (finding.text in text or text in finding.text) for text in texts):
+            texts.append(finding.text)
+            news.append(finding)
+    return news
+
+
+def _unrelated_step(
+    failure: Failure, history: History, cause: Cause, others: list[Finding]
+) -> UnrelatedStep | None:
+    """Return the first of the other forbidden steps, if it precedes the cause, and its line is proved.
+
+    A later one may only follow from an earlier one: after a wrong commit, a right cut deletes a committed entry.
+    """
+    first = next((each for each in others if each.delay_ns is None), None)
+    cause_ns = cause.step_ns or (cause.step.at_ns if cause.step else history.trace.end_ns)
+    if first is None or first.step.place.at_ns >= cause_ns:
+        return None
+    own = _of_finding(failure, history, first, ())
+    if own.code is None or own.code.basis not in (CodeBasis.RULE, CodeBasis.STALE):
+        return None
+    return UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
 
 
 def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
@@ -77,7 +116,12 @@ def _best_cause(
     if finding:
         return _of_finding(failure, history, finding, uses)
     if shown and (stale := find_stale_read(history, shown, None)):
-        return with_stale_read(history, _at_step(failure, history, shown.step), stale)
+        cause = with_stale_read(history, _at_step(failure, history, shown.step), stale)
+        if shown.basis is CodeBasis.CRASH and builds_request_when_deposed(
+            history, shown.step.place, shown.inputs
+        ):
+            return _as_pattern(cause, BugPattern.DEPOSED_LEADER_SENDS, remedies.BUILD_AS_LEADER)
+        return cause
     return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
 
 
@@ -100,13 +144,16 @@ def _unwritten(failure: Failure, history: History, finding: Finding | None) -> C
 
 def _of_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Cause:
     """Return a finding as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
+    finding = with_remedy(history, finding)
     origin = origin_of(history, finding.step, _inputs(finding))
     stale = origin and find_stale_read(history, origin, finding)
-    earlier = wrong_input(history, origin) if origin and not (uses or stale) else None
+    earlier = wrong_input(history, origin) if origin and not (uses or stale or finding.pattern) else None
     if origin and earlier and earlier.at.position <= finding.step.place.position:
         # The step has only used a value that was wrong already, so the write of that value is the cause.
         finding, uses = (
-            replace(earlier, text=f"{earlier.text}. Then {finding.text}{origin.step.remark}"),
+            with_remedy(
+                history, replace(earlier, text=f"{earlier.text}. Then {finding.text}{origin.step.remark}")
+            ),
             (origin,),
         )
         origin = origin_of(history, finding.step, _inputs(finding))
@@ -120,7 +167,15 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
         wrong_field=finding.wrong_field,
         code=_excerpt(history, finding, origin, uses) if origin else None,
     )
-    return with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
+    cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
+    return _as_pattern(cause, finding.pattern, _advice(finding, origin)) if finding.pattern else cause
+
+
+def _as_pattern(cause: Cause, pattern: BugPattern, remedy: str) -> Cause:
+    """Give a cause the remedy for all forms of its bug. A check at the marked line would leave the others."""
+    if cause.code and cause.code.basis is CodeBasis.UNWRITTEN:
+        return cause
+    return replace(cause, advice=remedy, code=cause.code and replace(cause.code, pattern=pattern))
 
 
 def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause:

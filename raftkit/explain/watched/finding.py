@@ -8,7 +8,7 @@ from raftkit.explain.by_kind import Harm
 from raftkit.explain.watched.breaches import Breach, Inputs
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.variables import Field, State
-from raftkit.model import LATE_INDEX_NS, MS
+from raftkit.model import LATE_INDEX_NS, MS, BugPattern
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 
@@ -123,6 +123,8 @@ class Finding:
         has_effect: False for a wrong request whose receiver did what it would have done for the right one.
         wrong_field: As in ``Cause``.
         rule: The rule that is broken, if that is not the one of its kind.
+        entries: The indexes of the entries that it harms, if it harms no others.
+        pattern: The well-known bug that it is a form of. Then ``advice`` is that bug's remedy, whichever line is shown.
     """
 
     breach: Breach
@@ -135,6 +137,8 @@ class Finding:
     has_effect: bool = True
     wrong_field: str = ""
     rule: PaperRule | None = None
+    entries: range | None = None
+    pattern: BugPattern | None = None
 
     @property
     def harm(self) -> Harm:

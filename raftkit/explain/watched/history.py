@@ -233,6 +233,10 @@ class History:
         )
         return state.role == LEADER or has_claimed or self.quorum.is_majority(voters)
 
+    def leaders_of(self, term: int | None) -> set[int]:
+        """Return the servers that have accepted a command, or have sent AppendEntries, in a term."""
+        return {server for server, claimed in self._claims if claimed == term}
+
     def leads(self, place: Place, state: State | None = None) -> bool:
         """Whether a server takes itself for the leader; if its role was not found, whether it has won its term."""
         state = state or place.state

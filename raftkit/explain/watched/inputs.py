@@ -16,7 +16,7 @@ from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.rules.commits import acknowledgements, match_too_high
+from raftkit.explain.watched.rules.commits import acknowledgements, match_too_high, too_few_copies
 from raftkit.explain.watched.rules.elections import COUNT_OF_VOTES, wrong_reply_term
 from raftkit.explain.watched.variables import LEADER, OF_THE_LOG, Field, State
 from raftkit.trace import Applied
@@ -204,11 +204,15 @@ def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
 
 
 def _acknowledged_so_far(history: History, place: Place) -> dict[int, int]:
-    """Return by follower the highest index that it has acknowledged to a leader in its present term."""
+    """Return by follower the highest index that it has acknowledged to a leader in its present term.
+
+    A success counts for its whole request, as it does for the check. A lower number in the reply may be a field that
+    only refusals set.
+    """
     acknowledged: dict[int, int] = {}
-    for got, call, index in acknowledgements(history):
+    for got, call, _ in acknowledgements(history):
         if got.life is place.life and call.term == place.state.term and got.position < place.position:
-            acknowledged[call.target] = max(index, acknowledged.get(call.target, 0))
+            acknowledged[call.target] = max(call.covered_index, acknowledged.get(call.target, 0))
     return acknowledged
 
 
@@ -222,9 +226,7 @@ def _committed_on_few_replies(
             f"{commit.who} committed index {commit.new} {commit.when}, "
             f"but knew it to be only on {servers_text(holders)}"
         )
-        yield Finding(
-            Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=len(holders))
-        )
+        yield too_few_copies(history, commit, text, len(holders))
 
 
 def _outside(state: State, variable: Field, peer: int | None) -> tuple[int, str] | None:

@@ -87,9 +87,9 @@ class Log:
                     yield index, term
                 index += 1
 
-    def text_at(self, index: int) -> str:
-        """Say what the log has at an index, to follow "its log"."""
-        term = self.term_at(index)
+    def text_at(self, index: int, *, is_past: bool = False) -> str:
+        """Say what the log has at an index, or what it had, to follow "its log"."""
+        term, (has, ends) = self.term_at(index), ("had", "ended") if is_past else ("has", "ends")
         if self.is_before_first(index):
-            return "has no entry there"
-        return f"ends at index {self.last}" if term is None else f"has term {term} at index {index}"
+            return f"{has} no entry there"
+        return f"{ends} at index {self.last}" if term is None else f"{has} term {term} at index {index}"

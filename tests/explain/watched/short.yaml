@@ -158,3 +158,78 @@ tests:
           - {if: task == 0, steps: [{start: {server: first, command: 7}}]}
           - {if: task == 1, steps: [{sleep: 100ms}, {disconnect: first}, {sleep: 1500ms}, {connect: first}]}
       - {use: commands, with: {count: 1, among: n}}
+
+  TestRestartAtSnapshot:
+    title: the last save of all servers is that of their first snapshot
+    servers: 3
+    service: snapshotting
+    steps:
+      - {use: commands, with: {count: 9, among: n}}
+      - sleep: 300ms
+      - use: restart_all
+
+  TestInstallAndRestart:
+    title: a follower restarts just after it has got a snapshot
+    servers: 3
+    service: snapshotting
+    steps:
+      - check_one_leader: {save: leader}
+      - crash: leader + 1
+      - {use: commands, with: {count: 9, among: n - 1}}
+      - restart: leader + 1
+      - sleep: 500ms
+      - crash: leader + 1
+      - restart: leader + 1
+      - {use: commands, with: {count: 2, among: n}}
+
+  TestTwoSnapshots:
+    title: one server gets a snapshot of what it has, and later another one of what it lacks
+    servers: 5
+    service: snapshotting
+    steps:
+      - check_one_leader: {save: leader}
+      - crash: [leader + 2, leader + 3]
+      - drop: {rpc: append_entries, reply: true, from: leader + 1}
+      - start: {server: leader, command: random, times: 12}
+      - sleep: 300ms
+      - restart: leader + 3
+      - sleep: 600ms
+      - heal: drop
+      - sleep: 300ms
+      - restart: leader + 2
+      - sleep: 1s
+
+  TestBusyService:
+    title: a snapshot arrives while the service is about to make one
+    servers: 3
+    service: snapshotting
+    steps:
+      - check_one_leader: {save: leader}
+      - start: {server: leader, command: random, times: 8}
+      - sleep: 300ms
+      - stall: {servers: leader + 1, for: 1s}
+      - start: {server: leader, command: random}
+      - sleep: 200ms
+      - drop: {rpc: append_entries, to: leader + 1, for: 150ms}
+      - start: {server: leader, command: random, times: 12}
+      - sleep: 12s
+
+  TestFourServers:
+    title: a leader hears of only one of three followers for a while
+    servers: 4
+    steps:
+      - check_one_leader: {save: leader}
+      - delay: {from: [leader + 1, leader + 2], reply: true, by: 250ms}
+      - agree: {command: 1, servers: all}
+
+  TestOverwrittenRequest:
+    title: a leader with a request under way is deposed, and its entry is overwritten
+    servers: 3
+    steps:
+      - {use: commands, with: {count: 1, among: n}}
+      - check_one_leader: {save: first}
+      - disconnect: first
+      - start: {server: first, command: 7}
+      - {use: commands, with: {count: 1, among: n - 1}}
+      - connect: first
+      - sleep: 4s

@@ -173,6 +173,11 @@ BUGS = {
         "Log(base_index, base_term, entries)", "Log(base_index, base_term, entries[:-1])", "TestRestart"
     ),
     Breach.SNAPSHOT_NOT_SAVED: Bug("self._save(snapshot)", "self._save()", "TestShortStorm"),
+    Breach.SAVED_BEFORE_CUT: Bug(
+        "self.log = self.log.compacted(index)\n                self._save(snapshot)",
+        "self._save(snapshot)\n                self.log = self.log.compacted(index)",
+        "TestRestartAtSnapshot",
+    ),
     Breach.LOCK_NOT_RELEASED: Bug(
         'leads."""\n        with self._lock:', 'leads."""\n        if self._lock.acquire():'
     ),

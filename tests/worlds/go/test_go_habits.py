@@ -90,11 +90,12 @@ def test_three_habits_are_named_and_leave_the_trace_alone(
     assert re.fullmatch(
         r"server [01]: goroutine sendEntries holds a lock, taken at replication.go:123, while it waits for the reply of "
         r"S[01] to AppendEntries \(replication.go:125 in sendEntries\)\. Goroutine sendEntries\S* has waited \d+ ms for "
-        r"this lock \(replication.go:12[34] in sendEntries\S*\)\. Release the lock before the call",
+        r"this lock \(replication.go:12[34] in sendEntries\S*\)\. Release the lock before the call, "
+        "and check the term again after it",
         locks[0],
     )
     (running,) = [text for text in result.warnings if text not in locks]
-    assert running.startswith("goroutine ticker of servers 0, 1, 2 still runs after Kill(), in raft.go:")
+    assert running.startswith("goroutine ticker still runs after Kill(), in raft.go in ticker:")
     (remark,) = result.remarks
     assert (remark.kind, remark.summary.rpartition(" ")[2]) == ("EntriesKept", "Entries")
     assert not {"lock_over_call", "ran_on", "warned"} & {each["event"] for each in trace_events(tmp_path)}

@@ -34,6 +34,7 @@ NOT_BELOW_A_SERVICE = (
 NOT_WITH_FILES = (
     saving.lost_at_restart,
     saving.lost_snapshots,
+    saving.saved_before_cut,
     saving.promised_unsaved,
     logs.wrong_compactions,
 )
@@ -43,6 +44,7 @@ WITHOUT_TERM = (
     threads.swallowed_errors,
     saving.lost_at_restart,
     saving.lost_snapshots,
+    saving.saved_before_cut,
     logs.wrong_compactions,
     tester.indexes_in_snapshots,
 )

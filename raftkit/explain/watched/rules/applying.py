@@ -248,7 +248,7 @@ def _lowered_last_applied(history: History, change: Writes) -> Finding:
     """Describe a change that has lowered ``lastApplied``."""
     write, name = change.write_of(Field.APPLIED), history.name(Field.APPLIED)
     text = f"{write.who} lowered {name} from {change.before.applied} to {change.after.applied} {write.when}"
-    advice = "never lower last_applied: ignore a snapshot that ends at or before it"
+    advice = "never lower last_applied: ignore a leader's snapshot that ends at or before it"
     return Finding(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice)
 
 

@@ -2,14 +2,17 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
+from raftkit.explain import remedies
 from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, overdue_ns, servers_text
 from raftkit.explain.watched.history import APPEND, SNAPSHOT, History
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import Field, State
+from raftkit.model import BugPattern
 from raftkit.trace.calls import PaperCall
 
 OLD_REPLY = "ignore a reply unless this server still leads, and the term of its request is still current_term"
@@ -155,7 +158,20 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
             text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
             advice = "set every match_index to 0 after each election"
             yield Finding(Breach.WRONG_MATCH, text, Omitted(election, (Field.MATCH,), "^0$"), advice=advice)
-    yield Finding(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.VALUE, count=len(holders)))
+    yield too_few_copies(history, write, text, len(holders))
+
+
+def too_few_copies(history: History, commit: Write, text: str, copies: int) -> Finding:
+    """Describe a wrong count of an entry's copies. Exactly half comes from a median that only suits odd numbers."""
+    finding = Finding(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies))
+    if 2 * copies != (size := history.quorum.size):
+        return finding
+    return replace(
+        finding,
+        text=f"{text}. Half of an even number is no majority",
+        advice=remedies.more_than_half(size),
+        pattern=BugPattern.HALF_AS_MAJORITY,
+    )
 
 
 def acknowledgements(history: History) -> Iterator[tuple[TraceMark, PaperCall, int]]:

@@ -1,8 +1,9 @@
 """Terms and roles (Figure 2: the rules for all servers, and for candidates)."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
+from raftkit.explain import remedies
 from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, overdue_ns, servers_text
@@ -10,7 +11,7 @@ from raftkit.explain.watched.history import APPEND, SNAPSHOT, VOTE, History, Rep
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.rules.requests import TERM
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
-from raftkit.model import LATE_INDEX_NS
+from raftkit.model import LATE_INDEX_NS, BugPattern
 from raftkit.trace import RpcSent, Started, StateRead
 
 COUNT_OF_VOTES = (
@@ -105,14 +106,24 @@ def _has_won_previous_term(history: History, term_write: Write, promotion: Write
 
 def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> Finding:
     """Describe a server that acts as the leader of a term in which it has only had other roles."""
-    if not act.shows(RpcSent):
-        step = Taken(act)
-    elif has_led:  # it has tested its role, was deposed, and has then read its new term for the request
-        step = Taken(act, TERM)
-    else:  # a test of the role is missing somewhere
-        step = Taken(act, flaw=Flaw.UNKNOWN)
     text = f"{act.who} acted as the leader of term {term} {act.when}, but it is a {role} in that term"
-    return Finding(Breach.ACTED_AS_LEADER, text, step)
+    breach = Breach.ACTED_AS_LEADER
+    if not act.shows(RpcSent):
+        return Finding(breach, text, Taken(act))
+    if not has_led:  # a test of the role is missing somewhere
+        return Finding(breach, text, Taken(act, flaw=Flaw.UNKNOWN))
+    # It has tested its role, was deposed, and has then read its new term for the request.
+    pattern = BugPattern.DEPOSED_LEADER_SENDS
+    return Finding(breach, text, Taken(act, TERM), advice=remedies.BUILD_AS_LEADER, pattern=pattern)
+
+
+def builds_request_when_deposed(history: History, place: Place, inputs: Collection[str]) -> bool:
+    """Whether a former leader uses a next index in a thread that handles no reply, and so is about to send.
+
+    The new leader may have cut its log meanwhile. Then the thread crashes before it can send with the new term.
+    """
+    is_deposed = place.state.role in (FOLLOWER, CANDIDATE) and _last_promotion(place) is not None
+    return is_deposed and history.name(Field.NEXT) in inputs and place.message_at_hand() is None
 
 
 def _changed_term_on_winning(write: Write, term: int) -> Finding:

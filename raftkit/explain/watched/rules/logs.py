@@ -88,11 +88,11 @@ def _snapshot_not_saved(history: History, write: Write, index: int) -> Iterator[
         return
     text = f"{write.who} shortened its log up to index {index} {write.when}, and saved no snapshot with it"
     save = next((mark for mark in around if mark.shows(Persisted) and mark.position > write.position), None)
-    step = _call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
+    step = call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
     yield Finding(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
 
 
-def _call_of_save(history: History, save: TraceMark, write: Write) -> Taken:
+def call_of_save(history: History, save: TraceMark, write: Write) -> Taken:
     """Blame the call of a save in the function that has made a write. ``persist()`` itself is right for other calls."""
     sites = history.recording.sites
     writers = {sites[number].function for number in write.stack}
@@ -112,7 +112,7 @@ def wrong_entries(history: History) -> Iterator[Finding]:
         if (index := cut_without_new_start(change)) is not None:
             yield _start_not_moved(history, write, index)
         elif deleted := _wrongly_deleted(history, change, old, new):
-            yield _entry_deleted(change, *deleted, has_same_start=new.base == old.base)
+            yield _entry_deleted(change, *deleted, old, new)
         yield from _conflicting_tail_kept(write, old, new)
         if finding := _invented_entry(history, change, old, new):
             yield finding
@@ -146,12 +146,26 @@ def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tu
     return None
 
 
-def _entry_deleted(change: Writes, index: int, why: str, *, has_same_start: bool) -> Finding:
+def _entry_deleted(change: Writes, index: int, why: str, old: Log, new: Log) -> Finding:
     """Describe a wrong deletion. Of a cut and an append, blame the write after which the log was shortest."""
     writes = [write for write in change.writes if isinstance(write.new, Entries)]
     cut = min(writes, key=lambda write: write.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
     text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
-    return Finding(Breach.ENTRY_DELETED, text, Taken(cut, flaw=Flaw.STEP if has_same_start else Flaw.EXACT))
+    step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
+    return Finding(
+        Breach.ENTRY_DELETED, text, step, advice=_advice_on_cut(cut), entries=range(index, old.last + 1)
+    )
+
+
+def _advice_on_cut(cut: Write) -> str | None:
+    """Say what has to stay of a log that is cut for a snapshot; None if it is cut for something else."""
+    got = cut.message_at_hand()
+    if got and got.delivered and got.delivered.is_snapshot:
+        return (
+            "ignore a snapshot that ends at or before commit_index. If the log has its last entry, with the same term, "
+            "keep the entries behind it; only otherwise drop the whole log"
+        )
+    return Breach.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
 
 
 def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[Finding]:

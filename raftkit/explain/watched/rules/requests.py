@@ -22,6 +22,10 @@ from raftkit.trace.calls import PaperCall
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
 TERM = "^(leader|candidate|current)?term$"
 """The names that these fields of a request may have."""
+_SEND_TERM = (
+    "send current_term in every request; read it where the request is built, and check the role there"
+)
+"""A term that is read later, just before the call, may be that of another leader."""
 
 
 class _WrongField(NamedTuple):
@@ -56,7 +60,7 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
     key = next((key for key in keys if type(key) is str and mentions(wrong.names, [key])), None)
     return Finding(
         Breach.WRONG_REQUEST,
-        f"{did}, but {wrong.text}",
+        f"{did}, but {wrong.text}{_since_then(place, call, wrong)}",
         Taken(place, wrong.names),
         only=SAFETY if wrong.names == TERM else None,
         advice=wrong.advice,
@@ -64,6 +68,22 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
         wrong_field=field_text(call, key),
         rule=paper.TERMS if wrong.names == TERM else None,
     )
+
+
+def _since_then(place: TraceMark, call: PaperCall, wrong: _WrongField) -> str:
+    """Say that a late request is held against an earlier state, and whether it has the entries of the present one."""
+    now = place.state
+    if wrong.names == TERM or now.term == call.term:
+        return ""
+    text = f". That was in term {call.term}; the request left when {place.who} was in term {now.term}"
+    entries = call.brought_entries.items()
+    if (
+        wrong.names == ENTRIES
+        and now.log
+        and any(term > call.term and now.log.has(at, term) for at, (term, _) in entries)
+    ):
+        text += ", and has entries that a later leader had put into its log by then"
+    return text
 
 
 def _has_misled(sent: TraceMark, reply: Reply, wrong: _WrongField) -> bool:
@@ -102,7 +122,7 @@ def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongF
     if (state := next(states, None)) is None:
         return _term_never_had(history, place, call)
     if not call.is_vote_request and history.names_term_never_led(place, call.term):
-        return _WrongField(TERM, f"it leads term {place.state.term}", "send current_term in every request")
+        return _WrongField(TERM, f"it leads term {place.state.term}", _SEND_TERM)
     if call.term == 0 and state.role == FOLLOWER and place.state.role == CANDIDATE:
         # Every server has been in term 0, but never as a candidate. Go sends 0 for a field that is not set.
         return _term_never_had(history, place, call)
@@ -134,7 +154,7 @@ def _term_never_had(history: History, place: TraceMark, call: PaperCall) -> _Wro
     advice = (
         "raise current_term before the election, and send that"
         if call.is_vote_request and call.term > place.state.term
-        else "send current_term"
+        else _SEND_TERM
     )
     return _WrongField(TERM, f"its {history.name(Field.TERM)} is {place.state.term}", advice)
 
@@ -142,7 +162,9 @@ def _term_never_had(history: History, place: TraceMark, call: PaperCall) -> _Wro
 def _wrong_entry_term(names: str, call: PaperCall, log: Log, advice: str) -> _WrongField:
     """Describe a request that names an entry with another term than it has in the sender's log."""
     index = call.named_index
-    text = f"it names term {call.named_term} for index {index}, and its log {log.text_at(index)}"
+    text = (
+        f"it names term {call.named_term} for index {index}, and its log {log.text_at(index, is_past=True)}"
+    )
     return _WrongField(names, text, advice)
 
 
@@ -150,7 +172,7 @@ def _wrong_log_end(history: History, call: PaperCall, log: Log) -> _WrongField |
     """Check that a RequestVote names the index and the term of the candidate's last entry."""
     advice = "send the index and the term of the last entry of the log"
     if call.named_index + history.vote_index_shift != log.last:
-        text = f"it names {call.named_index} as its last index, and its log ends at index {log.last}"
+        text = f"it names {call.named_index} as its last index, and its log ended at index {log.last}"
         return _WrongField("^last.*index$", text, advice)
     has_term_for_empty_log = log.is_before_first(log.last) and call.named_term > 0
     if log.contradicts(log.last, call.named_term) or has_term_for_empty_log:
@@ -161,7 +183,7 @@ def _wrong_log_end(history: History, call: PaperCall, log: Log) -> _WrongField |
 def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
     """Check that the leader's log has the entry which an AppendEntries claims to follow."""
     if call.named_index > log.last:
-        text = f"the request follows index {call.named_index}, and its log ends at index {log.last}"
+        text = f"the request follows index {call.named_index}, and its log ended at index {log.last}"
         advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
         return _WrongField(PREV_INDEX, text, advice)
     # Index 0 has no entry. Any term will do for it, unless the follower has compared that term and refused.
@@ -176,13 +198,16 @@ def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
 
 def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField | None:
     """Check that each entry of an AppendEntries is the one that the leader has at that index."""
-    advice = "copy the entries that follow prev_log_index, under the same lock under which that index is read"
+    advice = (
+        "copy the entries that follow prev_log_index into a new list, in the step in which that index is read: "
+        "a request that shares memory with the log changes with it"
+    )
     if call.covered_index > log.last:
-        text = f"its entries reach index {call.covered_index}, and its log ends at index {log.last}"
+        text = f"its entries reach index {call.covered_index}, and its log ended at index {log.last}"
         return _WrongField(ENTRIES, text, advice)
     for index, (term, command) in call.brought_entries.items():
         if not log.has(index, term):
-            text = f"it has an entry of term {term} for index {index}, and its log {log.text_at(index)}"
+            text = f"it has an entry of term {term} for index {index}, and its log {log.text_at(index, is_past=True)}"
             return _WrongField(ENTRIES, text, advice)
         if history.is_misplaced(command, index, term):
             return _WrongField(
@@ -196,7 +221,7 @@ def _wrong_commit(history: History, call: PaperCall, state: State) -> _WrongFiel
     announced = call.leader_commit
     if announced is None or state.commit is None or announced <= state.commit:
         return None
-    text = f"it names index {announced} as committed, and its {history.name(Field.COMMIT)} is {state.commit}"
+    text = f"it names index {announced} as committed, and its {history.name(Field.COMMIT)} was {state.commit}"
     return _WrongField(COMMIT, text, "send commit_index as leader_commit")
 
 
@@ -212,7 +237,7 @@ def _wrong_snapshot_end(history: History, call: PaperCall, log: Log) -> _WrongFi
     is_made_anew = any(life.first_id for life in history.lives)
     if index > log.base and not is_made_anew:
         return _WrongField(
-            index_names, f"it names index {index}, and its snapshot ends at index {log.base}", advice
+            index_names, f"it names index {index}, and its snapshot ended at index {log.base}", advice
         )
     if log.contradicts(index, call.named_term):
         return _wrong_entry_term("(includ|snap).*term$", call, log, advice)

@@ -10,9 +10,10 @@ from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
-from raftkit.explain.watched.variables import NOBODY, Field, State
+from raftkit.explain.watched.rules.logs import call_of_save
+from raftkit.explain.watched.variables import NOBODY, OF_THE_LOG, Field, State
 from raftkit.support.text import listed
-from raftkit.trace import Applied, Persisted, SnapshotApplied
+from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name
 
@@ -225,6 +226,64 @@ def lost_snapshots(history: History) -> Iterator[Finding]:
             continue  # Raft may hand the snapshot to the service itself
         if save := _save_without_snapshot(history, restart, log.base, loaded_index):
             yield _snapshot_not_saved(restart, save, log.base, loaded_index)
+
+
+def saved_before_cut(history: History) -> Iterator[Finding]:
+    """Yield the saves of a new snapshot with the old log, from which a server has restarted behind its service.
+
+    A Raft may keep entries that its snapshot covers, for slow followers. Such a Raft never cuts right at a snapshot.
+    """
+    if history.layout.hides_entries:
+        return  # the service's indexes are not those of the log
+    for life in history.lives:
+        restart, first, index = life.born, life.first, history.layout.index_in_log(history.restored(life))
+        # A log may keep the snapshot's last entry, for its term.
+        if (
+            restart is None
+            or first.log is None
+            or first.log.base >= index - 1
+            or (first.applied or 0) >= index
+        ):
+            continue
+        cuts_there = any(change.after.log and change.after.log.base == index for change in history.changes)
+        save = _first_save_of_last_snapshot(history, restart)
+        if save is None or save.state.log is None or save.state.log.base != first.log.base:
+            continue  # the snapshot was saved with the right log, and a later save has overwritten that
+        if cuts_there or first.log.last < index:
+            text = (
+                f"{save.who} saved a snapshot up to index {index} {save.when}, with a log that still began after "
+                f"index {first.log.base}. It restarted {restart.when} from these two, which do not belong together"
+            )
+            yield Finding(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
+
+
+def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:
+    """Return where a server has saved the last snapshot before a restart. Later saves may only repeat that snapshot."""
+    saves = [
+        mark
+        for mark in history.emitted
+        if mark.server == restart.server and mark.position < restart.position and mark.saves_snapshot
+    ]
+    return next((save for save in reversed(saves) if _handles_snapshot(save)), saves[-1] if saves else None)
+
+
+def _handles_snapshot(place: Place) -> bool:
+    """Whether a thread works on a snapshot from a leader, or from its own service."""
+    got = place.message_at_hand()
+    return bool(got and (got.shows(SnapshotTaken) or (got.delivered and got.delivered.is_snapshot)))
+
+
+def _save_and_later_cut(history: History, save: TraceMark) -> Taken:
+    """Blame the call that saves, in the function that cuts the log. The function that it calls is right for others."""
+    later = (write for change in save.life.changes_after(save.position) for write in change.writes)
+    cut = next((each for each in later if each.thread == save.thread and each.variable in OF_THE_LOG), None)
+    if cut is None:  # the server has crashed before it got there, so the call in the handler itself is shown
+        return Taken(replace(save, stack=save.stack[-1:]), flaw=Flaw.EXACT)
+    step, sites = call_of_save(history, save, cut), history.program.sites
+    functions = {sites[number].function for number in step.place.stack[:1]}
+    return replace(
+        step, also=tuple(number for number in cut.stack if sites[number].function in functions)[:1]
+    )
 
 
 def _save_without_snapshot(

@@ -16,6 +16,7 @@ type Recorder struct {
 	Cut, Applies, ReportLocks func(label unsafe.Pointer)
 	Made                      func(rf interface{})
 	Keep                      func(isKept bool)
+	Held                      func(operation string, pause int64)
 	Received                  func(line int64)
 	Emits, EmitsMessage, Stop func()
 	Take                      func() (data []byte, count int, isComplete bool)

@@ -109,9 +109,29 @@ func Takes(label unsafe.Pointer, index int64, isSnapshot bool) {
 		s.beginCommand(index, isSnapshot)
 	} else if s != nil {
 		s.applying = send{}
+		first := 0
+		for i, each := range s.sends {
+			if each.at < s.sends[first].at {
+				first = i
+			}
+		}
 		if len(s.sends) > 0 {
-			s.applying = s.sends[0]
-			s.sends = slices.Delete(s.sends, 0, 1)
+			s.applying = s.sends[first]
+			s.sends = slices.Delete(s.sends, first, first+1)
+		}
+	}
+}
+
+// Held says that a slow place holds this goroutine before an operation. Other goroutines overtake a send that is held.
+func Held(operation string, pause int64) {
+	t := find(runtime.RaftkitGoid())
+	if t == nil || t.server == nil || len(t.frames) == 0 || operation != "send" && operation != "select" {
+		return
+	}
+	for i := len(t.server.sends) - 1; i >= 0; i-- {
+		if each := &t.server.sends[i]; each.thread == t.id && each.head == t.top().site {
+			each.at = runtime.RaftkitNow() + pause
+			return
 		}
 	}
 }

@@ -43,6 +43,7 @@ type send struct {
 	thread uint64
 	head   int // the select of which it is a case, or the statement itself
 	stack  []int
+	at     int64 // when it reaches the channel, which a slow place may put off
 }
 
 // A Thread is a goroutine, while it is in the lab's functions.
@@ -282,7 +283,7 @@ func Sends[C any](t *Thread, site int, channel C) C {
 	if s := t.server; t.isOfRaft() && *(*unsafe.Pointer)(unsafe.Pointer(&channel)) == s.applyCh {
 		stack := t.stack(nil)
 		stack[0] = site
-		s.sends = append(s.sends, send{t.id, t.top().site, stack})
+		s.sends = append(s.sends, send{t.id, t.top().site, stack, runtime.RaftkitNow()})
 	}
 	return channel
 }

@@ -1,0 +1,130 @@
+"""Recognises the forms of one bug: the handler of InstallSnapshot sends the snapshot to the service itself.
+
+From run to run, such a Raft deadlocks, leaves a gap, sets its service back, or crashes in its applier. Advice for any
+one of these leads to the next. So all get one remedy, and are one defect.
+"""
+
+from dataclasses import replace
+
+from raftkit.explain import remedies
+from raftkit.explain.waits._statements import Blocking, operations_in
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write
+from raftkit.explain.watched.lines.execution import Execution
+from raftkit.explain.watched.lines.flow import Flow
+from raftkit.explain.watched.program import Program, mentions
+from raftkit.explain.watched.records import Waiting
+from raftkit.explain.watched.variables import Field
+from raftkit.model import BugPattern
+from raftkit.trace import Applied, SnapshotApplied
+
+_OF_ORDER = (Breach.SNAPSHOT_OVERTAKEN, Breach.SNAPSHOT_WENT_BACK)
+
+
+def with_remedy(history: History, finding: Finding) -> Finding:
+    """Return a finding with the remedy of its pattern, if it is a form of one; else as it is."""
+    if finding.breach is Breach.LOCK_HELD:
+        return _for_held_lock(history, finding)
+    place = finding.step.place
+    is_about_applying = finding.breach in _OF_ORDER or _is_about_last_applied(finding.step)
+    if not is_about_applying or (send := _send_by_handler(history, place.life)) is None:
+        return finding
+    if finding.breach is Breach.SNAPSHOT_OVERTAKEN and isinstance(place, Write):
+        # The write that has installed the snapshot is right. The snapshot is late because of who sends it.
+        sending = Place(place.life, place.thread, place.position, place.at_ns, place.line, (send,))
+        finding = replace(finding, step=Taken(sending, flaw=Flaw.EXACT, also=place.stack[:1]))
+    return replace(finding, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER)
+
+
+def _is_about_last_applied(step: Taken | Omitted) -> bool:
+    """Whether a running server has set ``lastApplied`` wrongly, or too late. A restart has no second thread."""
+    place = step.place
+    if place.life.born is None or place.position <= place.life.born.position:
+        return False
+    if isinstance(step, Omitted):
+        return Field.APPLIED in step.variables
+    return isinstance(place, Write) and place.variable is Field.APPLIED
+
+
+def _for_held_lock(history: History, finding: Finding) -> Finding:
+    """Advise against an unlock in place, if a thread holds its lock while it sends to the service.
+
+    Once the lock is free, a second thread can reach that line, and overtake the first.
+    """
+    holder = finding.step.place
+    stacks = (
+        wait.stack for end, wait in history.records_of(holder.life, Waiting) if end.thread == holder.thread
+    )
+    if not (stack := next(stacks, ())) or not _sends_to_service(history, stack[0]):
+        return finding
+    if holder.thread in _installing_threads(holder.life):
+        return replace(
+            finding, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER
+        )
+    return replace(finding, advice=remedies.ONE_APPLIER)
+
+
+def _send_by_handler(history: History, life: Life) -> int | None:
+    """Return the statement by which InstallSnapshot, or a thread that it starts, sends to the service.
+
+    If the service has got no snapshot yet, the source of the functions that have installed one decides.
+    """
+    if given := _last_installed_snapshot(history):
+        if given.thread not in _installing_threads(given.life):
+            return None  # the handler may send, too, but only into a queue of the applier
+        flow = Flow(history.program, Execution(history.recording, given.life), given)
+        return flow.stack[0].statement.number if flow.stack else None
+    threads, program = _installing_threads(life), history.program
+    writes = (write for writes in life.writes.values() for write in writes if write.thread in threads)
+    functions = dict.fromkeys(program.sites[number].function for write in writes for number in write.stack)
+    statements = (number for function in functions for number in program.functions[function])
+    return next((number for number in statements if _sends_to_service(history, number)), None)
+
+
+def _last_installed_snapshot(history: History) -> TraceMark | None:
+    """Return where any server has last given its service a snapshot from a leader, and not one from its own disk."""
+    for mark in reversed(history.emitted):
+        if type(mark.event) is SnapshotApplied:
+            requests = (got.delivered for got in mark.life.received if got.position < mark.position)
+            if any(call and call.is_snapshot and call.named_index == mark.event.index for call in requests):
+                return mark
+    return None
+
+
+def _installing_threads(life: Life) -> set[int]:
+    """Return the threads that have handled an InstallSnapshot, and those that they have started.
+
+    A thread that handles other requests, too, is an event loop. It sends snapshots and entries in their order.
+    """
+    calls = [(got.thread, call) for got in life.received if (call := got.delivered)]
+    threads = {thread for thread, call in calls if call.is_snapshot}
+    threads -= {thread for thread, call in calls if not call.is_snapshot}
+    for thread, (parent, _) in life.parents.items():  # parents come before their children
+        if parent in threads:
+            threads.add(thread)
+    return threads
+
+
+def _sends_to_service(history: History, number: int) -> bool:
+    """Whether a statement sends on the channel from which the service has got entries, or sends a snapshot's message.
+
+    A field may hold that channel under another name than the applier's parameter has.
+    """
+    program = history.program
+    if not (channels := _channels_sent_on(program, number)):
+        return False
+    known = {
+        each for mark in history.emitted if mark.shows(Applied, SnapshotApplied) for each in mark.stack[:1]
+    }
+    if any(channels & _channels_sent_on(program, each) for each in known):
+        return True
+    beside = (program.sites[each] for each in program.functions[program.sites[number].function])
+    return any(mentions("^snapshotvalid$", [part.name for part in site.assigns]) for site in beside)
+
+
+def _channels_sent_on(program: Program, number: int) -> set[str]:
+    """Return the names of the channels or queues on which a statement sends."""
+    operations = operations_in(program.text(program.sites[number]))
+    return {each.last_name for each in operations if each.kind is Blocking.SEND}
