@@ -1,4 +1,7 @@
-"""Where the servers of a test live: in this process, in locked ones or in Go's, together or apart."""
+"""Where the servers of a test live: in this process, in locked ones or in Go's, together or apart.
+
+The worlds of Go and of programs are imported only by the runs that have them.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -9,7 +12,7 @@ from raftkit.contract import locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock
 from raftkit.runner import progress
-from raftkit.runner.go_lab import check_go, edition_for, go_worlds
+from raftkit.runner.go_lab import edition_for
 from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watch
 from raftkit.runner.left_out import refuse_mode
 from raftkit.runner.request import RunRequest
@@ -17,10 +20,8 @@ from raftkit.runner.secret_seeds import seed_for_servers
 from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
 from raftkit.worlds.faster_clocks import FasterClocks
-from raftkit.worlds.go import build_progress
 from raftkit.worlds.inline import InlineWorld, check_implementation
-from raftkit.worlds.program import LockedProgram, ProgramProcess, ProgramWorld
-from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for
+from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for, startup_progress
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import DebuggedServers, TimeDebugger
@@ -42,10 +43,12 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
     if mode.race and edition_for(request.location, mode).has_server_processes:
         is_apart = True  # there, two servers that use a package's variable have no race
     world: World
-    with progress.reported_by(build_progress):  # until there is a world that moves
+    with progress.reported_by(_preparing(language is GO)):  # until there is a world that moves
         if language is PYTHON:
             make = _python_worlds(request, schedule, test.deviations, debugger)
         elif language is GO:
+            from raftkit.runner.go_build import go_worlds
+
             make = go_worlds(request, test.servers if is_apart else 1, schedule)
         else:
             make = _program_worlds(request)
@@ -61,6 +64,15 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
     return world if mode.clock_factor == 1 else FasterClocks(world, mode.clock_factor)
 
 
+def _preparing(is_go: bool) -> Callable[[], int]:
+    """Return what counts the progress of a build, or of a sandbox that starts."""
+    if not is_go:
+        return startup_progress
+    from raftkit.worlds.go import build_progress
+
+    return build_progress
+
+
 def check(implementation: str, isolate: bool) -> str:
     """Look at an implementation's shape, and return its absolute spec.
 
@@ -71,9 +83,11 @@ def check(implementation: str, isolate: bool) -> str:
     missing_parts(location)
     if location.language is PYTHON:
         return check_isolated(implementation) if isolate else check_implementation(implementation)
-    return (
-        check_go(location, isolate) if location.language is GO else location.spec
-    )  # a program must run to show it
+    if location.language is GO:
+        from raftkit.runner.go_build import check_go
+
+        return check_go(location, isolate)
+    return location.spec  # a program must run to show it
 
 
 def debugged_servers(world: World) -> "DebuggedServers":
@@ -111,6 +125,8 @@ def _python_worlds(
 
 
 def _program_worlds(request: RunRequest) -> _MakeWorld:
+    from raftkit.worlds.program import LockedProgram, ProgramProcess, ProgramWorld
+
     limits, watch = request.limits, shared_watch(request.limits)
     start: Callable[[], ProgramProcess | LockedProgram]
     if request.mode.isolate:

@@ -9,11 +9,12 @@ from raftkit.contract import Location
 from raftkit.errors import ContractError
 from raftkit.model import RunMode
 from raftkit.report.terminal import open_screen, print_error
-from raftkit.worlds.go import build, library_mark, require_c_compiler, toolchain_for, why_chosen
 
 
 def go_lines(root: Path) -> list[tuple[str, str]]:
     """Name the Go of a module, below a report's first line. With another Go, a seed gives another run."""
+    from raftkit.worlds.go import toolchain_for, why_chosen
+
     try:
         toolchain = toolchain_for(root)
     except ContractError:  # a build says so
@@ -28,6 +29,8 @@ def shown_build(root: Path, mode: RunMode) -> Iterator[None]:
     Raises:
         ContractError: A tool is missing.
     """
+    from raftkit.worlds.go import library_mark, require_c_compiler, toolchain_for
+
     toolchain, began = toolchain_for(root), time.monotonic()
     if mode.race:
         require_c_compiler(toolchain.go)
@@ -47,11 +50,12 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     Raises:
         ContractError: The race detector lacks a C compiler. The first test reports all other refusals.
     """
+    if not location.language.is_package:
+        return  # before the imports, which take a twentieth of a short test's time
     from raftkit.runner.go_lab import go_remarks
     from raftkit.runner.left_out import refuse_mode  # it imports the suites, which gotest does not need
+    from raftkit.worlds.go import build, library_mark, toolchain_for
 
-    if not location.language.is_package:
-        return
     try:
         refuse_mode(location, mode, debugged=False)
         toolchain = toolchain_for(root := location.roots[0])

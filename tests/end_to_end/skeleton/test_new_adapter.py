@@ -10,7 +10,7 @@ from raftkit.contract import edition_of, locate
 from raftkit.errors import ContractError
 from raftkit.model import NO_SAVING, NO_SNAPSHOTS, USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.go_lab import check_go
+from raftkit.runner.go_build import check_go
 from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.go import find_toolchain
