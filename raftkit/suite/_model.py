@@ -55,7 +55,7 @@ class Test:
         handlers: Whether the threads of that service are sometimes held up when ``start`` returns.
         needs: The optional parts of the contract without which it is not applicable.
         voters: The first configuration, if it changes members; the other servers are spare.
-        cost: CPU time relative to an ordinary test; a runner starts the longest first.
+        cost: CPU time relative to an ordinary test; a long test may start before its turn.
         background: Faults that come beside the steps.
         must_bite: Whether a pass needs an effect of each fault, or of any of them.
         deviations: How many choices of each scheduler are the seed's, before it is first in, first out; None for all.

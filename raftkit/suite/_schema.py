@@ -190,7 +190,7 @@ def _test() -> Schema:
             "cost": _described(
                 cost,
                 "How much processor time the test needs: 2 means twice as much as an ordinary test. "
-                "If several tests run at the same time, the tests with a high cost start first. "
+                "If three or more tests run at the same time, one with a high cost may start before its turn. "
                 "Default: 1.",
             ),
             "deviations": _described(

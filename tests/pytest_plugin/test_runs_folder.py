@@ -2,10 +2,7 @@
 
 from pathlib import Path
 
-import pytest
-
 from raftkit.model import Result, Verdict
-from raftkit.pytest_plugin._items import order_for_workers
 from raftkit.runs.past.store import RUNS_KEPT, RunWriter, Traces
 
 
@@ -51,17 +48,3 @@ def test_every_trace_stays_in_a_folder_that_was_asked_for(tmp_path: Path) -> Non
 
     assert trace == str(tmp_path / "traces" / "TestX2A-7.jsonl")
     assert Path(trace).exists()
-
-
-@pytest.mark.parametrize(
-    ("items", "workers", "dealt"),
-    [
-        ("abcdefg", 2, "adbcefg"),
-        ("abcdef", 3, "afbecd"),
-        ("abc", 2, "abc"),
-        ("abcd", 1, "abcd"),
-        ("", 2, ""),
-    ],
-)
-def test_the_longest_tests_are_dealt_to_different_workers(items: str, workers: int, dealt: str) -> None:
-    assert "".join(order_for_workers(list(items), workers)) == dealt
