@@ -179,6 +179,13 @@ class KernelBug(RaftkitError):
     """Something that cannot happen happened: this run proves nothing. Please report it."""
 
 
+class NothingToRepeat(RaftkitError):
+    """``--last-failed`` has found no failed test."""
+
+    def __init__(self, message: str, *, advice: str) -> None:
+        super().__init__(f"{message}\n  try: {advice}")
+
+
 class NoSuchRun(RaftkitError):
     """A name means no run, or more than one."""
 

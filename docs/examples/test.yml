@@ -42,7 +42,7 @@ jobs:
           path: ~/.cache/raftkit
           key: raftkit-${{ github.run_id }}-${{ github.run_attempt }}
 
-      # To see a timeline, download the artifact and open report.html in the folder of a failed test.
+      # To see a timeline, download the artifact and open report.html in the folder of the reported test.
       - name: Keep the failures and their timelines
         if: failure()
         uses: actions/upload-artifact@v6

@@ -26,8 +26,8 @@ FULL_HELP_ROWS = 45
 """A terminal with fewer rows gets the short list of commands, so that the first ones stay on the screen."""
 
 OPTION_GROUPS = {
-    "What to run": "--impl -k -run --profile --no-storm --seed --seeds --runs --neighbourhood --columns --mutants "
-    "--rubric --roster --share --join --resume --again --audit --dry-run",
+    "What to run": "--impl -k -run --profile --no-storm --last-failed --seed --seeds --runs --neighbourhood "
+    "--columns --mutants --rubric --roster --share --join --resume --again --audit --dry-run",
     "Cluster and faults": "--servers --workload --service --nemesis --without --parts --harsh --commands --faults "
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",

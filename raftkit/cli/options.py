@@ -181,6 +181,14 @@ WatchOption = Annotated[
         help="Run again, with the same seed, whenever you save a source file. The failed tests run first.",
     ),
 ]
+LastFailedOption = Annotated[
+    bool,
+    typer.Option(
+        "--last-failed",
+        "--lf",
+        help="Run only the tests that have failed last time, with the seeds and the options of that run.",
+    ),
+]
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]
 TestLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--test-limit"])]
 CpuLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--cpu-limit"])]
@@ -196,6 +204,12 @@ def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit:
         cpu_seconds=parse_option("--cpu-limit", parse_duration, cpu_limit) or 120,
         memory_bytes=parse_option("--memory-limit", parse_size, memory_limit) or 1 << 30,
     )
+
+
+def refuse_beside_last_failed(given: dict[str, object]) -> None:
+    """Refuse any of these options that has a value: each chooses seeds or tests by itself."""
+    if other := next((name for name, value in given.items() if value), ""):
+        raise typer.BadParameter(f"this option does not work with {other}", param_hint="--last-failed")
 
 
 def parse_runs(text: str) -> int:

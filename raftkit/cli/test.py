@@ -20,6 +20,7 @@ from raftkit.cli.options import (
     JsonOption,
     JunitOption,
     KeywordOption,
+    LastFailedOption,
     MemoryLimitOption,
     OraclesOption,
     PreemptOption,
@@ -32,7 +33,9 @@ from raftkit.cli.options import (
     filter_options,
     parse_jobs,
     parse_option,
+    parse_runs,
     read_filter,
+    refuse_beside_last_failed,
     required,
 )
 from raftkit.course.name_filter import NO_LAB_DEMANDS
@@ -62,6 +65,7 @@ from raftkit.support.option_values import (
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.session import Options
+    from raftkit.runs.past.last_failed import LastFailed
 
 
 def run_tests(
@@ -79,6 +83,16 @@ def run_tests(
     impl: ImplOption = None,
     seed: Annotated[str | None, typer.Option(metavar="N", help=RUN_OPTIONS["--seed"])] = None,
     seeds: Annotated[str | None, typer.Option(metavar="LIST", help=RUN_OPTIONS["--seeds"])] = None,
+    runs: Annotated[
+        str,
+        typer.Option(
+            "--runs",
+            "-n",
+            metavar="N",
+            help="Run every test N times, each time with the next seed. For hundreds of runs, use raftkit stress.",
+        ),
+    ] = "",
+    last_failed: LastFailedOption = False,
     jobs: Annotated[
         str,
         typer.Option(
@@ -167,8 +181,11 @@ def run_tests(
         for name in names or []
         for part in (name.split(",") if name.replace(",", "").isalnum() else [name])
     ]
-    if seed is not None and seeds is not None:
-        raise typer.BadParameter("use only one of --seed and --seeds", param_hint="--seeds")
+    chosen = _choose_seeds(seed, seeds, runs)
+    if last_failed:
+        refuse_beside_last_failed(
+            {"--seed": seed, "--seeds": seeds, "-n": runs, "--watch": watch, "-s": stop}
+        )
     if quiet and verbose:
         raise typer.BadParameter("use only one of --quiet and --verbose", param_hint="--quiet")
     limits = Limits(
@@ -177,12 +194,6 @@ def run_tests(
         cpu_seconds=required("--cpu-limit", parse_duration, cpu_limit),
         memory_bytes=required("--memory-limit", parse_size, memory_limit),
     )
-    if seed is not None:
-        chosen = [required("--seed", parse_seed, seed)]
-    elif seeds is not None:
-        chosen = required("--seeds", parse_seeds, seeds)
-    else:
-        chosen = [draw_seed()]
     mode = RunMode(
         isolate=isolate,
         apart=apart,
@@ -206,8 +217,10 @@ def run_tests(
         )
     if stop and watch:
         raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
+    last = _find_last_failed() if last_failed else None
+    impl = impl or (last.implementation if last else None)
     answer_as_asked(impl, *names, keyword, go_run)
-    names = or_default(names, impl)
+    names = names if last else or_default(names, impl)
     is_whole_service = [name.lower() for name in names] == [KV]
     if stop:
         from raftkit.cli.debug import debug_session
@@ -224,27 +237,47 @@ def run_tests(
         check_writable(option, path)
     _check_folder("--trace", trace)
     workers = 1 if verbose else parse_option("--jobs", parse_jobs, jobs or "")
-    return (_watch if watch else run_session)(
-        Options(
-            names=names,
-            storms_last=(is_whole_service or not names) and not (keyword or go_run or no_storm),
-            implementation=impl,
-            seeds=chosen,
-            limits=limits,
-            jobs=workers,
-            trace_dir=trace,
-            json=json,
-            junit=junit,
-            fits=fits,
-            filter_options=filter_options(wanted, go_run),
-            fail_fast=fail_fast,
-            check_determinism=check_determinism,
-            mode=mode,
-            quiet=quiet,
-            verbose=verbose,
-            on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
-        )
+    options = Options(
+        names=names,
+        storms_last=(is_whole_service or not names) and not (keyword or go_run or no_storm),
+        implementation=impl,
+        seeds=chosen,
+        limits=limits,
+        jobs=workers,
+        trace_dir=trace,
+        json=json,
+        junit=junit,
+        fits=fits,
+        filter_options=filter_options(wanted, go_run),
+        fail_fast=fail_fast,
+        check_determinism=check_determinism,
+        mode=mode,
+        quiet=quiet,
+        verbose=verbose,
+        on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
     )
+    if last is not None:
+        from raftkit.pytest_plugin.last_failed import repeating
+
+        options = repeating(last, options)
+    return _watch(options) if watch else run_session(options)
+
+
+def _choose_seeds(seed: str | None, seeds: str | None, runs: str) -> list[int]:
+    if seeds is not None:
+        if seed is not None or runs:
+            other = "-n" if runs else "--seed"
+            raise typer.BadParameter(f"use only one of {other} and --seeds", param_hint="--seeds")
+        return required("--seeds", parse_seeds, seeds)
+    first = draw_seed() if seed is None else required("--seed", parse_seed, seed)
+    count = parse_option("-n", parse_runs, runs) or 1
+    return required("-n", parse_seeds, f"{first}..{first + count - 1}")
+
+
+def _find_last_failed() -> "LastFailed":
+    from raftkit.runs.past.last_failed import find_last_failed
+
+    return find_last_failed("test")
 
 
 def _watch(options: "Options") -> int:

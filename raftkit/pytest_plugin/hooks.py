@@ -11,6 +11,10 @@ if TYPE_CHECKING:
     from raftkit.runner.request import LogEvent
 
 
+def pytest_raftkit_verdict(config: pytest.Config, record: ReportedResult) -> None:
+    """Take a result as soon as its verdict stands; a failure has no cause yet. They come in suite order, each once."""
+
+
 def pytest_raftkit_result(config: pytest.Config, record: ReportedResult) -> None:
     """Take a settled result. They come in suite order, each once."""
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import pytest
 
@@ -40,6 +40,9 @@ from raftkit.support.option_values import (
     seeds_text,
 )
 from raftkit.support.paths import impls_dir, new_run_folder
+
+if TYPE_CHECKING:
+    from raftkit.runner.request import RunRequest
 
 _Number = TypeVar("_Number", int, float)
 STORM_SEEDS = 4
@@ -83,10 +86,11 @@ _HELP = {
     "--result-json": "The file for the results. It is updated while tests run.",
     "--live-logs": "Show what implementations log.",
     "--storms-last": SUPPRESS,  # for raftkit test, which puts them last
+    "--watch-later": SUPPRESS,  # for raftkit test, which watches one failure of each defect at the end
 }
 _OPTIONS: dict[str, dict[str, Any]] = {
     **{name: {"metavar": metavar} for name, metavar in _METAVARS.items()},
-    **{name: {"action": "store_true"} for name in (*_FLAGS, "--live-logs", "--storms-last")},
+    **{name: {"action": "store_true"} for name in (*_FLAGS, "--live-logs", "--storms-last", "--watch-later")},
     **_CHOICES,
 }
 
@@ -140,6 +144,7 @@ class Settings:
         trace_dir: Where every trace is kept, or None.
         json: Where results are written, or None.
         storms_last: Whether storms and scenarios wait until all other tests have passed. Storms then have more seeds.
+        watches_later: Whether the workers leave it to the command to look for the lines of failures.
     """
 
     implementation: str
@@ -153,6 +158,23 @@ class Settings:
     mode: RunMode = field(default_factory=RunMode)
     check_determinism: bool = False
     storms_last: bool = False
+    watches_later: bool = False
+
+    def request(self, suite: str, test: str, seed: int, trace_file: str) -> RunRequest:
+        """Return what a runner child needs to run a test."""
+        from raftkit.runner.request import RunRequest  # a run of pytest without suites needs none
+
+        return RunRequest(
+            suite=os.path.abspath(suite),
+            test=test,
+            implementation=self.spec,
+            seed=seed,
+            limits=self.limits,
+            trace_file=trace_file,
+            live_logs=self.live_logs,
+            mode=self.mode,
+            asks_go_test=True,
+        )
 
 
 def settings(config: pytest.Config) -> Settings:
@@ -200,6 +222,7 @@ def _understand(config: pytest.Config) -> Settings:
         ),
         check_determinism=bool(config.getoption("raftkit_check_determinism", False)),
         storms_last=bool(config.getoption("raftkit_storms_last", False)),
+        watches_later=bool(config.getoption("raftkit_watch_later", False)),
     )
 
 

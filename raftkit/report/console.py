@@ -1,26 +1,30 @@
-"""A run on the console: the lab's lines in suite order, then a table or the defects, and the verdict."""
+"""A run on the console: the lab's lines in suite order, then a table or the defects, and the verdict.
+
+What reports failures is imported where it is used, because a run that passes would spend 3 % of its start on it.
+"""
+
+from __future__ import annotations
 
 import time
 from collections.abc import Collection, Mapping, Sequence
+from typing import TYPE_CHECKING
 from zlib import crc32
 
 from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report import lab_output
 from raftkit.report.advised_commands import more_text, with_argument
-from raftkit.report.defects import Defect, defect_key, find_defects
 from raftkit.report.ending import CommandEnding, Counts, count_texts
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.github import publish_run
 from raftkit.report.lab_output import LEGEND, heading
-from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import has_cause
-from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
 from raftkit.report.unchecked import UncheckedSummary
 from raftkit.support.text import sanitize_line
+from raftkit.support.workflow_commands import is_github_actions
+
+if TYPE_CHECKING:
+    from raftkit.report.defects import Defect
 
 # -- Log lines
 
@@ -145,8 +149,10 @@ class Console:
         self._storms_last = storms_last
         self._in_full = in_full
         self._failures: list[ReportedResult] = []
-        self._unexplained: dict[tuple[str, int], int] = {}
-        """The places of the failures that are explained later, by test and seed."""
+        self._places: dict[tuple[str, int, str], int] = {}
+        """The places of the failures, by test, seed and folder."""
+        self._unexplained: set[int] = set()
+        """The places of those whose report is printed later, if at all."""
         self._keys: set[tuple[str, ...]] = set()
         self._headed = ""
         self._seed_shown: int | None = None
@@ -180,8 +186,8 @@ class Console:
             self.warn(with_argument(warning, record.argument))
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
         is_new = has_failed and self._add_failure(record)
-        if is_explained_later:
-            self._unexplained[result.id, result.seed] = len(self._failures) - 1
+        if has_failed and is_explained_later:
+            self._unexplained.add(len(self._failures) - 1)
         is_known = has_failed and not is_new and self._headed != result.id
         if is_known or (self.is_quiet and result.verdict.is_fine):
             return
@@ -199,19 +205,23 @@ class Console:
             self._print_in_full(record)
 
     def explained(self, record: ReportedResult, *, in_full: bool = False) -> None:
-        """Take the final form of a result, if it was to be explained later."""
-        place = self._unexplained.pop((record.result.id, record.result.seed), None)
+        """Take a later form of a failure, which has more of its explanation."""
+        place = self._places.get((record.result.id, record.result.seed, record.folder))
         if place is None:
             return
         self._failures[place] = record
         for warning in record.result.warnings:
             self.warn(with_argument(warning, record.argument))
-        is_new = defect_key(record) not in map(defect_key, self._failures[:place])
-        if is_new and (in_full or self._in_full):
+        is_wanted = place in self._unexplained and (in_full or self._in_full)
+        self._unexplained.discard(place)
+        if is_wanted and _key(record) not in map(_key, self._failures[:place]):
             self._screen.line(heading(record.result.part, record.result.title))
             self._print_in_full(record)
 
     def _print_in_full(self, record: ReportedResult) -> None:
+        from raftkit.report.failure_layout import failure_text
+        from raftkit.report.source_listing import line_style
+
         width = self._screen.width
         text = failure_text(record, width and width - len(INDENT))
         for line in text.split("\n"):
@@ -219,9 +229,10 @@ class Console:
 
     def _add_failure(self, record: ReportedResult) -> bool:
         """Return whether it is the first of its defect."""
-        key = defect_key(record)
+        key = _key(record)
         is_new = key not in self._keys
         self._keys.add(key)
+        self._places[record.result.id, record.result.seed, record.folder] = len(self._failures)
         self._failures.append(record)
         return is_new
 
@@ -247,16 +258,22 @@ class Console:
         Args:
             defects: Those of the results, if the caller has put them in order already.
         """
-        defects = defects or find_defects(self._failures)
+        if self._failures and not defects:
+            from raftkit.report.defects import find_defects
+
+            defects = find_defects(self._failures)
         self._screen.close()
         if not self.is_quiet and any(result.servers for result in results):
             self._screen.line(LEGEND, "dim")
         last = last_line(
             ending, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )
-        remarks = RemarksTold(result.remarks for result in results).lines()
-        unchecked = UncheckedSummary(result.not_judged for result in results).lines()
-        publish_run(last, [*table(results, self._planned), *unchecked, *remarks], defects)
+        if is_github_actions():
+            from raftkit.report.github import publish_run
+
+            remarks = RemarksTold(result.remarks for result in results).lines()
+            unchecked = UncheckedSummary(result.not_judged for result in results).lines()
+            publish_run(last, [*table(results, self._planned), *unchecked, *remarks], defects)
         if self._failures:
             last = in_one_row(last, self._screen.width)
             self._print_defects(results, ending.counts, defects, [*next_step.splitlines(), last])
@@ -282,6 +299,10 @@ class Console:
         self, results: Sequence[Result], counts: Counts, defects: Sequence[Defect], below: list[str]
     ) -> None:
         """Print the reports. Above them stands what may change the next step: which parts pass, and blind checks."""
+        from raftkit.report.last_screen import closing_lines
+        from raftkit.report.short_failure import has_cause
+        from raftkit.report.source_listing import line_style
+
         screen = self._screen
         if len({result.part for result in results}) > 1 and not self.is_quiet:
             for line in ["", *table(results, self._planned)]:
@@ -307,6 +328,12 @@ class Console:
             self._screen.line(f"--- seed {seed}", "bold")
 
 
+def _key(record: ReportedResult) -> tuple[str, ...]:
+    from raftkit.report.defects import defect_key
+
+    return defect_key(record)
+
+
 def in_one_row(line: str, width: int | None) -> str:
     """Leave out the last columns of the last line, so that a terminal's last row begins with the verdict."""
     while width and len(line) > width and "  " in line:
@@ -321,7 +348,7 @@ class ProgressLine:
         self._is_remote = is_remote
         self._total = total
         self._done = 0
-        self._failed = 0
+        self._failed: list[str] = []
         self._running: dict[str, float] = {}
 
     def start(self, test: str) -> None:
@@ -332,7 +359,7 @@ class ProgressLine:
         """A test has ended."""
         if self._running.pop(test, None) is not None:
             self._done += 1
-            self._failed += not passed
+            self._failed += [] if passed else [test]
 
     def text(self) -> str:
         """What to show now."""
@@ -340,6 +367,8 @@ class ProgressLine:
         running = ", ".join(
             f"{sanitize_line(test)} {now - since:.0f}s" for test, since in self._running.copy().items()
         )
-        failed = f", {self._failed} failed" if self._failed else ""
+        # The line of a failure waits for the tests before it, so the first one is named here.
+        who = sanitize_line(self._failed[0]) if len(self._failed) == 1 and running else len(self._failed)
+        failed = f", {who} failed" if self._failed else ""
         waiting = "on the cluster" if self._is_remote else "finishing" if self._done else "starting"
         return f"{self._done}/{self._total} done{failed}  {running or waiting}"

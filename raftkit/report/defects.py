@@ -88,13 +88,27 @@ def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
     Each part of the lab builds on those before it, so earlier parts come first. Within a part, an unwritten function
     comes first, then what has a cause, then what fails the most tests, then the order of the results.
     """
-    found = sorted(map(Defect, _by_bug([*records])), key=_rank)
+    found = sorted(_with_their_likes([*records]), key=_rank)
     with_line = [defect for defect in found if defect.shown.failure.code]
     for defect in [each for each in found if not each.shown.failure.code]:
         if reason := next((other for other in with_line if _is_likely_from(defect, other)), None):
-            reason.likely += defect.records
+            reason.likely += [*defect.records, *defect.likely]
             found.remove(defect)
     return found
+
+
+def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
+    """Return the defects. A failure that was not watched is likely to share that of the one watched in its place."""
+    keys = {record.folder: defect_key(record) for record in records if record.folder}
+
+    def is_guessed(record: ReportedResult) -> bool:
+        return record.like in keys and keys[record.like] != defect_key(record)
+
+    defects = [*map(Defect, _by_bug([record for record in records if not is_guessed(record)]))]
+    by_folder = {record.folder: defect for defect in defects for record in defect.records}
+    for record in filter(is_guessed, records):
+        by_folder[record.like].likely.append(record)
+    return defects
 
 
 def with_unrelated(defects: Sequence[Defect]) -> list[Defect]:

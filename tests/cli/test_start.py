@@ -56,6 +56,10 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
             "commands.gotest",
             "cli.doctor",
             "report.timeline",
+            "report.defects",
+            "report.github",
+            "worlds.go",
+            "worlds.program",
         )
     }
     found = imports("test", "TestBasicAgree2B", "--seed", "1", cwd=tmp_path)

@@ -1,6 +1,7 @@
 """A runner child without a kernel: the implementation is a file with ``behave(request, on_log)``.
 
-``behave`` returns the fields of the Result that it wants to differ from a pass, or misbehaves for real.
+``behave`` returns the fields of the Result that it wants to differ from a pass, or misbehaves for real. If the file
+has ``explain()``, that is called after the verdict has been sent.
 """
 
 import builtins
@@ -33,7 +34,11 @@ def run_case(request, *, on_log, on_failure):
         "trace_digest": "0" * 64,
         "trace_file": request.trace_file,
     }
-    return Result(**{**base, **fields})
+    result = Result(**{**base, **fields})
+    if "explain" in module:
+        on_failure(result)
+        module["explain"]()
+    return result
 
 
 def check(implementation, isolate):

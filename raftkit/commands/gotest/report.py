@@ -34,7 +34,7 @@ class OneSeedView(View):
             self._screen,
             implementation=spec.titles[0],
             seeds=[spec.seeds.at(0)],
-            quiet=False,
+            quiet=progress.is_quiet,
             in_full=progress.is_verbose,
             planned=Counter(test.part for test in spec.tests),
         )

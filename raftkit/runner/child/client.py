@@ -42,10 +42,9 @@ from raftkit.runner.watch_limits import (
     WATCH_FACTOR,
     WATCH_SECONDS,
     can_be_watched,
+    deferred,
     expected_seconds,
     has_open_blame,
-    is_above_raft,
-    with_reason_for_no_line,
     without_line,
 )
 from raftkit.support.processes.stacks import folder_of
@@ -233,13 +232,10 @@ class RunnerClient:
     def _watched(
         self, request: RunRequest, result: Result, about: abnormal_result.RunInfo, seconds: float
     ) -> Result:
-        if result.failure is None or not can_be_watched(request, result):
-            return with_reason_for_no_line(request, result)
-        deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True, watch_note=""))
-        if is_above_raft(result.failure):
-            deferred = result  # it lacks only fields, and must not promise a line
-        if expected_seconds(result.cpu_seconds) >= seconds:
-            return deferred
+        unwatched = deferred(request, result)
+        is_too_long = expected_seconds(result.cpu_seconds) >= seconds
+        if result.failure is None or is_too_long or not can_be_watched(request, result):
+            return unwatched
         result = replace(result, failure=replace(result.failure, is_watch_deferred=False, watch_note=""))
         limits = harness_limits(request.limits)
         most_seconds = WATCH_FACTOR * limits.cpu_seconds
@@ -250,12 +246,12 @@ class RunnerClient:
         except ContractError as error:
             return without_line(result, f"could not begin: {error.message}")
         except RunCancelled:
-            return deferred
+            return unwatched
         if answer.trace_digest == result.trace_digest:
             return replace(result, failure=answer.failure)
         is_late = answer.failure is not None and answer.failure.kind == "CpuLimit"
         if is_late and seconds < most_seconds:
-            return deferred
+            return unwatched
         if is_late or not answer.trace_digest:
             return without_line(result, f"did not finish: {answer.reason}")
         return without_line(result, "behaved differently from the first, although it had the same seed")

@@ -78,6 +78,11 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return self.verdict is Verdict.NOT_RUN or (self.broke is not None and self.broke.kind == TOTAL_LIMIT)
 
     @property
+    def has_line(self) -> bool:
+        """Whether its result is a failure whose line of code is known."""
+        return bool(self.result and self.result.failure and self.result.failure.code)
+
+    @property
     def lacks_cause(self) -> bool:
         """Whether its result is a failure that a second run can still explain."""
         return bool(self.result and self.result.failure and self.result.failure.is_watch_deferred)

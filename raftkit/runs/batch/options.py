@@ -43,6 +43,7 @@ class BatchOptions:
     loop: bool = False
     until: StopCondition = StopCondition()
     resume: bool = False
+    last_failed: bool = False
     in_turn: bool = False
     jobs: int | None = None
     dask: str = ""
@@ -53,6 +54,7 @@ class BatchOptions:
     json: Path | None = None
     junit: Path | None = None
     verbose: bool = False
+    quiet: bool = False
     page: bool = False
     given: tuple[str, ...] = ()
 

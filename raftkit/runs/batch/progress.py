@@ -62,6 +62,7 @@ class RunProgress:
         self.lacks_causes = False
         """Whether the search for the causes of its failures was left out or cut short, as by Ctrl-C."""
         self.is_verbose = False
+        self.is_quiet = False
         self.is_kept = True
         """Whether the folder stays when the command ends."""
         self.single_runs: dict[str, Entry] = {}

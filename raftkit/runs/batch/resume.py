@@ -25,7 +25,7 @@ from raftkit.support.run_names import (
 
 FOLLOWED = (
     "--resume --runs --loop --for --until-fail --jobs --dask "
-    "--output --keep --archive --json --junit --verbose --page"
+    "--output --keep --archive --json --junit --verbose --quiet --page"
 )
 """The options that change no run. Any other one, also a future one, is refused unless the batch has it already."""
 

@@ -118,7 +118,7 @@ _LABELS = {"why": "more", "logs": "look", "shrink": "smaller", "debug": "debug"}
 def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
     """Yield the lines, for a screen of this width. ``next_step`` is the line that follows a pass."""
     tally = progress.tally
-    if progress.done:
+    if progress.done and not progress.is_quiet:
         yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
         yield "", ""
     ending = progress.ending

@@ -1,0 +1,119 @@
+"""Finds the lines of the failures of ``raftkit test``, once all of its verdicts are stored."""
+
+import threading
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from contextlib import closing
+from dataclasses import dataclass
+
+from raftkit.model import Failure, Result
+from raftkit.report.defects import defect_key
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.terminal import open_screen
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.request import RunRequest
+from raftkit.runner.watch_limits import (
+    LONG_WATCH_SECONDS,
+    WATCH_SECONDS,
+    can_be_watched,
+    expected_seconds,
+    may_have_line,
+)
+from raftkit.runs.batch.pool import LocalPool
+from raftkit.runs.failures_to_watch import WATCHING, grouped, in_rounds
+from raftkit.support.text import without_numbers
+
+THREAD_SECONDS = 0.1
+
+
+@dataclass(slots=True, eq=False)
+class FailedRun:
+    """A test that has failed.
+
+    Attributes:
+        order: Its place in suite order.
+        like: The failure that was watched in its place, if any.
+    """
+
+    order: int
+    request: RunRequest
+    result: Result
+    is_watched: bool
+    like: "FailedRun | None" = None
+
+    @property
+    def failure(self) -> Failure:
+        assert self.result.failure is not None
+        return self.result.failure
+
+    @property
+    def is_too_long(self) -> bool:
+        """Whether it could be watched, but not in the usual time."""
+        is_long = expected_seconds(self.result.cpu_seconds) >= WATCH_SECONDS
+        return is_long and can_be_watched(self.request, self.result)
+
+    @property
+    def is_enough(self) -> bool:
+        """Whether watching a similar failure would show no more."""
+        return bool(self.failure.code) or not (
+            may_have_line(self.failure) and can_be_watched(self.request, self.result)
+        )
+
+
+def watch_failures(runs: list[FailedRun], jobs: int, on_watched: Callable[[FailedRun], None]) -> None:
+    """Watch one failure of each symptom, and link the others to it. ``on_watched`` gets each run that has changed."""
+    groups = grouped((run for run in runs if not run.is_watched), _symptom)
+    quick = [[run for run in group if not run.is_too_long] for group in groups]
+    pool = LocalPool(max(1, min(jobs, len(groups))), RunnerClient)
+
+    def watch(chosen: Iterable[FailedRun], seconds: float) -> None:
+        def repeat(child: RunnerClient, run: FailedRun) -> tuple[FailedRun, Result]:
+            return run, child.watch(run.request, run.result, seconds)
+
+        for run, result in pool.each(chosen, repeat):
+            run.result, run.is_watched = result, True
+            on_watched(run)
+
+    with closing(open_screen()) as screen, closing(pool):
+        if any(can_be_watched(run.request, run.result) for group in groups for run in group):
+            _wait_for_threads()
+            pool.fork_children()
+            screen.live(lambda: WATCHING)
+        try:
+            for chosen in in_rounds(quick, lambda run: run.is_enough):
+                watch(chosen, WATCH_SECONDS)
+            watch([*_long_ones(runs)][:1], LONG_WATCH_SECONDS)
+        finally:
+            for group in groups:
+                _link(group)
+
+
+def _wait_for_threads() -> None:
+    """Those of the live line and of pytest-xdist are about to end. While one runs, each child must be a new Python."""
+    for thread in threading.enumerate():
+        if thread is not threading.current_thread():
+            thread.join(THREAD_SECONDS)
+
+
+def _symptom(run: FailedRun) -> Hashable:
+    """What is known before a watch: the check, the cause in the trace or the place of a crash, and who is blamed."""
+    failure = run.failure
+    known = defect_key(ReportedResult(result=run.result, repeat=""))
+    return failure.title, without_numbers(failure.variant), known, failure.blame and failure.blame.layer
+
+
+def _long_ones(runs: list[FailedRun]) -> Iterator[FailedRun]:
+    """Yield the long failures that are worth more time. A finished lab often fails only in its longest test."""
+    kinds_with_line = {run.failure.kind for run in runs if run.failure.code}
+    for run in runs:
+        # Only the flood has made such a run long, and its trace shows what repeats.
+        is_known = run.failure.kind in kinds_with_line or run.failure.kind == "RpcFlood"
+        is_within_limit = expected_seconds(run.result.cpu_seconds) < LONG_WATCH_SECONDS
+        if run.is_too_long and is_within_limit and not (run.is_watched or is_known):
+            yield run
+
+
+def _link(group: list[FailedRun]) -> None:
+    if watched := [run for run in group if run.is_watched]:
+        best = max(watched, key=lambda run: bool(run.failure.code))
+        for run in group:
+            run.like = None if run.is_watched else best
