@@ -26,7 +26,7 @@ THREAD_SECONDS = 0.1
 
 
 @dataclass(slots=True, eq=False)
-class FailedRun:
+class FailedTest:
     """A test that has failed.
 
     Attributes:
@@ -38,10 +38,11 @@ class FailedRun:
     request: RunRequest
     result: Result
     is_watched: bool
-    like: "FailedRun | None" = None
+    like: "FailedTest | None" = None
 
     @property
     def failure(self) -> Failure:
+        """Its failure, as far as it is explained."""
         assert self.result.failure is not None
         return self.result.failure
 
@@ -59,14 +60,14 @@ class FailedRun:
         )
 
 
-def watch_failures(runs: list[FailedRun], jobs: int, on_watched: Callable[[FailedRun], None]) -> None:
+def watch_failures(runs: list[FailedTest], jobs: int, on_watched: Callable[[FailedTest], None]) -> None:
     """Watch one failure of each symptom, and link the others to it. ``on_watched`` gets each run that has changed."""
     groups = grouped((run for run in runs if not run.is_watched), _symptom)
     quick = [[run for run in group if not run.is_too_long] for group in groups]
     pool = LocalPool(max(1, min(jobs, len(groups))), RunnerClient)
 
-    def watch(chosen: Iterable[FailedRun], seconds: float) -> None:
-        def repeat(child: RunnerClient, run: FailedRun) -> tuple[FailedRun, Result]:
+    def watch(chosen: Iterable[FailedTest], seconds: float) -> None:
+        def repeat(child: RunnerClient, run: FailedTest) -> tuple[FailedTest, Result]:
             return run, child.watch(run.request, run.result, seconds)
 
         for run, result in pool.each(chosen, repeat):
@@ -94,14 +95,14 @@ def _wait_for_threads() -> None:
             thread.join(THREAD_SECONDS)
 
 
-def _symptom(run: FailedRun) -> Hashable:
+def _symptom(run: FailedTest) -> Hashable:
     """What is known before a watch: the check, the cause in the trace or the place of a crash, and who is blamed."""
     failure = run.failure
     known = defect_key(ReportedResult(result=run.result, repeat=""))
     return failure.title, without_numbers(failure.variant), known, failure.blame and failure.blame.layer
 
 
-def _long_ones(runs: list[FailedRun]) -> Iterator[FailedRun]:
+def _long_ones(runs: list[FailedTest]) -> Iterator[FailedTest]:
     """Yield the long failures that are worth more time. A finished lab often fails only in its longest test."""
     kinds_with_line = {run.failure.kind for run in runs if run.failure.code}
     for run in runs:
@@ -112,7 +113,7 @@ def _long_ones(runs: list[FailedRun]) -> Iterator[FailedRun]:
             yield run
 
 
-def _link(group: list[FailedRun]) -> None:
+def _link(group: list[FailedTest]) -> None:
     if watched := [run for run in group if run.is_watched]:
         best = max(watched, key=lambda run: bool(run.failure.code))
         for run in group:

@@ -103,6 +103,7 @@ def check_go(location: Location, isolate: bool = False) -> str:
     return location.spec
 
 
+@once_for_each_lab
 def build_warnings(location: Location, mode: RunMode) -> tuple[str, ...]:
     """Return what a user should know about how a lab was built, and what it never sends."""
     package, reader = location.path.parent, go_reader(location.roots[0], isolate=mode.isolate)

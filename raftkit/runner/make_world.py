@@ -90,6 +90,15 @@ def check(implementation: str, isolate: bool) -> str:
     return location.spec  # a program must run to show it
 
 
+def go_warnings(request: RunRequest) -> tuple[str, ...]:
+    """Return what a user should know about how a Go lab was built; nothing for another language."""
+    if not request.location.is_go:
+        return ()
+    from raftkit.runner.go_build import build_warnings
+
+    return build_warnings(request.location, request.mode)
+
+
 def debugged_servers(world: World) -> "DebuggedServers":
     """What a debugger may ask of a world of this process."""
     from raftkit.runner.debugger import DebuggedServers  # pdb and more: only who debugs needs it

@@ -11,7 +11,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.model import Code, Failure, Result, Verdict
 from raftkit.pytest_plugin import _watching
-from raftkit.pytest_plugin._watching import FailedRun, watch_failures
+from raftkit.pytest_plugin._watching import FailedTest, watch_failures
 from raftkit.runner.watch_limits import LONG_WATCH_SECONDS, WATCH_SECONDS
 from raftkit.support.paths import impls_dir
 
@@ -107,7 +107,8 @@ def watched(monkeypatch):
 
     def watch(*failures):
         runs = [
-            FailedRun(seed, None, failed(seed, *each), is_watched=False) for seed, each in enumerate(failures)
+            FailedTest(seed, None, failed(seed, *each), is_watched=False)
+            for seed, each in enumerate(failures)
         ]
         watch_failures(runs, 1, lambda run: None)
         return asked, [run.like and run.like.order for run in runs]
