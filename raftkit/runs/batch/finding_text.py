@@ -20,7 +20,9 @@ def finding_reason(finding: HuntFinding) -> str:
     """Return ``S2 became leader with too few votes (election.go:88)``."""
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     if failure.findings.rule_broken_ns is None and not (failure.code and failure.code.headline):
-        what = f"a further run failed: {what}"
+        # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
+        is_stuck = finding.has_pauses and failure.kind == "TestLimitExceeded"
+        what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
     place = short_place(failure)
     return f"{what} ({place})" if place else what
 

@@ -10,7 +10,10 @@ from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
 from raftkit.commands.gotest.hunt import checked_modes, is_hunt
-from raftkit.model import Clock, Limits, OracleSet, RunMode
+from raftkit.model import Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
+from raftkit.report.reported_result import ReportedResult
+from raftkit.runs.batch.finding_text import finding_reason
+from raftkit.runs.batch.findings import HuntFinding
 from raftkit.runs.batch.live_page import LivePage
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import PageReporter
@@ -54,6 +57,20 @@ def test_ten_seeds_make_a_hunt(seeds, mode, hunts):
 def test_a_long_hunt_checks_a_small_share(mode, plain, slow):
     pauses = [each.harsh for place in range(1000) for each in checked_modes(mode, place)]
     assert (pauses.count(False), pauses.count(True)) == (plain, slow)
+
+
+@pytest.mark.parametrize(
+    ("kind", "summary", "reason"),
+    [
+        ("TestLimitExceeded", "the test took longer than 120 s", "a further run got stuck"),
+        ("TestFailed", "term 3 has two leaders", "a further run failed: term 3 has two leaders"),
+    ],
+)
+def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
+    failure = Failure(kind=kind, summary=summary)
+    result = Result(id="TestA", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
+    finding = HuntFinding(ReportedResult(result=result, repeat=""), "", has_pauses=True, count=1)
+    assert finding_reason(finding) == reason
 
 
 def changed_lab(folder, name, old, new):
