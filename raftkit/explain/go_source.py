@@ -1,4 +1,4 @@
-"""Three mistakes that the text of a Go lab shows, and that a watched run cannot."""
+"""Three mistakes that the source of a Go lab shows, and that a watched run cannot."""
 
 import re
 from collections.abc import Sequence
@@ -6,6 +6,7 @@ from pathlib import Path
 
 from raftkit.course.go.syntax import GoDeclaration, GoFile, GoName, OpenLoop
 from raftkit.course.go.unsent_fields import UnsentField, unsent_fields
+from raftkit.course.syntax_tree import Form
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun
 from raftkit.explain.unwritten import ELECTIONS
@@ -50,11 +51,13 @@ def _is_in_loop(file: GoFile, loop: OpenLoop, lines: list[int]) -> bool:
 
 
 def _is_empty_to_the_end(file: GoFile, loop: OpenLoop, function: GoDeclaration) -> bool:
-    """Whether nothing but the two closing braces follows the head of a loop in its function.
+    """Whether no statement follows the head of a loop in its function.
 
     An empty loop with statements after it is written, and waits for something, as in ``for !due.Load() {}``.
     """
-    return "".join(file.code[loop.body : function.end].split()) == "}}"
+    first, last = file.line_at(function.start), file.line_at(function.end)
+    final = [tree for tree in file.outline if first <= tree.line <= last][-1:]
+    return any(tree.form is Form.LOOP and tree.end == file.line_at(loop.end) for tree in final)
 
 
 def copied_timer(run: FailedRun) -> Cause | None:

@@ -48,8 +48,9 @@ class Requirement:
         words: What follows the function's name in a list of defects.
         functions: Regular expressions for the usual names of that function, the likeliest first. Without
             any, it is the function that builds the leader's requests.
-        statement: One for the text of a statement that meets it, in the words of the contract or the paper. If it is
-            empty, the function is the contract's own, and counts as written once it changes any field of the server.
+        statement: One for a field, function, type or text in a statement that meets it, in the words of the contract
+            or the paper.
+        library_call: One for a method of the contract whose call meets it. A function of the lab's own is not that.
     """
 
     name: str
@@ -59,6 +60,12 @@ class Requirement:
     words: str
     functions: tuple[str, ...] = ()
     statement: str = ""
+    library_call: str = ""
+
+    @property
+    def is_met_by_a_statement(self) -> bool:
+        """If not, the function is the contract's own, and counts as written once it uses any field of the server."""
+        return bool(self.statement or self.library_call)
 
 
 def _stands_still(history: RunHistory, failure: Failure, since: Event) -> bool:
@@ -261,7 +268,7 @@ SAVING_FUNCTIONS = (
     "^(restore|load)(state)?$",
 )
 """The handouts have ``persist`` and ``readPersist``, which are empty until part C."""
-RESTORE, NO_ENTRIES = "no_restore", "no_entries"
+RESTORE, NO_ENTRIES, NO_APPLY = "no_restore", "no_entries", "no_apply"
 REQUIREMENTS = (
     Requirement(
         name="no_request",
@@ -271,7 +278,8 @@ REQUIREMENTS = (
         words="starts no election yet",
         # `startElection`, and not `resetElectionTimer`; else the `ticker` of the handout, or `Make`.
         functions=("^(?!.*(time|reset|postpone)).*(elect|campaign)", "tick", "^(make|init)$"),
-        statement=r"\.call(_async)?\(|request_?vote",
+        statement="requestvote",
+        library_call="^call(async)?$",
     ),
     Requirement(
         name="no_vote",
@@ -297,7 +305,7 @@ REQUIREMENTS = (
         words="sends no heartbeat yet",
         # `broadcastHeartbeat`, and not `lastHeartbeatTime`; else `becomeLeader`, or the handout's loop.
         functions=("^(?!.*(time|reset|last)).*(heartbeat|broadcast|replicat)", "leader", "tick"),
-        statement="append_?entries",
+        statement="appendentries",
     ),
     Requirement(
         name="no_start",
@@ -313,17 +321,17 @@ REQUIREMENTS = (
         rule=paper.REPLICATION,
         task="Figure 2, Leaders: send each follower the entries from its next_index on",
         words="sends no entries yet",
-        statement=r"(?<![a-z_])entries\b",  # the field, and not `AppendEntries`
+        statement="^(entries|:)$",  # the field, and not `AppendEntries`; or a slice, for a field of another name
     ),
     Requirement(
-        name="no_apply",
+        name=NO_APPLY,
         missed=_no_apply,
         rule=paper.ORDER,
         task="Figure 2, All Servers: give each committed entry to the service, in order",
         words="applies nothing yet",
         functions=("appl", "^(make|init)$"),  # `applier`; or the constructor, which gets the channel
-        # An applier that only passes messages on, as in `applyCh <- message`, is written, too.
-        statement=r"command_?valid|command_?index|applymsg[({]|\.apply\(|apply_?ch(\.put\(| *<-)",
+        statement="commandvalid|commandindex",
+        library_call="^apply$",
     ),
     Requirement(
         name="no_save",
@@ -332,7 +340,7 @@ REQUIREMENTS = (
         task="Figure 2, State: save current_term, voted_for and the log before a message depends on them",
         words="saves nothing yet",
         functions=SAVING_FUNCTIONS[:2],
-        statement=r"\.save_?(raft_?state|state_?and_?snapshot)\(|(persister|self)\.save\(",  # those of all editions
+        library_call="^save(raftstate|stateandsnapshot)?$",  # those of all editions
     ),
     Requirement(
         name=RESTORE,
@@ -356,7 +364,7 @@ REQUIREMENTS = (
         rule=paper.AFTER_A_SNAPSHOT,
         task="Figure 13: send InstallSnapshot to a follower whose next entry is in the snapshot",
         words="sends no snapshot yet",
-        statement="install_?snapshot",
+        statement="installsnapshot",
     ),
 )
 """In the order in which the lab asks for them."""

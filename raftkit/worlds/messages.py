@@ -463,12 +463,14 @@ class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):
     ``file`` is its path from the implementation's folder. ``sites`` is a MessagePack array of ``Site``, all of this
     file; their numbers begin at ``first_site``, which is the number of sites in the world's earlier files. Where each
     server has its own world, all send the same files in the same order, and the harness keeps one of each.
+    ``outline`` is the file's ``FileOutline``, in MessagePack too.
     """
 
     file: str
     text: str
     first_site: int
     sites: bytes
+    outline: bytes = b""
 
 
 class Recorded(_Message, frozen=True, tag="Recorded", gc=False):

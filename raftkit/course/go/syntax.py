@@ -9,6 +9,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
+from raftkit.course.syntax_tree import FileOutline, decode_outline
+
 Edit = tuple[int, int, str]
 """The start and the end of a part of a text, and what takes its place."""
 
@@ -140,6 +142,12 @@ class GoFile:
     range_bodies: tuple[int, ...] = ()
     backward_gotos: tuple[int, ...] = ()
     flow: tuple[tuple[int, str], ...] = ()
+    packed_outline: bytes = b""
+
+    @cached_property
+    def outline(self) -> FileOutline:
+        """Its functions and statements as trees. Only explanations need them, so they are decoded late."""
+        return decode_outline(self.packed_outline)
 
     @cached_property
     def declared(self) -> dict[str, GoDeclaration]:

@@ -6,7 +6,7 @@
     └ Start holds rf.mu, and waits to send on rf.wake at raft.go:108
     └ sender reads rf.wake, but waits for rf.mu at raft.go:143
 
-A chain states facts, and blames nobody. It is made of the threads' stacks and the source of their lines, so it is the
+A chain states facts, and blames nobody. It is made of the threads' stacks and the syntax of their lines, so it is the
 same for a Raft and a service, in Go and in Python. A watched run also knows who has taken a lock, and which threads
 have ended. With only stacks, the source tells which locks a thread must hold.
 """

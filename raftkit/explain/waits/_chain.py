@@ -49,7 +49,7 @@ class WaitGraph:
         """Return what a thread waits for. One that was woken in ``cond.Wait()`` now waits for the lock."""
         awaited = self._source.awaited_at(thread.stack[0]) if thread.ended_ns is None else []
         if thread.wanted_lock and not any(each.kind is Blocking.LOCK for each in awaited):
-            return [SyncOperation(Blocking.LOCK, "the lock")]
+            return [SyncOperation(Blocking.LOCK)]
         return awaited
 
     def state_of(self, thread: Thread) -> str:
@@ -73,7 +73,7 @@ class WaitGraph:
                 if (waker, awaited.kind) in seen:
                     continue  # the cycle is closed
                 seen.add((waker, awaited.kind))
-                yield self._link(waker, awaited, home)
+                yield self._link(thread, waker, awaited, home)
                 # Whoever waits in a select or on a condition is idle, unless it keeps a lock meanwhile.
                 is_blocked = self.state_of(waker) in (Blocking.LOCK.state, Blocking.SEND.state)
                 if is_blocked or awaited.kind in (Blocking.LOCK, Blocking.CALL):
@@ -87,25 +87,33 @@ class WaitGraph:
         if awaited.kind is Blocking.CALL:
             return [thread.handler] if thread.handler else []
         functions = set(map(source.function_of, source.waking_lines(thread.stack, awaited))) - {None}
-        is_for_service = awaited.kind is Blocking.SEND and awaited.is_on_apply_channel
+        alive = [each for each in threads if each.ended_ns is None]
         inside = [
             each
-            for each in threads
-            if each.ended_ns is None
+            for each in alive
             if functions.intersection(map(source.function_of, each.stack))
-            or (is_for_service and source.name_of(each.stack[-1]) in _CALLED_BY_SERVICE)
+            or self._is_its_service(each, thread, awaited)
         ]
-        earlier = [each for each in threads if functions & each.visited]
-        living = inside or [each for each in earlier if each.ended_ns is None]
+        # One that has been in such a function is elsewhere for now, and may come back.
+        living = inside or [each for each in alive if functions & each.visited]
         if not living:
-            return sorted(earlier, key=lambda each: each.ended_ns or 0)[-1:]
-        return [*{each.stack[0]: each for each in living if not self._would_meet(each, awaited)}.values()]
+            ended = [each for each in threads if functions & each.visited]
+            return sorted(ended, key=lambda each: each.ended_ns or 0)[-1:]
+        by_line = {each.stack[0]: each for each in living if not self._would_meet(thread, each, awaited)}
+        return [*by_line.values()]
 
-    def _would_meet(self, other: Thread, awaited: SyncOperation) -> bool:
-        """Whether a thread waits at the other end of a channel of this name. Then it must be another channel."""
+    def _is_its_service(self, other: Thread, thread: Thread, awaited: SyncOperation) -> bool:
+        """Whether a thread waits to apply, while the other one, its service, has called Raft and does not read."""
+        is_called_by_service = self._source.name_of(other.stack[-1]) in _CALLED_BY_SERVICE
+        is_send = awaited.kind is Blocking.SEND
+        return is_send and is_called_by_service and self._source.is_on_apply_channel(thread.stack[0], awaited)
+
+    def _would_meet(self, thread: Thread, other: Thread, awaited: SyncOperation) -> bool:
+        """Whether a thread waits at the other end of what seems the same channel. Then it must be another one."""
+        identity = self._source.identity(thread.stack, awaited)
         return any(
-            each.last_name == awaited.last_name
-            and {each.kind, awaited.kind} == {Blocking.SEND, Blocking.RECEIVE}
+            {each.kind, awaited.kind} == {Blocking.SEND, Blocking.RECEIVE}
+            and self._source.identity(other.stack, each) == identity
             for each in self.awaited_by(other)
         )
 
@@ -124,10 +132,10 @@ class WaitGraph:
                 line=lines[0].number,
             )
 
-    def _link(self, waker: Thread, awaited: SyncOperation, home: int | None) -> WaitLink:
+    def _link(self, thread: Thread, waker: Thread, awaited: SyncOperation, home: int | None) -> WaitLink:
         """Say what a thread has to do with a wait, and what it does instead of ending it."""
         function, duty = self._source.name_of(waker.stack[-1]), awaited.kind.waking.format(awaited.name)
-        if awaited.is_on_apply_channel and function in _CALLED_BY_SERVICE:
+        if self._is_its_service(waker, thread, awaited):
             function = f"{function}'s caller"
         joint = "and" if awaited.kind in (Blocking.LOCK, Blocking.CALL) else "but"
         return WaitLink(

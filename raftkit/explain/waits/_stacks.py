@@ -8,6 +8,7 @@ from pathlib import Path
 from raftkit.course.go.locks import FOR_READING, Locks, held_locks
 from raftkit.course.go.reader import GoReader
 from raftkit.course.go.text import read_text
+from raftkit.course.python_tree import outline_of_text
 from raftkit.explain.waits._chain import Thread, WaitGraph
 from raftkit.explain.waits._source import FileLine, Source
 from raftkit.explain.waits._statements import Blocking
@@ -18,7 +19,7 @@ def with_chains(
     stacks: Sequence[tuple[ThreadPlace, tuple[FileLine, ...]]], files: Sequence[Path], reader: GoReader
 ) -> list[ThreadPlace]:
     """Return the places of threads, with a chain for those that are blocked. Only ``files`` are read and quoted."""
-    source = Source({str(file): read_text(file).split("\n") for file in files})
+    source = _read_source(files, reader)
 
     @cache
     def thread_of(machine: int | None, stack: tuple[FileLine, ...], is_blocked: bool) -> Thread:
@@ -27,7 +28,7 @@ def with_chains(
         return Thread(
             machine=machine,
             stack=stack,
-            wanted_lock=_key(stack[0], wanted) if wanted else "",
+            wanted_lock=_key(source, stack[0], wanted) if wanted else "",
             # A wait on a condition releases a lock, and the source does not say which one.
             held_locks=frozenset() if Blocking.WAIT in kinds else _held(stack, source, reader),
         )
@@ -38,6 +39,15 @@ def with_chains(
         replace(place, chain=chain_behind(thread)) if place.is_blocked and source.text(stack[0]) else place
         for (place, stack), thread in zip(stacks, threads, strict=True)
     ]
+
+
+def _read_source(files: Sequence[Path], reader: GoReader) -> Source:
+    texts = {str(file): read_text(file) for file in files}
+    outlines = {
+        str(each.path): each.outline for each in reader.files(file for file in files if file.suffix == ".go")
+    }
+    outlines |= {file: outline_of_text(text) for file, text in texts.items() if file.endswith(".py")}
+    return Source({file: text.split("\n") for file, text in texts.items()}, outlines)
 
 
 def _held(stack: tuple[FileLine, ...], source: Source, reader: GoReader) -> frozenset[str]:
@@ -51,10 +61,12 @@ def _held(stack: tuple[FileLine, ...], source: Source, reader: GoReader) -> froz
             names -= set(held.values())
         else:
             names = Locks(source.locks_around(line))
-        held |= {_key(line, name.removesuffix(FOR_READING)): name for name in names}
+        held |= {_key(source, line, name.removesuffix(FOR_READING)): name for name in names}
     return frozenset(held)
 
 
-def _key(line: FileLine, name: str) -> str:
+def _key(source: Source, line: FileLine, name: str) -> str:
     """A service and its Raft may both have a ``self.lock``. They are two packages in Go, and two files in Python."""
-    return f"{Path(line.file).parent if line.file.endswith('.go') else line.file} {name}"
+    return (
+        f"{Path(line.file).parent if line.file.endswith('.go') else line.file} {source.lock_at(line, name)}"
+    )

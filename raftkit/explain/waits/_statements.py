@@ -1,8 +1,9 @@
-"""What a line of Go or Python can wait for, and whom it can wake. Locks and channels are known by their names."""
+"""What a statement of Go or Python can wait for, and whom it can wake."""
 
-import re
 from enum import Enum
 from typing import NamedTuple
+
+from raftkit.course.syntax_tree import NO_SYNTAX, Form, SyntaxNode
 
 
 class Blocking(Enum):
@@ -28,47 +29,66 @@ class Blocking(Enum):
 
 WOKEN_BY = {Blocking.SEND: Blocking.RECEIVE, Blocking.RECEIVE: Blocking.SEND, Blocking.WAIT: Blocking.SIGNAL}
 
-_NAME = r"(?<![\w.])([\w.]++(?:\[[^\[\]]*\][\w.]*+)*+)"
-"""``rf.wake`` or ``rf.wake[peer]``."""
-_OWNER = r"(?<![\w.])(\w[\w.]*(?:\[[^\[\]]*\][\w.]*)?)"
-_PATTERNS = [
-    (kind, re.compile(pattern))
-    for kind, pattern in (
-        (Blocking.LOCK, rf"{_OWNER}\.(?:R?Lock|acquire)\("),
-        (Blocking.LOCK, rf"^\s*(?:async )?with {_NAME}:"),
-        (Blocking.SEND, rf"(?:^|[{{;]|\bcase )\s*(?!(?:case|return|if|switch|for)\b){_NAME}\s*<-"),
-        (Blocking.SEND, rf"{_OWNER}\.put(?:_nowait|_async)?\("),
-        (
-            Blocking.RECEIVE,
-            rf"(?:^|[=({{;,!]|\b(?:case|return|if|switch|for) )\s*<-\s*(?!chan\b){_NAME}(?!\()",
-        ),
-        (Blocking.RECEIVE, rf"\bfor (?:\w+ :?= )?range {_NAME}\s*{{"),
-        (Blocking.RECEIVE, rf"{_OWNER}\.get(?:_nowait|_async)?\((?:\)|timeout|block)"),
-        (Blocking.WAIT, rf"(?!asyncio\.){_OWNER}\.(?:Wait|wait|wait_for)\("),
-        (Blocking.SIGNAL, rf"{_OWNER}\.(?:Signal|Broadcast|Done|notify|notify_all|set)\(\)"),
-        (Blocking.CALL, r"\.(Call|call|call_async)\("),
-        (Blocking.SLEEP, r"\b([Ss]leep)\("),
-    )
-]
+_METHODS = {
+    method: kind
+    for kind, methods in {
+        Blocking.LOCK: ("Lock", "RLock", "acquire"),
+        Blocking.SEND: ("put", "put_nowait", "put_async"),
+        Blocking.RECEIVE: ("get", "get_nowait", "get_async"),
+        Blocking.WAIT: ("Wait", "wait", "wait_for"),
+        Blocking.SIGNAL: ("Signal", "Broadcast", "Done", "notify", "notify_all", "set"),
+        Blocking.CALL: ("Call", "call", "call_async"),
+    }.items()
+    for method in methods
+}
+"""Those of Go's ``sync``, of Python's ``threading``, ``queue`` and ``asyncio``, and of the lab's contract."""
 
 
 class SyncOperation(NamedTuple):
-    """Such as a send on ``rf.wake``."""
+    """Such as a send on ``rf.wake``. ``subject`` is the lock, the channel or the condition."""
 
     kind: Blocking
-    name: str
+    subject: SyntaxNode = NO_SYNTAX
+
+    @property
+    def name(self) -> str:
+        """Its subject, as the source has it. A thread that was woken in ``cond.Wait()`` waits for an unnamed lock."""
+        return str(self.subject) or "the lock"
 
     @property
     def last_name(self) -> str:
         """``wake`` for ``rf.wake``, and ``wake[]`` for ``r.wake[peer]``: functions differ in the other parts."""
-        return re.sub(r"\[.*?\]", "[]", self.name).rpartition(".")[2]
-
-    @property
-    def is_on_apply_channel(self) -> bool:
-        """Whether it is on the one channel that a Raft shares with its service, each under a name of its own."""
-        return bool(re.fullmatch("_?apply_?ch(an|annel)?", self.last_name, re.IGNORECASE))
+        container = self.subject.container
+        return container.key + ("" if container is self.subject else "[]")
 
 
-def operations_in(code: str) -> list[SyncOperation]:
-    """Return the operations in a line that has no strings and no comment."""
-    return [SyncOperation(kind, found[1]) for kind, pattern in _PATTERNS for found in pattern.finditer(code)]
+def operations_in(statement: SyntaxNode) -> list[SyncOperation]:
+    """Return the operations of a statement, without those of its body, in the order of ``Blocking``."""
+    found = [operation for node in statement.walk() for operation in _operations_of(node)]
+    return sorted(found, key=lambda each: list(Blocking).index(each.kind))
+
+
+def _operations_of(node: SyntaxNode) -> list[SyncOperation]:
+    if node.callee in ("Sleep", "sleep"):
+        return [SyncOperation(Blocking.SLEEP)]
+    kind, subjects = _kind_and_subjects(node)
+    if kind is Blocking.CALL:
+        return [SyncOperation(kind)]
+    # The result of a call, as in `<-time.After(d)` or `with open(file)`, is nothing that another thread could name.
+    return [SyncOperation(kind, each) for each in subjects if kind and each.is_path]
+
+
+def _kind_and_subjects(node: SyntaxNode) -> tuple[Blocking | None, tuple[SyntaxNode, ...]]:
+    if node.form is Form.WITH:
+        return Blocking.LOCK, node.parts
+    if node.form is Form.SEND:
+        return Blocking.SEND, (node.first,)
+    if node.form is Form.OPERATOR and node.name == "<-":
+        return Blocking.RECEIVE, (node.first,)
+    if node.form is Form.RANGE and node.name == "range" and len(node.parts) <= 2:
+        return Blocking.RECEIVE, (node.last,)  # a channel gives one value at a time, and no key
+    kind = _METHODS.get(node.method)
+    has_positional = any(each.form is not Form.PAIR for each in node.arguments)
+    is_namesake = node.method in ("get", "set") and has_positional  # `table.get(key)`, `cell.set(value)`
+    is_of_asyncio = node.owner.key == "asyncio"  # what `asyncio.wait_for` waits for is its argument
+    return (None, ()) if is_namesake or is_of_asyncio else (kind, (node.owner,))

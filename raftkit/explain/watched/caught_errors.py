@@ -4,12 +4,12 @@ Most caught exceptions are harmless: ``try: last = log[-1]`` with ``except Index
 cause only if it has kept a statement from running that Raft's rules needed.
 """
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 from difflib import get_close_matches
 from itertools import islice
 
+from raftkit.course.syntax_tree import Form
 from raftkit.explain.watched.finding import Finding, Flaw, Omitted
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Place
@@ -79,7 +79,7 @@ def _skipped_statements(history: History, raised: Place) -> Iterator[int]:
 
 def _misspells_call(program: Program, raised: Place, needed: set[int]) -> bool:
     """Whether the statement that has raised calls a name which is almost that of a needed function."""
-    called = set(re.findall(r"\b(\w+)\(", program.text(program.sites[raised.stack[0]])))
+    called = {call.callee for call in program.sites[raised.stack[0]].syntax.all(Form.CALL)}
     functions = sorted({program.sites[number].function for number in needed})
     return any(
         get_close_matches(name, functions, cutoff=MISSPELLED) for name in called - {*program.functions}

@@ -4,10 +4,10 @@ A field can be out of range for long without harm: a leader may clamp ``nextInde
 are no rules. They are asked only about the fields that a crash, or a wrong step, depends on.
 """
 
-import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+from raftkit.course.syntax_tree import Form
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, servers_text
 from raftkit.explain.watched.history import History, Reply
@@ -67,7 +67,8 @@ def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
     place = origin.step.place
     if origin.step.flaw is not Flaw.CRASH or place.life.born is None:
         return
-    for name in re.findall(r"\b(?:rf|self)\.(\w+)\[", origin.use.text):
+    indexed = (node.owner for node in origin.use.syntax.all(Form.INDEX, Form.SLICE))
+    for name in (each.field for each in indexed if each.field and each.owner.form is Form.RECEIVER):
         is_log = mentions("logs?$|entries$", [name])  # a log is rightly empty at first
         if not is_log and _has_stayed_empty(history, place.life.born, name):
             text = (
@@ -133,8 +134,8 @@ def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[Finding]:
     """Blame the sender of a reply with a wrong term, if the statement has compared that very term."""
     reply = _reply_at_hand(history, origin.step.place)
     if reply and (wrong := wrong_reply_term(reply)):
-        compared = origin.use.statement.values
-        if any(value == reply.term and normalize_name(text).endswith("term") for text, value in compared):
+        has_compared_its_value = any(value == reply.term for _, value in origin.use.statement.values)
+        if has_compared_its_value and mentions("term$", origin.inputs):
             yield wrong
 
 

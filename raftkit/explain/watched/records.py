@@ -13,6 +13,8 @@ from typing import Annotated
 
 import msgspec
 
+from raftkit.course.syntax_tree import NO_SYNTAX, FileOutline, SyntaxNode
+
 _SHORT = msgspec.Meta(max_length=1_000)
 """The decoder refuses a longer name, path or value. In Python, this check would take seconds for a long test."""
 Text = Annotated[str, _SHORT]
@@ -69,6 +71,8 @@ class Assignment(msgspec.Struct, frozen=True, array_like=True, gc=False):
 class Site(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """A statement in the source. Records name it by its position in ``Recording.sites``.
 
+    In its names and in those of its assignments, a local variable or a parameter begins with ``$``.
+
     Attributes:
         file: A key of ``Recording.sources``.
         last_line: Where the statement ends; for one with a body, where its head ends.
@@ -77,6 +81,7 @@ class Site(msgspec.Struct, frozen=True, array_like=True, gc=False):
         branch: The outcome of that condition under which it runs.
         reads: The variables and fields that it reads, each by its last name.
         calls: The functions that it calls or mentions, as it does to start a thread, each by its last name.
+        syntax: Its tree, without its body.
     """
 
     file: str
@@ -89,6 +94,7 @@ class Site(msgspec.Struct, frozen=True, array_like=True, gc=False):
     assigns: tuple[Assignment, ...]
     reads: tuple[Text, ...]
     calls: tuple[Text, ...]
+    syntax: SyntaxNode = NO_SYNTAX
 
 
 class _Record(msgspec.Struct, frozen=True, array_like=True, tag_field="record", gc=False):
@@ -273,9 +279,11 @@ class Recording(msgspec.Struct, frozen=True):
     Attributes:
         sources: The lines of each file, by its path from the implementation's folder.
         is_complete: False if it stops early, at the limit of its size.
+        outlines: What the parser says of each file in ``sources``.
     """
 
     sources: dict[str, list[str]]
     sites: list[Site]
     records: list[Record]
     is_complete: bool = True
+    outlines: dict[str, FileOutline] = {}

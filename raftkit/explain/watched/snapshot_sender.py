@@ -6,6 +6,7 @@ one of these leads to the next. So all get one remedy, and are one defect.
 
 from dataclasses import replace
 
+from raftkit.course.syntax_tree import VARIABLE_MARK
 from raftkit.explain import remedies
 from raftkit.explain.waits._statements import Blocking, operations_in
 from raftkit.explain.watched.breaches import Breach
@@ -115,10 +116,15 @@ def _sends_to_service(history: History, number: int) -> bool:
     program = history.program
     if not (channels := _channels_sent_on(program, number)):
         return False
+    if program.applies(program.sites[number]):
+        return True
+    fields = {
+        name for name in channels if not name.startswith(VARIABLE_MARK)
+    }  # a variable is one function's own
     known = {
         each for mark in history.emitted if mark.shows(Applied, SnapshotApplied) for each in mark.stack[:1]
     }
-    if any(channels & _channels_sent_on(program, each) for each in known):
+    if any(fields & _channels_sent_on(program, each) for each in known):
         return True
     beside = (program.sites[each] for each in program.functions[program.sites[number].function])
     return any(mentions("^snapshotvalid$", [part.name for part in site.assigns]) for site in beside)
@@ -126,5 +132,5 @@ def _sends_to_service(history: History, number: int) -> bool:
 
 def _channels_sent_on(program: Program, number: int) -> set[str]:
     """Return the names of the channels or queues on which a statement sends."""
-    operations = operations_in(program.text(program.sites[number]))
+    operations = operations_in(program.sites[number].syntax)
     return {each.last_name for each in operations if each.kind is Blocking.SEND}

@@ -7,6 +7,7 @@ from functools import cache
 from itertools import chain, takewhile
 from typing import NamedTuple
 
+from raftkit.course.syntax_tree import Form
 from raftkit.explain.unwritten import SAVING_FUNCTIONS
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines import Origin
@@ -19,9 +20,6 @@ from raftkit.trace import TestBegan
 
 _SKELETONS = ("skeleton/raft.py", "skeleton_go/raft.go")
 _TO_DO = re.compile(r"(?:#|//) To do \([23]([A-D])\): (.*)")
-_RETURNS_CONSTANT = re.compile(r"\s*return (true|false|True|False|-?\d+)\s*")
-_ENDS_FUNCTION = re.compile(r"}| {0,4}(#|class |def )")
-"""Go's closing brace; or, in Python, a line that is indented no deeper than a method's head."""
 _ASIDE = "log$|print|debug|trace|^kill|^(un)?lock$|^string$"
 """Functions that may be empty in a finished lab, such as a logger whose body is commented out."""
 
@@ -89,7 +87,7 @@ def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
         return None
     sites = [program.sites[number] for number in program.functions.get(name, ())]
     body = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
-    if not (words := _hollow_text(program, body, is_proved=is_proved)):
+    if not (words := _hollow_text(body, is_proved=is_proved)):
         return None
     _, file, line = declared[0]
     code = unwritten_code(
@@ -98,15 +96,24 @@ def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
     return Stub(code, f"On the way, the server calls {name}, which {words}", f"write {name}")
 
 
-def _hollow_text(program: Program, body: list[Site], *, is_proved: bool) -> str:
+def _hollow_text(body: list[Site], *, is_proved: bool) -> str:
     """Say that a function's body is empty, or only returns a constant; nothing if it does more.
 
     A number that is returned may be a setting, such as a timeout. It counts only as the proved source of a wrong value.
     """
     if not body:
         return "is empty"
-    constant = _RETURNS_CONSTANT.fullmatch(program.text(body[0])) if len(body) == 1 else None
-    return f"always returns {constant[1]}" if constant and (is_proved or constant[1].isalpha()) else ""
+    only = body[0].syntax
+    if (
+        len(body) > 1
+        or only.form is not Form.RETURN
+        or len(only.parts) != 1
+        or only.first.form is not Form.CONSTANT
+    ):
+        return ""
+    constant = only.first.name
+    is_flag, is_number = constant.lower() in ("true", "false"), constant.lstrip("-").isdigit()
+    return f"always returns {constant}" if is_flag or (is_number and is_proved) else ""
 
 
 def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
@@ -114,8 +121,12 @@ def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
     for file, lines in program.sources.items():
         for at, before, after in _comments(lines):
             to_do = _shipped().get(lines[at].strip())
-            is_untouched = to_do is not None and after == to_do.after and to_do.before in ("", before)
-            if to_do and is_untouched and (function := _function_around(program, file, at)):
+            if to_do is None or (function := _function_around(program, file, at)) is None:
+                continue
+            variables = _variables_of(program, file, function[1])
+            follows_another_to_do = not to_do.before
+            is_same_before = follows_another_to_do or _is_same_code(before, to_do.before, variables)
+            if is_same_before and _is_same_code(after, to_do.after, variables):
                 name, head = function
                 code = unwritten_code(
                     program, name, file, (head, at + 1), at + 1, f"{name} has an open To do"
@@ -125,11 +136,35 @@ def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
 
 def _function_around(program: Program, file: str, at: int) -> tuple[str, int] | None:
     """Return name and first line of the function that holds the line at a position; None between functions."""
-    heads = [(name, line) for name, own_file, line in program.declarations if own_file == file and line <= at]
-    if not heads:
+    above = [each for own_file, each in program.outline.declarations if own_file == file and each.line <= at]
+    if not above:
         return None
-    since_head = program.sources[file][heads[-1][1] : at + 1]
-    return None if any(map(_ENDS_FUNCTION.match, since_head)) else heads[-1]
+    function, lines = above[-1], program.sources[file]
+    # Python's parser ends a function at its last statement. A comment below that belongs to it if it is indented.
+    only_comments_between = all(_is_comment(each) or not each.strip() for each in lines[function.end : at])
+    is_indented = _indentation(lines[at]) > _indentation(lines[function.line - 1])
+    is_inside = at < function.end or (only_comments_between and is_indented)
+    return (function.name, function.line) if is_inside else None
+
+
+def _indentation(line: str) -> int:
+    return len(line) - len(line.lstrip())
+
+
+def _variables_of(program: Program, file: str, head: int) -> set[str]:
+    """Return what the receivers and variables are called in a file, from a function's head on."""
+    trees = (tree for tree in program.outline.files[file] if tree.line >= head)
+    nodes = (node for tree in trees for node in (*tree.walk(), *tree.parts))
+    return {node.name for node in nodes if node.form in (Form.RECEIVER, Form.VARIABLE)}
+
+
+def _is_same_code(line: str, shipped: str, variables: set[str]) -> bool:
+    """Whether a line is that of the skeleton, though it may have other names for its variables."""
+    words, shipped_words = re.split(r"\b", line), re.split(r"\b", shipped)
+    pairs = zip(words, shipped_words, strict=False)
+    return len(words) == len(shipped_words) and all(
+        word == other or word in variables for word, other in pairs
+    )
 
 
 def _comments(lines: list[str]) -> Iterator[tuple[int, str, str]]:

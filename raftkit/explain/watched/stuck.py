@@ -14,7 +14,7 @@ from raftkit.explain.watched.life import Life, Place
 from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.records import NO_SITE, HeldLock, Waiting
-from raftkit.model import SECOND, CodeBasis, Failure, ThreadPlace
+from raftkit.model import SECOND, Code, CodeBasis, Failure, ThreadPlace
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Held, RpcDelivered, RpcSent
 
@@ -37,7 +37,7 @@ def stuck_threads(history: History, failure: Failure) -> tuple[ThreadPlace, ...]
     """Return the waits that may bear on a failure: first those of the server that it is about."""
     if has_trait(failure.kind, Trait.SAFETY | Trait.RAISED | Trait.TRAFFIC):
         return ()
-    source = Source(history.recording.sources)
+    source = Source(history.recording.sources, history.recording.outlines)
     waiters, ended = _final_threads(history, source)
     graph = WaitGraph([*(each.thread for each in waiters), *ended], source)
     counts = Counter((each.place.server, each.thread.stack[0]) for each in waiters)
@@ -88,20 +88,35 @@ def _is_stuck(waiter: _Waiter, least_ns: int, failure: Failure, graph: WaitGraph
 
     An idle loop receives, selects or sleeps. Many sound Rafts also leak the threads that send late votes on a channel.
     """
-    place, thread, life, code = waiter.place, waiter.thread, waiter.place.life, failure.code
-    if failure.kind == "Deadlock" and thread.wanted_lock and place.server in failure.servers:
-        return True
+    thread = waiter.thread
+    if failure.kind == "Deadlock" and thread.wanted_lock and waiter.place.server in failure.servers:
+        return True  # the run has ended at once, so no time has passed
     if waiter.waited_ns < least_ns:
         return False
-    started = life.parents.get(place.thread)
-    is_testers = started is None and mentions(_OF_CONTRACT, [source.name_of(thread.stack[-1])])
-    if waiter.is_handler or is_testers or thread.wanted_lock:
+    if waiter.is_handler or _is_call_of_tester(waiter, source) or thread.wanted_lock:
         return True
-    marked = (code.moment.server, code.file, code.line) if code and code.moment else None
-    if code and code.basis is CodeBasis.WAIT and marked == (place.server, *thread.stack[0]):
+    if _is_marked_wait(waiter, failure.code):  # the excerpt shows that line, so only a chain would be news
         return bool(graph.chain_behind(thread))
-    is_loop = bool(started and life.born and started[1] < life.born.position)
-    return is_loop and graph.state_of(thread) == Blocking.SEND.state
+    return _is_own_loop(waiter.place) and graph.state_of(thread) == Blocking.SEND.state
+
+
+def _is_call_of_tester(waiter: _Waiter, source: Source) -> bool:
+    """Whether a thread has come from outside into a function of the contract, such as ``Start``."""
+    is_from_outside = waiter.place.thread not in waiter.place.life.parents
+    return is_from_outside and mentions(_OF_CONTRACT, [source.name_of(waiter.thread.stack[-1])])
+
+
+def _is_marked_wait(waiter: _Waiter, code: Code | None) -> bool:
+    """Whether an excerpt blames the very wait of this thread."""
+    if code is None or code.moment is None or code.basis is not CodeBasis.WAIT:
+        return False
+    return (code.moment.server, code.file, code.line) == (waiter.place.server, *waiter.thread.stack[0])
+
+
+def _is_own_loop(place: Place) -> bool:
+    """Whether the constructor has started a thread, as it does the ticker and the applier."""
+    started, born = place.life.parents.get(place.thread), place.life.born
+    return bool(started and born and started[1] < born.position)
 
 
 def _final_threads(history: History, source: Source) -> tuple[list[_Waiter], list[Thread]]:

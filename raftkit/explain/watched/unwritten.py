@@ -1,10 +1,10 @@
 """Names the function that has to meet a requirement, unless the source has a statement that would do it."""
 
-import re
 from collections.abc import Iterable
 from dataclasses import replace
 
-from raftkit.explain.unwritten import NO_ENTRIES, Requirement
+from raftkit.course.syntax_tree import Form
+from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
 from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Place
@@ -25,20 +25,31 @@ def unwritten_function(history: History, requirement: Requirement) -> tuple[Code
     A requirement has a pattern for the statement that meets it, such as a call of RequestVote. One without a pattern is
     met by any function that uses the server's fields.
     """
+    if requirement.name == RESTORE and _has_restored(history):
+        return None
     program, reachable = history.program, _reachable(history.program, _functions_that_ran(history))
-    doing = _functions_with(program, requirement.statement)
+    doing = {site.function for site in program.sites if _meets(program, site, requirement)}
     sender = "" if requirement.functions else _sender(history)
     # A follower's handler speaks of entries, too. So for sending them, only the leader's code counts.
     is_about_sender = requirement.name == NO_ENTRIES and sender
     if doing & ({sender, *_called_by(program, sender)} if is_about_sender else reachable):
         return None
     due = _due_function(program, requirement, reachable, sender)
-    if due is None or (not requirement.statement and _uses_fields(history, due[0])):
+    if due is None or _is_written(history, requirement, due[0]):
         return None
     name = due[0]
     if name not in reachable and doing & _reachable(program, {name}):
         return _head_of(program, *due, f"nothing calls {name}"), f"No code that ran calls {name}"
     return _head_of(program, *due, f"{name} {requirement.words}"), _missing_text(requirement, name)
+
+
+def _is_written(history: History, requirement: Requirement, function: str) -> bool:
+    """Whether a function of the contract, for which no particular statement is required, does any work."""
+    if requirement.is_met_by_a_statement:
+        return False
+    if requirement.name == RESTORE and _returns_what_it_reads(history.program, function):
+        return True  # a loader may leave the assignment to its caller
+    return _uses_fields(history, function)
 
 
 def _functions_that_ran(history: History) -> set[str]:
@@ -47,15 +58,33 @@ def _functions_that_ran(history: History) -> set[str]:
     }
 
 
-def _functions_with(program: Program, statement: str) -> set[str]:
-    """Return the functions with a statement, other than a print, that matches a pattern; none for an empty pattern."""
-    return {
-        site.function
-        for site in program.sites
-        if statement
-        and not program.only_prints(site)
-        and re.search(statement, program.text(site), re.IGNORECASE)
-    }
+def _meets(program: Program, site: Site, requirement: Requirement) -> bool:
+    """Whether a statement, other than a print, does what a requirement asks for."""
+    if program.only_prints(site):
+        return False
+    if requirement.name == NO_APPLY and (program.applies(site) or "ApplyMsg" in program.words(site)):
+        return True  # an applier that only passes messages on, as in `applyCh <- message`, is written, too
+    filled = [
+        part.name for part in site.assigns if part.reads
+    ]  # an argument by position does not spell its field
+    library_calls = [
+        call.callee
+        for call in site.syntax.all(Form.CALL)
+        if call.method and not (call.owner.form is Form.RECEIVER and program.outline.named(call.callee))
+    ]
+    is_named = mentions(requirement.statement, [*program.words(site), *filled])
+    return is_named or mentions(requirement.library_call, library_calls)
+
+
+def _has_restored(history: History) -> bool:
+    """Whether some server has come back from a restart with a term. Then something restores, wherever it stands."""
+    return any(life.incarnation > 1 and life.born and (life.first.term or 0) > 0 for life in history.lives)
+
+
+def _returns_what_it_reads(program: Program, function: str) -> bool:
+    """Whether a function has a result that is no constant, as in ``return pickle.loads(data)``."""
+    sites = (program.sites[number] for number in program.functions.get(function, ()))
+    return any(site.kind is SiteKind.RETURN and site.syntax.keys for site in sites)
 
 
 def _due_function(
@@ -63,7 +92,7 @@ def _due_function(
 ) -> tuple[str, str, int] | None:
     """Return name, file and line of the function whose name fits a requirement best; or else those of ``sender``."""
     declared = sorted(program.declarations, key=lambda each: each[0] not in reachable)
-    if requirement.statement:  # `heartbeatIsDue` only answers a question
+    if requirement.is_met_by_a_statement:  # `heartbeatIsDue` only answers a question
         declared = [each for each in declared if not _only_returns(program, each[0])]
     named = (each for pattern in requirement.functions for each in declared if mentions(pattern, [each[0]]))
     return next(named, None) or next((each for each in declared if each[0] == sender), None)
@@ -71,7 +100,7 @@ def _due_function(
 
 def _missing_text(requirement: Requirement, function: str) -> str:
     """Say what the function that has to meet a requirement lacks."""
-    if requirement.statement:
+    if requirement.is_met_by_a_statement:
         return "The code for that is missing, or never called"
     return f"{function} {'reads' if _is_getter(function) else 'changes'} no variable of the server"
 

@@ -9,6 +9,7 @@ import msgspec
 from msgspec import structs
 
 from raftkit.contract import Location
+from raftkit.course.syntax_tree import DEEPEST_TREE, FileOutline, decode_outline
 from raftkit.errors import RaftkitError
 from raftkit.explain.watched.records import (
     NO_SITE,
@@ -77,6 +78,7 @@ class RecordingParts:
         """Keep a file, unless another server's world has sent the same."""
         if source not in self._sources and self._source_bytes <= MOST_SOURCE_BYTES:
             self._source_bytes += len(source.file) + len(source.text) + len(source.sites) + 1
+            self._source_bytes += len(source.outline)
             self._sources[source] = None
 
     def add(self, part: RecordedPart) -> bool:
@@ -100,6 +102,7 @@ class RecordingParts:
         """
         try:
             sources, sites = self._read_sources(location)
+            outlines = {each.file: _read_outline(each, len(sources[each.file])) for each in self._sources}
             records = [each for part in self._parts for each in _read(part, clock_factor)]
             for part in self._lock_parts:  # with servers apart, the others have run on meanwhile
                 held = [each for each in _read(part, clock_factor) if type(each) in (Turn, HeldLock, Waiting)]
@@ -109,7 +112,7 @@ class RecordingParts:
         _require(not records or type(records[0]) is Turn, "a record before the first turn")
         for each in records:
             _check_record(each, len(sites), servers)
-        return Recording(sources, sites, records, self._is_complete)
+        return Recording(sources, sites, records, self._is_complete, outlines)
 
     def _read_sources(self, location: Location) -> tuple[dict[str, list[str]], list[Site]]:
         _require(self._source_bytes <= MOST_SOURCE_BYTES, f"more than {MOST_SOURCE_BYTES} bytes of source")
@@ -127,8 +130,19 @@ class RecordingParts:
                 is_in_file &= all(1 <= each.line <= len(lines) for each in site.assigns)
                 _require(is_in_file, "a statement outside its file")
                 _require(NO_SITE <= site.parent < len(sites), "a statement before its condition")
+                _require(
+                    not site.syntax.is_deeper_than(DEEPEST_TREE), "a statement that is nested too deeply"
+                )
                 sites.append(site)
         return sources, sites
+
+
+def _read_outline(source: SourceLoaded, lines: int) -> FileOutline:
+    outline = decode_outline(source.outline)
+    for tree in outline:
+        _require(not tree.is_deeper_than(DEEPEST_TREE), "a statement that is nested too deeply")
+        _require(1 <= tree.line <= tree.end <= lines, "a statement outside its file")
+    return outline
 
 
 def _is_own_file(name: str, location: Location) -> bool:

@@ -21,6 +21,7 @@ from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._toolchain import Toolchain
 
 HELPER_SECONDS = 60
+_OUTLINE = SOURCE / "reader" / "outline.go"
 _T = TypeVar("_T")
 Library = dict[Path, str]
 """The changed files of Go's standard library, where they are others than a world's."""
@@ -39,6 +40,8 @@ def build_helper(toolchain: Toolchain, name: str) -> Path:
         except ContractError:  # `gotest --real` works with a release whose library is not known
             seen, clock = Replacements(folder), Clock.REAL
         put_source(seen, folder / "module" / name, name, "main")
+        if name == "rewriter":  # its sites have the same trees as the reader's outlines
+            seen.put(folder / "module" / name / _OUTLINE.name, _OUTLINE.read_text(encoding="utf-8"))
         command = build_command(toolchain, clock, seen.save(), folder / "module/go.mod", built, name)
         code, said = run_go(command, folder / "module")
         if code:

@@ -52,14 +52,11 @@ def put_watched_package(
     seen.put(root / RECORDER / "tables.go", tables)
     sources: list[SourceLoaded] = []
     first_site = 0
-    for file, (text, sites) in zip(own, rewritten, strict=False):
+    for file, (text, sites, outline) in zip(own, rewritten, strict=False):
         seen.put(file, text)
         original = file.read_text(encoding="utf-8", errors="replace")
-        sources.append(
-            SourceLoaded(
-                file.relative_to(root).as_posix(), original, first_site, msgspec.msgpack.encode(sites)
-            )
-        )
+        name = file.relative_to(root).as_posix()
+        sources.append(SourceLoaded(name, original, first_site, msgspec.msgpack.encode(sites), outline))
         first_site += len(sites)
     return sources
 
@@ -79,7 +76,7 @@ def service_files(seen: Replacements, survey: Survey, package: Path, raft: Locat
 
 
 class _Result(NamedTuple):
-    """The text and the sites of each file, and the text of the recorder's tables."""
+    """The text, the sites and the outline of each file, and the text of the recorder's tables."""
 
-    files: list[tuple[str, list[msgspec.Raw]]]
+    files: list[tuple[str, list[msgspec.Raw], bytes]]
     tables: str

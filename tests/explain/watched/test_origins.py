@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 from watching import REFERENCE, edited, marked, watch
 
-from raftkit.explain.watched.program import split_at_commas
 from raftkit.explain.watched.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
 from raftkit.trace import RpcSent
@@ -148,11 +147,3 @@ def test_a_breach_that_does_not_lead_to_a_crash_is_only_also_seen(tmp_path):
     failure = blamed(tmp_path, "TestAgree", early, raises, quiet)
     assert (failure.kind, failure.code.basis) == ("ZeroDivisionError", CodeBasis.CRASH)
     assert ["commit_index" in text for text in failure.explanation.also_seen] == [True]
-
-
-@pytest.mark.parametrize(
-    ("text", "parts"),
-    [("a, f(b, c)) {", ["a", "f(b, c)"]), (") {", []), ("x[1, 2], {3: 4}", ["x[1, 2]", "{3: 4}"])],
-)
-def test_arguments_are_split_at_their_own_commas(text, parts):
-    assert split_at_commas(text) == parts

@@ -162,3 +162,38 @@ def test_a_raft_that_commits_without_its_match_index_is_not_told_to_set_it(tmp_p
     failure = watch(raft, "TestOneCommand", tmp_path).blamed()
     assert failure.explanation.cause == "majority_ignored"
     assert failure.code.basis is not CodeBasis.UNWRITTEN
+
+
+UNSAVED_VOTE = (
+    "self.voted_for = args.candidate_id\n                self._save()",
+    "self.voted_for = args.candidate_id",
+)
+
+
+def test_a_loader_that_returns_the_state_is_written(tmp_path):
+    """Its caller throws the result away, so nothing is restored. The loader is still not to blame."""
+    body = "return msgspec.msgpack.decode(self._persister.read_raft_state() or b'0')"
+    failure = watch(emptied(tmp_path, "_restore", body), "TestRestart", tmp_path).blamed()
+    assert failure.explanation.cause == "not_restored"
+    assert failure.code is None or failure.code.basis is not CodeBasis.UNWRITTEN
+
+
+def test_an_empty_loader_is_not_blamed_if_other_code_restores(tmp_path):
+    edits = [
+        ("_restore", "_recover"),
+        ("    def start(", "    def load(self):\n        pass\n\n    def start("),
+    ]
+    failure = watch(edited(tmp_path, *edits, UNSAVED_VOTE), "2C::TestPersist12C", tmp_path).blamed()
+    assert failure.code.function == "request_vote"
+    assert failure.code.basis is not CodeBasis.UNWRITTEN
+
+
+def test_a_to_do_of_the_skeleton_is_found_under_other_names(tmp_path):
+    def marked_line(name, source):
+        (folder := tmp_path / name).mkdir()
+        (folder / "raft.py").write_text(source)
+        return marked(watch(folder / "raft.py", "TestAgree", folder).blamed())
+
+    skeleton = (REFERENCE.parents[1] / "skeleton/raft.py").read_text()
+    assert marked_line("self", skeleton).startswith("# To do")
+    assert marked_line("this", skeleton.replace("self", "this")) == marked_line("again", skeleton)

@@ -9,6 +9,7 @@ import pytest
 from msgspec import structs
 
 from raftkit.contract import Location
+from raftkit.course.syntax_tree import DEEPEST_TREE, Form, SyntaxNode
 from raftkit.explain.watched.records import (
     NO_SITE,
     Assignment,
@@ -109,6 +110,25 @@ def test_only_the_implementations_own_files_are_sources(location: Location, file
 def test_a_forged_site_is_refused(location: Location, site: dict[str, Any]) -> None:
     with pytest.raises(InvalidRecording):
         assemble(location, **site)
+
+
+def nested(levels: int, line: int = 1) -> SyntaxNode:
+    return SyntaxNode(Form.OTHER, "", line, line, (nested(levels - 1),) if levels > 1 else ())
+
+
+def test_a_tree_that_is_too_deep_or_outside_its_file_is_refused(location: Location) -> None:
+    def with_outline(tree: SyntaxNode) -> Recording:
+        parts = RecordingParts()
+        parts.add_source(SourceLoaded("raft.py", "pass\n", 0, encode([]), encode([tree])))
+        return parts.assemble(location, servers=3, clock_factor=1)
+
+    assert with_outline(nested(DEEPEST_TREE)).outlines == {"raft.py": (nested(DEEPEST_TREE),)}
+    with pytest.raises(InvalidRecording, match="nested too deeply"):
+        with_outline(nested(DEEPEST_TREE + 1))
+    with pytest.raises(InvalidRecording, match="nested too deeply"):
+        assemble(location, syntax=nested(DEEPEST_TREE + 1))
+    with pytest.raises(InvalidRecording, match="outside its file"):
+        with_outline(nested(1, line=2))
 
 
 def test_damaged_bytes_are_refused_or_name_existing_sites(location: Location) -> None:

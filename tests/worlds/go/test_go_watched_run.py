@@ -213,7 +213,7 @@ def test_a_site_has_its_condition_and_the_fields_of_its_literals(constructs: Wat
     inner, sites = constructs.site("else"), constructs.recording.sites
     assert (sites[inner.parent], inner.branch) == (constructs.site("else if"), False)
     assert (inner.function, inner.file) == ("runStatements", "raft/constructs.go")
-    assert inner.assigns == (Assignment("total", inner.line, ("twice", "total"), True),)
+    assert inner.assigns == (Assignment("$total", inner.line, ("$twice", "$total"), True),)
     literal = constructs.site("positional")
     assigned = [(each.name, each.line - literal.line) for each in literal.assigns]
     assert assigned == [("records", 0), ("Index", 0), ("Term", 1), ("Index", 1), ("Term", 1)]

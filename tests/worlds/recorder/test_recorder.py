@@ -204,14 +204,14 @@ def test_generators_docstrings_and_nested_definitions_work_as_before(watch: Watc
 @pytest.mark.parametrize(
     ("statement", "assigned"),
     [
-        ("self.match[peer] = last + n", {"match": ("last", "n")}),
-        ("self.a, b = n, last", {"a": ("n",), "b": ("last",)}),
-        ("self.a += n", {"a": ("a", "n")}),
-        ("self.log.append(last)", {"log": ("last",)}),
-        ("del self.log[n:]", {"log": ("n",)}),
-        ("return Reply(self.a, success=n > 1)", {"term": ("a",), "success": ("n",)}),
-        ("return Pair(n, last)", {"left": ("n",), "right": ("last",)}),
-        ("return {'term': peer['term']}", {"term": ("term", "peer")}),
+        ("self.match[peer] = last + n", {"match": ("$last", "$n")}),
+        ("self.a, b = n, last", {"a": ("$n",), "$b": ("$last",)}),
+        ("self.a += n", {"a": ("a", "$n")}),
+        ("self.log.append(last)", {"log": ("$last",)}),
+        ("del self.log[n:]", {"log": ("$n",)}),
+        ("return Reply(self.a, success=n > 1)", {"term": ("a",), "success": ("$n",)}),
+        ("return Pair(n, last)", {"left": ("$n",), "right": ("$last",)}),
+        ("return {'term': peer['term']}", {"term": ("term", "$peer")}),
     ],
 )
 def test_what_a_statement_assigns(watch: Watch, statement: str, assigned: dict[str, tuple[str, ...]]) -> None:
@@ -225,7 +225,7 @@ def test_what_a_statement_assigns(watch: Watch, statement: str, assigned: dict[s
     seen = watch(f"def begin(self): pass\ndef other(self, peer, last, n):\n    {statement}\n", definitions)
     assigns = seen.site(statement).assigns
     assert {each.name: each.reads for each in assigns} == assigned
-    assert [each.name for each in assigns if each.is_local] == (["b"] if "b" in assigned else [])
+    assert [each.name for each in assigns if each.is_local] == (["$b"] if "$b" in assigned else [])
 
 
 # -- Fields

@@ -75,39 +75,60 @@ def _fields_in_order(
     fields: RecordedFields, failure: Failure, step: Place | None
 ) -> Iterator[tuple[FieldAt, bool]]:
     """Yield each field, and whether the cause, the standstill or the shown lines tie it to the failure."""
-    history, cause = fields.history, failure.explanation.cause if failure.explanation else ""
+    history = fields.history
     life, position = (step.life, _end_of_turn(step)) if step else _moment_of_failure(history, failure)
     if life is None:
         return
-    read = read_paths(history.program, failure.code, fields.of(life)) if failure.code and step else []
-    log, base = (history.layout.likely_path(each) for each in (Field.LOG, Field.BASE))
-    if log in read and base and base not in read and has_trait(failure.kind, Trait.RAISED):
-        read.insert(
-            read.index(log) + 1, base
-        )  # a line that crashes in the log may have forgotten where that begins
+    read = _paths_of_excerpt(fields, failure, life) if step else []
     stalled = [*stalled_fields(history)] if has_trait(failure.kind, Trait.PROGRESS) else []
+    # A test has waited in vain, and no index lags behind. So it is a leader that was missing.
     lacks_leader = is_overdue(failure.kind) and not stalled
 
-    first: list[FieldAt] = []
-    if life.first.role == LEADER:  # all else follows from a server that starts as the leader
-        first.append(
-            FieldAt(life, history.layout.likely_path(Field.ROLE), life.born.position if life.born else END)
-        )
-    if cause in _EARLY_TIMER:
+    first = _role_of_born_leader(history, life)
+    cause = failure.explanation.cause if failure.explanation else ""
+    if cause in _EARLY_TIMER:  # it shows in the timer as it was at the step
         first += timer_fields(fields, life, position, read)
-    elif cause in _LATE_TIMER or (lacks_leader and step is None):
+    elif cause in _LATE_TIMER or (lacks_leader and step is None):  # it shows in the timer at the end
         first += timer_fields(fields, life, END, read)
-    yield from ((field, True) for field in (*first, *(stalled if step is None else ())))
+    if step is None:  # without an excerpt, what stands still is the best lead
+        first += stalled
+    yield from ((field, True) for field in first)
 
-    code = failure.code
+    tied = _tied_paths(history, failure, read)
+    for field in (*_fields_at_step(fields, failure, step, (life, position), read), *stalled):
+        yield field, field.path in tied
+
+
+def _paths_of_excerpt(fields: RecordedFields, failure: Failure, life: Life) -> list[str]:
+    """Return the fields that the shown lines read, and one that a crash may have forgotten."""
+    if failure.code is None:
+        return []
+    read = read_paths(fields.history.program, failure.code, fields.of(life))
+    log, base = (fields.history.layout.likely_path(each) for each in (Field.LOG, Field.BASE))
+    crashes_in_log = log in read and has_trait(failure.kind, Trait.RAISED)
+    if crashes_in_log and base and base not in read:  # the line does not ask where the log begins
+        read.insert(read.index(log) + 1, base)
+    return read
+
+
+def _role_of_born_leader(history: History, life: Life) -> list[FieldAt]:
+    """Return the role if a server starts as the leader: all else follows from that."""
+    if life.first.role != LEADER:
+        return []
+    return [FieldAt(life, history.layout.likely_path(Field.ROLE), life.born.position if life.born else END)]
+
+
+def _tied_paths(history: History, failure: Failure, read: list[str]) -> list[str]:
+    """Return the fields that bear on a failure. ``read`` are those of its excerpt."""
+    code, has_cause = failure.code, bool(failure.explanation and failure.explanation.cause)
     if code and code.basis is CodeBasis.RULE:  # the other lines only show the way to the proved one
         marked = tuple(each for each in code.lines if (each.file, each.line) == (code.file, code.line))
         tied = read_paths(history.program, replace(code, lines=marked), read)
+    elif code is None and has_cause:  # no line is known, but the rule that was broken is
+        tied = checked_paths(history, failure)
     else:
-        tied = read if code or not cause else checked_paths(history, failure)
-    tied = [*tied, *lagging_paths(history, failure)]
-    for field in (*_fields_at_step(fields, failure, step, (life, position), read), *stalled):
-        yield field, field.path in tied
+        tied = read
+    return [*tied, *lagging_paths(history, failure)]
 
 
 def _fields_at_step(

@@ -1,10 +1,10 @@
 """The fields that the lines of an excerpt read."""
 
-import re
 from collections.abc import Iterable, Iterator
 
+from raftkit.course.syntax_tree import SyntaxNode
 from raftkit.explain.watched.field_values import name_in_source
-from raftkit.explain.watched.program import Program, fields_in
+from raftkit.explain.watched.program import Program
 from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.model import Code, SourceLine
 
@@ -16,7 +16,7 @@ def read_paths(program: Program, code: Code, paths: Iterable[str]) -> list[str]:
     """Return those of the paths that the shown lines read, also through their callees; the marked line's first."""
     lines = sorted(code.lines, key=lambda line: (line.function != code.function, abs(line.line - code.line)))
     shown = [*filter(None, (_find_statement(program, line) for line in lines))]
-    sources = [source for site, text in shown for source in _assignments_before(program, site, text)]
+    sources = [source for site, line in shown for source in _assignments_before(program, site, line)]
     seen: set[str] = set()
     names = [name for each in (*shown, *sources) for name in _names_read(program, *each, seen, DEEPEST_CALL)]
     ranks = {name: rank for rank, name in enumerate(dict.fromkeys(names))}
@@ -26,31 +26,36 @@ def read_paths(program: Program, code: Code, paths: Iterable[str]) -> list[str]:
     )
 
 
-def _find_statement(program: Program, line: SourceLine) -> tuple[Site, str] | None:
-    """Return the statement of a line, with the line's own text. The declaration of a constant has none."""
+def _find_statement(program: Program, line: SourceLine) -> tuple[Site, int] | None:
+    """Return the statement of a line, with the line's own number. The declaration of a constant has none."""
     number = program.site_at(line.file, line.line)
     if number is None or line.line > program.sites[number].last_line:
         return None
-    return program.sites[number], line.text
+    return program.sites[number], line.line
 
 
-def _assignments_before(program: Program, site: Site, text: str) -> Iterator[tuple[Site, str]]:
+def _keys_at(statement: SyntaxNode, line: int | None) -> set[str]:
+    """Return the names in one line of a statement; in all its lines for None."""
+    return {node.key for node in statement.walk() if line in (None, node.line)}
+
+
+def _assignments_before(program: Program, site: Site, line: int) -> Iterator[tuple[Site, int]]:
     """Yield the lines that give a line its variables, such as ``prev := rf.nextIndex[i] - 1`` for ``rf.log[prev]``."""
-    used = set(re.findall(r"\w+", text)).intersection(site.reads)
+    used = _keys_at(site.syntax, line).intersection(site.reads)
     for other in (program.sites[number] for number in reversed(program.functions[site.function])):
-        for part in other.assigns if other.file == site.file and other.line < site.line else ():
-            if part.name in used:
-                yield other, program.line(other.file, part.line, other.function).text
+        if other.file == site.file and other.line < site.line:
+            yield from ((other, part.line) for part in other.assigns if part.name in used)
 
 
-def _names_read(program: Program, site: Site, text: str, seen: set[str], depth: int) -> Iterator[str]:
-    """Yield the fields in a statement's text, and those in the functions whose results it uses."""
+def _names_read(program: Program, site: Site, line: int | None, seen: set[str], depth: int) -> Iterator[str]:
+    """Yield the fields in a line of a statement, and those in the functions whose results it uses."""
     if program.only_prints(site):
         return
-    yield from fields_in(text, site.reads)
+    fields = (each for each in program.fields_in(site, site.syntax) if line in (None, each.line))
+    yield from (each.field for each in fields if each.field in site.reads)
     uses_result = bool(site.assigns) or site.kind is not SiteKind.PLAIN or len(site.calls) > 1
     for function in site.calls if uses_result and depth else ():
-        if function in text and function not in seen:
+        if function in _keys_at(site.syntax, line) and function not in seen:
             seen.add(function)
             for inner in (program.sites[number] for number in program.functions.get(function, ())):
-                yield from _names_read(program, inner, program.text(inner), seen, depth - 1)
+                yield from _names_read(program, inner, None, seen, depth - 1)

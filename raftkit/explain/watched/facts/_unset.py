@@ -3,10 +3,10 @@
 Replies are left out: a handler rightly leaves most of their fields at zero.
 """
 
-import re
 from collections import defaultdict
 from collections.abc import Iterator
 
+from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.lines.execution import Execution
@@ -14,6 +14,7 @@ from raftkit.explain.watched.program import Program, mentions
 from raftkit.explain.watched.records import Site
 from raftkit.model import FieldFact
 from raftkit.trace import RpcSent
+from raftkit.trace.messages import normalize_name
 
 MOST_SENDERS = 20
 """Statements that send requests. A Raft has about five."""
@@ -30,15 +31,15 @@ def unset_request_fields(history: History) -> Iterator[FieldFact]:
             by_sender[mark.event.method, mark.stack].append((mark, mark.event.args))
     methods = {method for method, _ in by_sender}
     for (method, _), sent in [*by_sender.items()][:MOST_SENDERS]:
-        last, fields = sent[-1]
-        numbers = [name for name in fields if type(name) is str and type(fields[name]) is int]
-        zeros = [
-            name
-            for name in numbers
-            if all(args.get(name) == 0 for _, args in sent) and _matters(history, name, methods - {method})
-        ]
-        if zeros and (fact := _find_unset(history, last, method, zeros)):
+        zeros = [name for name in _always_zero(sent) if _matters(history, name, methods - {method})]
+        if zeros and (fact := _find_unset(history, sent[-1][0], method, zeros)):
             yield fact
+
+
+def _always_zero(sent: list[_SentRequest]) -> list[str]:
+    """Return the numbers that are 0 in each of these requests. A flag that is always false is none."""
+    numbers = (name for name, value in sent[-1][1].items() if type(name) is str and type(value) is int)
+    return [name for name in numbers if all(args.get(name) == 0 for _, args in sent)]
 
 
 def _matters(history: History, name: str, other_handlers: set[str]) -> bool:
@@ -55,22 +56,13 @@ def _matters(history: History, name: str, other_handlers: set[str]) -> bool:
 def _find_unset(history: History, sent: TraceMark, method: str, zeros: list[str]) -> FieldFact | None:
     """Follow the sender back to where it built the request. Say nothing if it was built by another thread."""
     program = history.program
-    builds = re.compile(rf"\b(?:{_request_type(program, method)})(\{{|\((?!.*\*)|\)|\s*$)")
     earlier = Execution(history.recording, sent.life).recent(sent, sent.thread)
     way = [*(program.sites[number] for number in sent.stack), *(statement.site for statement in earlier)]
-    # `go func(args AppendEntriesArgs) {...}` names the type, too, but builds nothing.
-    built_at = next(
-        (at for at, site in enumerate(way) if builds.search(program.text(site).partition("func(")[0])), None
-    )
+    built_at = next((at for at, site in enumerate(way) if _builds_request(program, site, method)), None)
     if built_at is None:
         return None
-    builder, functions = way[built_at], {site.function for site in way[: built_at + 1]}
-    # A statement counts even if it did not run: `if prev > 0 { args.PrevLogTerm = ... }` means the 0.
-    sites = [program.sites[number] for function in functions for number in program.functions[function]]
-    given = {part.name for part in builder.assigns if not part.is_local}
-    unset = [
-        name for name in zeros if name not in given and not any(_sets(program, site, name) for site in sites)
-    ]
+    builder = way[built_at]
+    unset = _left_out(program, zeros, builder, functions={site.function for site in way[: built_at + 1]})
     if not unset:
         return None
     requests = (each.args for each in history.trace.all(RpcSent) if each.method == method)
@@ -84,18 +76,33 @@ def _find_unset(history: History, sent: TraceMark, method: str, zeros: list[str]
     )
 
 
-def _request_type(program: Program, method: str) -> str:
-    """Return a regular expression for the type of a handler's first parameter, or else for its usual name."""
-    for name, file, line in program.declarations:
-        head = program.line(file, line, name).text if name == method else ""
-        if found := re.search(rf"\b{re.escape(method)}\((?:self, )?\w+:? \*?(\w+)", head):
-            return found[1]
-    return f"(?i:{re.escape(method.replace('_', ''))}(?:args|request))"
+def _left_out(program: Program, names: list[str], builder: Site, functions: set[str]) -> list[str]:
+    """Return the fields that get a value neither from a request's builder, nor in the functions on the way from it."""
+    given = {part.name for part in builder.assigns}
+    # A statement counts even if it did not run: `if prev > 0 { args.PrevLogTerm = ... }` means the 0.
+    sites = [program.sites[number] for function in functions for number in program.functions[function]]
+    return [name for name in names if name not in given and not any(_sets(site, name) for site in sites)]
 
 
-def _sets(program: Program, site: Site, name: str) -> bool:
+def _builds_request(program: Program, site: Site, method: str) -> bool:
+    """Whether a statement makes a value of the type of a handler's first parameter, or else of its usual name."""
+    declared = [name for name in program.message_types(method)[:1] if name]
+    wanted = {normalize_name(name) for name in declared or (f"{method}Args", f"{method}Request")}
+    return any(
+        normalize_name(node.callee or node.name) in wanted and not _unpacks(node)
+        for node in site.syntax.all(Form.BUILD, Form.CALL)
+    )
+
+
+def _unpacks(call: SyntaxNode) -> bool:
+    """Whether a call is like ``Args(**fields)``, of which the source does not tell what it sets."""
+    return any(
+        each.form is Form.OPERATOR and each.name == "*" and len(each.parts) == 1 for each in call.arguments
+    )
+
+
+def _sets(site: Site, name: str) -> bool:
     """Whether a statement may be ``args.Term = ...`` or ``fill(&args.Term)``. A literal, as of an entry, is not."""
-    text = program.text(site)
-    if re.search(rf"(?<!&)&[\w.\[\]]+\.{re.escape(name)}\b", text):
-        return True
-    return any(part.name == name for part in site.assigns) and name in text.partition("=")[0]
+    addresses = (node.first for node in site.syntax.all(Form.OPERATOR) if node.name == "&")
+    targets = (target for target, _ in site.syntax.assigned())
+    return any(each.container.field == name for each in (*addresses, *targets))

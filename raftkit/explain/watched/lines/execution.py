@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
 
+from raftkit.course.syntax_tree import VARIABLE_MARK
 from raftkit.explain.watched.life import Life, Place
 from raftkit.explain.watched.records import Ran, Recording, Scalar, Site, Turn
 from raftkit.model import CodeMoment
@@ -38,6 +39,10 @@ class Statement:
     @property
     def values(self) -> tuple[tuple[str, Scalar], ...]:
         return self.ran.values if self.ran else ()
+
+    def value_of(self, variable: str) -> Scalar:
+        """Return the value that it has given a variable, such as ``$votes``, or has compared; None if none is known."""
+        return dict(self.values).get(variable.removeprefix(VARIABLE_MARK))
 
 
 class Execution:

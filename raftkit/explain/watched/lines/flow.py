@@ -1,10 +1,10 @@
 """Follows a value backwards through one execution: through variables, arguments, results and conditions."""
 
-import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from itertools import islice, pairwise
 
+from raftkit.course.syntax_tree import VARIABLE_MARK, Form, SyntaxNode
 from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.lines.execution import Execution, Statement
 from raftkit.explain.watched.program import Program
@@ -25,19 +25,28 @@ class ValueUse:
     Attributes:
         at: Where the statements before it begin in ``Flow.earlier``.
         reads: Its variables, fields and functions, each by its last name.
+        syntax: Its tree, if that is known; otherwise that of its statement.
         line: Its line, if it is only a part of the statement; otherwise 0.
-        text: Its source, if that is known; otherwise that of its line or statement.
     """
 
     statement: Statement
     at: int
     reads: tuple[str, ...]
-    text: str
+    syntax: SyntaxNode
     line: int = 0
 
     @property
     def site(self) -> Site:
         return self.statement.site
+
+    @property
+    def slots(self) -> set[str]:
+        """The names that stand alone in brackets. In ``match[peer]``, ``peer`` only says whose value it is."""
+        return {
+            node.last.key
+            for node in self.syntax.all(Form.INDEX)
+            if node.last.form in (Form.VARIABLE, Form.NAME)
+        }
 
 
 def variables_of(use: ValueUse, written: str) -> list[str]:
@@ -45,15 +54,33 @@ def variables_of(use: ValueUse, written: str) -> list[str]:
 
     ``written`` is the field that gets the value. For ``match``, ``max(rf.match[peer], index)`` gives only ``index``.
     """
-    subscripts = re.findall(r"\[(\w+)\]", use.text)  # ``peer`` only says whose value it is
-    owners = re.findall(r"(?<![.\w])(\w+)\.", use.text)  # ``rf`` in ``rf.match``
-    ignored = {*_NO_VALUES, *subscripts, *owners}
-    if written and "max(" in use.text:  # the old value only keeps the field from falling
+    nodes = [*use.syntax.walk()]
+    owners = {
+        node.owner.key for node in nodes if node.field and node.owner.root is node.owner
+    }  # of ``args.Term``
+    ignored = {*_NO_VALUES, *use.slots, *owners}
+    if written and any(
+        node.callee == "max" for node in nodes
+    ):  # the old value only keeps the field from falling
         ignored |= {written, "max"}
-    constants = {
-        name for name in use.reads if name.isupper() and len(name) > 1
-    }  # ``N`` is the paper's variable
-    return [name for name in use.reads if name not in ignored | constants]
+    return [name for name in use.reads if name not in ignored and not _is_constant(name)]
+
+
+def _is_constant(name: str) -> bool:
+    """Whether a name is one of Python's constants, such as ``LEADER``. Go's recorder lists no constants."""
+    return name.isupper() and not name.startswith(VARIABLE_MARK)
+
+
+def _value_of(site: Site, part: Assignment) -> SyntaxNode:
+    """Return the tree of what an assignment assigns; else, as for ``n += 1`` or ``log.append(x)``, the statement's."""
+    for node in site.syntax.walk():
+        if node.form is Form.PAIR and node.name == part.name and node.line <= part.line <= node.end:
+            return node.first
+    for assignment in site.syntax.all(Form.ASSIGN):
+        for target, value in assignment.assigned():
+            if assignment.name == "=" and target.container.key == part.name:
+                return value
+    return site.syntax
 
 
 class Flow:
@@ -78,18 +105,15 @@ class Flow:
 
     def use(self, statement: Statement, at: int, part: Assignment | None = None) -> ValueUse:
         """Return a whole statement, or the value of one assignment in it."""
-        site, text = statement.site, self.program.text(statement.site)
+        site = statement.site
         if part is None:
-            return ValueUse(statement, at, (*site.reads, *site.calls), text)
-        if site.line < part.line:  # a field of a literal
-            text = self.program.line(site.file, part.line, "").text
-        return ValueUse(statement, at, part.reads, text, part.line)
+            return ValueUse(statement, at, (*site.reads, *site.calls), site.syntax)
+        return ValueUse(statement, at, part.reads, _value_of(site, part), part.line)
 
-    def expression(self, use: ValueUse, text: str, reads: Collection[str] | None = None) -> ValueUse:
+    def expression(self, use: ValueUse, node: SyntaxNode, reads: Collection[str] | None = None) -> ValueUse:
         """Return a part of a statement, such as an argument; with ``reads``, only these of its names count."""
         known = (*use.site.reads, *use.site.calls) if reads is None else reads
-        names = (word for word in re.findall(r"\w+", text) if word in known)
-        return replace(use, reads=tuple(dict.fromkeys(names)), text=text, line=0)
+        return replace(use, reads=tuple(name for name in node.keys if name in known), syntax=node, line=0)
 
     def _frame(self, use: ValueUse) -> Iterator[tuple[int, Statement]]:
         """Yield backwards the statements of the same call. A function literal shares those of the code around it."""
@@ -157,8 +181,7 @@ class Flow:
         program = self.program
         if name in use.site.calls and name in program.functions:
             return self._last_return(use, name)
-        is_variable = re.search(rf"(?<![.\w]){re.escape(name)}\b", use.text)
-        if not is_variable:
+        if not name.startswith(VARIABLE_MARK):
             return None
         if found := self._earlier_run(use, program.assigning(use.site.function, name)):
             at, statement = found
@@ -199,7 +222,7 @@ class Flow:
     def _direct_sources(self, use: ValueUse, *, with_slots: bool) -> Iterator[ValueUse]:
         """Yield the source of each name in an expression; of names in brackets only if ``with_slots``."""
         for name in use.reads:
-            if (with_slots or f"[{name}]" not in use.text) and (source := self.source(use, name)):
+            if (with_slots or name not in use.slots) and (source := self.source(use, name)):
                 yield source
 
     def conditions(self, use: ValueUse) -> list[ValueUse]:

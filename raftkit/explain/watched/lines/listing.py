@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from itertools import filterfalse
 
+from raftkit.course.syntax_tree import Form
 from raftkit.explain.watched.breaches import Inputs
 from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
@@ -15,7 +16,7 @@ from raftkit.explain.watched.lines.omitted import instead_of
 from raftkit.explain.watched.lines.taken import Trail, path_to_origin
 from raftkit.explain.watched.log import Entries
 from raftkit.explain.watched.program import LONGEST_LINE, mentions
-from raftkit.explain.watched.records import SiteKind
+from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine
 from raftkit.trace import Applied, SnapshotApplied
@@ -29,7 +30,6 @@ LINES_OF_A_STATEMENT = 3
 MOST_VALUES = 4
 _GO = {"True": "true", "False": "false", "None": "nil"}
 _BASES = {Flaw.CRASH: CodeBasis.CRASH, Flaw.WAIT: CodeBasis.WAIT}
-_RAISES = re.compile(r"\s*(panic|raise|log\.(Fatal|Panic)\w*)\b")
 _TIMES = "^(sleep|wait|after|reset|newtimer|newticker)$|uniform|randint|intn"
 """Calls whose constants are shown, too: ``time.Sleep(heartbeat)`` says nothing without the value of ``heartbeat``."""
 
@@ -71,6 +71,13 @@ def _builder_of_apply_msg(execution: Execution, step: Taken) -> Statement | None
     return None
 
 
+def _raises(site: Site) -> bool:
+    """Whether a statement ends the thread on purpose: ``raise``, ``panic(...)``, or Go's ``log.Fatalf(...)``."""
+    node = site.syntax
+    is_fatal_log = node.owner.key == "log" and node.method.startswith(("Fatal", "Panic"))
+    return node.form is Form.RAISE or node.callee == "panic" or is_fatal_log
+
+
 def _source_names(history: History, place: Place, inputs: Inputs) -> set[str]:
     """Return what the source calls a rule's inputs: variables, and fields of the message that the thread handles."""
     got, message = place.message_at_hand(), None
@@ -96,7 +103,7 @@ class Origin:
 
     def _with_assertion(self) -> list[ValueUse]:
         """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
-        is_assertion = self.step.flaw is Flaw.CRASH and _RAISES.match(self.use.text)
+        is_assertion = self.step.flaw is Flaw.CRASH and _raises(self.use.site)
         return [self.use, *self.flow.conditions(self.use)[:1]] if is_assertion else [self.use]
 
     @property
@@ -279,7 +286,7 @@ class Origin:
             yield program.line(site.file, number, site.function, values if number == numbers[0] else "")
         if mentions(_TIMES, site.calls):
             constants = filter(
-                None, (program.definition(name, site.file) for name in re.findall(r"\w+", use.text))
+                None, (program.outline.definition(name, site.file) for name in use.syntax.keys)
             )
             yield from [program.line(file, number, "") for file, number in constants][:2]
 

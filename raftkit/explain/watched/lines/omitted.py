@@ -185,14 +185,21 @@ class _OmissionSearch:
         if call is None or self.step.variables != (Field.NEXT,):
             return None
         first, last = (life.slot_write(Field.NEXT, call.target, at) for at in (ran.position, end))
-        if first is None or last is None or first.position < place.position or last.thread != place.thread:
+        if first is None or last is None:
             return None
+        if first.position < place.position or last.thread != place.thread:
+            return None  # these writes are not this thread's answer to the refusal
         before, lowered, after = (
             (each or {}).get(call.target, 0) for each in (first.old, first.new, last.new)
         )
+        is_undone = lowered < before <= after
+        return last if is_undone and not self._may_have_sent_since(first.position) else None
+
+    def _may_have_sent_since(self, position: int) -> bool:
+        """Whether the own thread has sent a request after a position, or has started a thread that could."""
+        place, life = self.step.place, self.step.place.life
         acts = [*life.parents.values(), *((mark.thread, mark.position) for mark in life.emitted if mark.sent)]
-        may_send = any(thread == place.thread and position > first.position for thread, position in acts)
-        return last if lowered < before <= after and not may_send else None
+        return any(thread == place.thread and at > position for thread, at in acts)
 
     def _last_own_write(self) -> tuple[int, ...]:
         """Return the statement by which the own thread has last set a variable of the step, if there is one."""

@@ -4,20 +4,35 @@ Repeating the run with one evaluation inverted (predicate switching) cannot repl
 removes the wrong step, too: of 17 planted bugs, it singled out a condition in six, and the planted one in one.
 """
 
-import re
 from collections.abc import Collection, Iterator, Sequence
 
+from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.explain.watched.lines.flow import CALLERS, Flow, ValueUse, variables_of
-from raftkit.explain.watched.program import Program, mentions
+from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.records import Scalar, Site, SiteKind
 
 
 def is_flag(use: ValueUse) -> bool:
     """Whether a statement computes or returns true or false."""
-    names = {"return", *(part.name for part in use.site.assigns)}
     return any(
-        type(value) is bool and text.rpartition(".")[2] in names for text, value in use.statement.values
+        type(value) is bool and (text == "return" or _is_assigned(use, text))
+        for text, value in use.statement.values
     )
+
+
+def _operand(use: ValueUse, text: str) -> SyntaxNode:
+    """Return the part of a statement that a recorded value belongs to; the whole statement if none is found.
+
+    A recorder names a value by its source, and a tree has neither the spaces nor the brackets of that.
+    """
+    letters = [*filter(str.isalnum, text)]
+    fitting = (node for node in use.site.syntax.walk() if [*filter(str.isalnum, str(node))] == letters)
+    return next(fitting, use.site.syntax)
+
+
+def _is_assigned(use: ValueUse, text: str) -> bool:
+    """Whether a recorded value is that of a variable or field which its statement assigns."""
+    return _operand(use, text).key in {part.name for part in use.site.assigns}
 
 
 def _flags(flow: Flow, use: ValueUse) -> dict[str, ValueUse]:
@@ -61,10 +76,8 @@ def _tests_before_constant(flow: Flow, constant: ValueUse) -> list[ValueUse]:
 
     An earlier ``if ... { return true }`` could not: its own branch gives the same answer.
     """
-    program = flow.program
-    same_answer = {
-        site.parent for site in program.sites if program.text(site).strip() == constant.text.strip()
-    }
+    source = str(constant.site.syntax)
+    same_answer = {site.parent for site in flow.program.sites if str(site.syntax) == source}
     guards = [guard for guard in flow.guards(constant) if guard.statement.number not in same_answer]
     return [*flow.conditions(constant), *guards]
 
@@ -72,7 +85,7 @@ def _tests_before_constant(flow: Flow, constant: ValueUse) -> list[ValueUse]:
 def _depends(flow: Flow, use: ValueUse, inputs: Collection[str]) -> bool:
     """Whether an expression reads one of the inputs, or a number that was computed or counted from one."""
     flags = _flags(flow, use)
-    own = flow.expression(use, use.text, [name for name in use.reads if name not in flags])
+    own = flow.expression(use, use.syntax, [name for name in use.reads if name not in flags])
     sources = [each for _, each in flow.sources(own)]
     counting = [
         test for each in sources if {*each.reads} & {*use.reads} for test in flow.conditions(each)[:1]
@@ -124,43 +137,43 @@ def _wrong_number(flow: Flow, test: ValueUse, skipped: Sequence[int]) -> ValueUs
     """
     skipped_sites = [flow.program.sites[number] for number in skipped]
     used = {name for site in skipped_sites for name in site.reads}
-    compared = [(text, value) for text, value in _operands(test)[-2:] if type(value) is int]
+    compared = [(_operand(test, text), value) for text, value in _operands(test)[-2:] if type(value) is int]
     present = _present_index(skipped_sites, compared)
-    for text, value in compared:
+    for operand, value in compared:
         was_good_enough = present is not None and value > present
-        source = flow.source(test, text) if text in used and not was_good_enough else None
+        is_used_variable = operand.form is Form.VARIABLE and operand.key in used
+        source = flow.source(test, operand.key) if is_used_variable and not was_good_enough else None
         if source and source.site.kind is not SiteKind.CONDITION:
             return source
     return None
 
 
-def _present_index(skipped: list[Site], compared: list[tuple[str, int]]) -> int | None:
+def _present_index(skipped: list[Site], compared: list[tuple[SyntaxNode, int]]) -> int | None:
     """Return the commit index or match index that the skipped statements would raise, if the test has compared it."""
-    indexes = [
+    indexes = {
         part.name for site in skipped for part in site.assigns if mentions("commit|match", [part.name])
-    ]
-    return max(
-        (value for text, value in compared if any(f".{name}" in text for name in indexes)), default=None
-    )
+    }
+    return max((value for operand, value in compared if not indexes.isdisjoint(operand.keys)), default=None)
 
 
 def _last_flag(flow: Flow, test: ValueUse) -> ValueUse | None:
     """Return the source of the flag that a test has evaluated last: after it, ``and`` and ``or`` knew their result."""
     if _needed_all_operands(test):
         return None
-    assigned = {part.name for part in test.site.assigns}
-    operands = [text for text, _ in _operands(test) if text.rpartition(".")[2] not in assigned]
-    last_operand = operands[-1] if operands else test.text
-    return next((source for name, source in _flags(flow, test).items() if name in last_operand), None)
+    operands = [text for text, _ in _operands(test) if not _is_assigned(test, text)]
+    last_operand = _operand(test, operands[-1]) if operands else test.syntax
+    return next((source for name, source in _flags(flow, test).items() if name in last_operand.keys), None)
 
 
 def _needed_all_operands(test: ValueUse) -> bool:
     """Whether no operand has decided a test by itself: ``idle && !killed()`` was true, or ``a || b`` was false."""
     outcome = test.statement.ran.outcome if test.statement.ran else None
-    operators = set(re.findall(r"&&|\|\||\band\b|\bor\b", test.text))
-    if outcome is None or not operators or re.search(r"(!|\bnot )\(", test.text):
+    operators = test.syntax.all(Form.OPERATOR)
+    joints = {node.name for node in operators} & {"&&", "and", "||", "or"}
+    negates_a_part = any(node.name in ("!", "not") and node.first.form is Form.OPERATOR for node in operators)
+    if outcome is None or not joints or negates_a_part:
         return False
-    return operators <= ({"&&", "and"} if outcome else {"||", "or"})
+    return joints <= ({"&&", "and"} if outcome else {"||", "or"})
 
 
 def _chooser_of_constant(flow: Flow, test: ValueUse, constant: ValueUse) -> ValueUse | None:
@@ -183,17 +196,10 @@ def _skipping(flow: Flow, use: ValueUse, constant: ValueUse) -> list[ValueUse]:
     others = (
         number
         for number in program.functions[constant.site.function]
-        if number != constant.statement.number and names & _changed_names(program, program.sites[number])
+        if number != constant.statement.number
+        and any(part.name in names for part in program.sites[number].assigns)
     )
     test = flow.last_run(
         use, {condition for number in others for condition, _ in program.conditions_of(number)}
     )
     return [test] if test else []
-
-
-def _changed_names(program: Program, site: Site) -> set[str]:
-    """Return what a statement assigns, and the lists to which it appends."""
-    return {
-        *(part.name for part in site.assigns),
-        *re.findall(r"\b(\w+)\.(?:append|extend)\(", program.text(site)),
-    }

@@ -6,12 +6,12 @@ from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
+from raftkit.course.syntax_tree import NO_SYNTAX, VARIABLE_MARK, Form, SyntaxNode
 from raftkit.explain.watched.finding import Flaw, Taken
-from raftkit.explain.watched.life import Place, Write
+from raftkit.explain.watched.life import Place, TraceMark, Write
 from raftkit.explain.watched.lines import reasons
-from raftkit.explain.watched.lines.execution import Statement
 from raftkit.explain.watched.lines.flow import CALLERS, FARTHEST, Flow, ValueUse, variables_of
-from raftkit.explain.watched.program import mentions, split_at_commas
+from raftkit.explain.watched.program import Program, mentions
 from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.trace import RpcSent
@@ -21,20 +21,9 @@ TALLY_BEFORE = 4
 """Statements from ``votes++`` to the test of the majority, with a print or an unlock between them."""
 HELPER_STATEMENTS = 12
 """A function of up to so many statements, such as ``becomeFollower``, may act for its caller; a role's loop not."""
-SHORT_NAME = 3
-"""A name of up to so many letters, such as ``n`` or ``idx``, has no meaning of its own."""
-_COMPUTES = re.compile(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w")
-"""A value that a helper makes itself, such as ``index + 1`` or ``rf.log.base``."""
-_PASSED_ON = re.compile(
-    r"\s*(return|[\w, ]+:?=)\s+(await\s+)?([\w.]+\.|super\(\)\.)?(?P<name>\w+)(\(.*\))?\s*"
-)
-"""``return self._confirm(round)``, ``index = rf.read()``, ``return index``."""
-
-_CREATES_REQUEST = re.compile(r"(Args?|Request|Req)\{|(\bnew\(|\bvar \w+ )[\w.]*(Args?|Request|Req)\b")
-"""Go's ``AppendEntriesArgs{``, ``new(AppendEntriesArgs)`` and ``var args AppendEntriesArgs``."""
-_FILLS = re.compile(r"\s*(?!(?:rf|self|reply)\b)(?P<variable>\w+)[.\[][^=]*=")
-_COUNTS = re.compile(r"\+\+|--|[-+]= ?1|\brange\(")
-"""The head of a loop that tries one number after the other."""
+WORD_STEM = 3
+"""Letters by which two words count as the same, such as ``prev`` and ``previous``."""
+_ARITHMETIC = ("+", "-", "*", "/", "//", "%")
 
 
 class Trail(NamedTuple):
@@ -169,43 +158,59 @@ def _up_to_deciding_caller(flow: Flow, step: Taken) -> list[ValueUse]:
 def _returns(flow: Flow, use: ValueUse) -> Iterator[ValueUse]:
     """Yield the statements that a returned value has passed unchanged, up to the ``return`` that has made it."""
     for _ in range(FARTHEST):
-        found = _PASSED_ON.fullmatch(use.text)
-        if (source := found and flow.source(use, found["name"])) is None:
+        name = _passed_on(use.syntax)
+        if not name or (source := flow.source(use, name)) is None:
             return
         yield (use := source)
+
+
+def _passed_on(node: SyntaxNode) -> str:
+    """Return the variable or function whose value is handed on as it is, as in ``return self._confirm(round)``."""
+    if node.form is Form.RETURN and len(node.parts) == 1:
+        node = node.first
+    elif node.form is Form.ASSIGN and node.name == "=":
+        node = node.last
+    return node.callee or node.key
 
 
 def _value_expression(flow: Flow, step: Taken, written: str) -> ValueUse | None:
     """Return the expression that has given the step its value: a result, a field of a message, or a field's value."""
     first = flow.stack[0]
     if isinstance(step.value, int):
-        results = split_at_commas(first.text.strip().removeprefix("return").strip(" ()"))
+        results = first.site.syntax.parts
         is_readable = first.site.kind is SiteKind.RETURN and len(results) > max(step.value, 1)
         return flow.expression(first, results[step.value]) if is_readable else None
     if step.value and isinstance(step.place, Write):
         return _field_of_written(flow, step.value)
     if step.value:
-        return _field_of_message(flow, step.value, is_request=step.place.shows(RpcSent))
+        return _field_of_message(flow, step.value, _method_sent(step.place))
     if step.flaw is not Flaw.VALUE:
         return None
     assignment = next((part for part in first.site.assigns if part.name == written), None)
     return flow.use(first.statement, first.at, assignment) if assignment else None
 
 
-def _field_of_message(flow: Flow, pattern: str, *, is_request: bool) -> ValueUse | None:
+def _method_sent(place: Place) -> str:
+    """Return the method of the request that is sent at a place; empty if none is."""
+    return place.event.method if isinstance(place, TraceMark) and type(place.event) is RpcSent else ""
+
+
+def _field_of_message(flow: Flow, pattern: str, method: str) -> ValueUse | None:
     """Return the thread's latest assignment to a field whose name fits a pattern, such as ``PrevLogTerm: term``.
 
     If a request was created without that field, return its creation: earlier assignments belong to other messages.
+    ``method`` is that of the request, and empty for any other message.
     """
+    request_type, reply_type = [*flow.program.message_types(method), "", ""][:2]
     under_way = [(use.at, use.statement) for use in flow.stack]
     for at, statement in (*under_way, *enumerate(flow.earlier, 1)):
-        if is_request and _makes_reply(statement):
+        if method and _builds(statement.site, reply_type, "reply|resp"):
             continue  # Go's empty reply is made before the call, and has a term, too
         for part in statement.site.assigns:
             if not part.is_local and mentions(pattern, [part.name]):
                 return flow.use(statement, at, part)
-        if is_request and _CREATES_REQUEST.search(flow.program.text(statement.site)):
-            return ValueUse(statement, at, reads=(), text="")
+        if method and _builds(statement.site, request_type, "(args?|request|req)$"):
+            return ValueUse(statement, at, reads=(), syntax=NO_SYNTAX)
     return None
 
 
@@ -219,7 +224,7 @@ def _field_of_written(flow: Flow, pattern: str) -> ValueUse | None:
     filling = (  # ``entry.Term = term``, or ``kept[0].Term = term``
         flow.use(statement, at)
         for at, statement in enumerate(flow.earlier, 1)
-        if (found := _FILLS.match(flow.program.text(statement.site))) and found["variable"] in variables
+        if any(target.owner.root.key in variables for target, _ in statement.site.syntax.assigned())
     )
     for use in chain(uses[: len(flow.stack)], filling, uses[len(flow.stack) :]):
         for part in use.site.assigns:
@@ -228,14 +233,15 @@ def _field_of_written(flow: Flow, pattern: str) -> ValueUse | None:
     return None
 
 
-def _makes_reply(statement: Statement) -> bool:
-    """Whether a statement fills a variable that is named like a reply: ``reply := AppendEntriesReply{}``."""
-    return mentions("reply|resp", [part.name for part in statement.site.assigns if part.is_local])
+def _builds(site: Site, declared_type: str, usual_name: str) -> bool:
+    """Whether a statement of Go makes a value of the type that a handler declares, or of one with the usual name."""
+    types = [node.name for node in site.syntax.all(Form.BUILD) if node.name]
+    return declared_type in types or mentions(usual_name, types)
 
 
 def _copies(flow: Flow, use: ValueUse, written: str, field: str | int) -> Iterator[ValueUse]:
     """Yield the statements through which a value has come unchanged, up to the one that has computed it."""
-    if isinstance(field, str) and field and _takes_unrelated_variable(use, written, field):
+    if isinstance(field, str) and field and _takes_unrelated_variable(flow, use, written, field):
         return
     if way := _to_loop_bound(flow, use, written):
         yield from way
@@ -244,27 +250,60 @@ def _copies(flow: Flow, use: ValueUse, written: str, field: str | int) -> Iterat
         names = variables_of(use, written)
         if len(names) != 1 or names[0] in use.site.calls:
             return
-        name = re.escape(names[0])
-        is_in_arithmetic = re.search(rf"[-+*/%]\s*\b{name}\b|\b{name}\s*[-+*/%\[.]", use.text)
-        if is_in_arithmetic or (source := flow.source(use, names[0])) is None:
+        if _computes_with(use.syntax, names[0]) or (source := flow.source(use, names[0])) is None:
             return
         yield source
-        if source.site.kind is SiteKind.CONDITION and _COUNTS.search(source.text):
+        if source.site.kind is SiteKind.CONDITION and _counts(source.site.syntax):
             return  # in ``for n := index; n > commit; n--``, a test in the loop chooses n, and ``index`` does not
         use = source
 
 
-def _takes_unrelated_variable(use: ValueUse, written: str, field: str) -> bool:
-    """Whether a message's field gets a variable whose name shares no word with it, as in ``LeaderCommit: last``.
+def _computes_with(expression: SyntaxNode, name: str) -> bool:
+    """Whether an expression does arithmetic with a name, or takes a part of it."""
+    return any(
+        node.owner.key == name
+        or (
+            node.form is Form.OPERATOR
+            and node.name in _ARITHMETIC
+            and name in [each.key for each in node.parts]
+        )
+        for node in expression.walk()
+    )
 
-    Then the choice of that variable is the mistake, and not its value.
+
+def _counts(loop: SyntaxNode) -> bool:
+    """Whether a loop tries one number after the other."""
+    steps = any(node.name in ("+=", "-=") for node in loop.all(Form.ASSIGN))
+    return steps or any(node.callee == "range" for node in loop.walk())
+
+
+def _takes_unrelated_variable(flow: Flow, use: ValueUse, written: str, field: str) -> bool:
+    """Whether a message's field gets a variable that was made for something else, as in ``LeaderCommit: last``.
+
+    Then the choice of that variable is the mistake, and not its value. Such a variable has another use in its function,
+    and nothing that it was computed from shares a word with the field: ``lastIndex`` does not with ``LeaderCommit``.
     """
     names = variables_of(use, written)
-    if len(names) != 1 or len(names[0]) <= SHORT_NAME:
+    if len(names) != 1 or not _has_another_use(flow.program, use.site, names[0]):
         return False
-    fields = [normalize_name(part.name) for part in use.site.assigns if mentions(field, [part.name])]
-    words = re.findall("[a-z]+", re.sub("([A-Z])", r" \1", names[0]).lower())
-    return not any(word[:SHORT_NAME] in name for name in fields for word in words)
+    origins = [name for _, source in flow.sources(use) for name in source.reads]
+    stems = {word[:WORD_STEM] for name in origins for word in _words_of(name)}
+    fields = " ".join(normalize_name(part.name) for part in use.site.assigns if mentions(field, [part.name]))
+    return bool(stems) and not any(stem in fields for stem in stems)
+
+
+def _has_another_use(program: Program, site: Site, name: str) -> bool:
+    """Whether a name is a variable that some other statement of the function reads, and not only to print it."""
+    others = (program.sites[number] for number in program.functions[site.function])
+    readers = (each for each in others if each is not site and name in each.reads)
+    return name.startswith(VARIABLE_MARK) and not all(map(program.only_prints, readers))
+
+
+def _words_of(name: str) -> list[str]:
+    """Return ``last`` and ``index`` for ``lastIndex`` and for ``last_index``; nothing for a variable."""
+    if name.startswith(VARIABLE_MARK):
+        return []
+    return re.findall("[a-z]+", re.sub("([A-Z])", r" \1", name).lower())
 
 
 def _to_loop_bound(flow: Flow, use: ValueUse, written: str) -> list[ValueUse]:
@@ -272,7 +311,7 @@ def _to_loop_bound(flow: Flow, use: ValueUse, written: str) -> list[ValueUse]:
     if variables_of(use, written) != [written]:
         return []
     loop = next(iter(flow.conditions(use)), None)
-    if loop is None or not re.match(r"\s*(for|while)\b", loop.text):
+    if loop is None or loop.syntax.form not in (Form.LOOP, Form.RANGE):
         return []
     variables = (name for name in variables_of(loop, written) if name not in loop.site.calls)
     bounds = [source for name in variables if (source := flow.source(loop, name))]
@@ -281,9 +320,8 @@ def _to_loop_bound(flow: Flow, use: ValueUse, written: str) -> list[ValueUse]:
 
 def _is_choice(use: ValueUse) -> bool:
     """Whether a constant or a loop's variable is right in general, so that a condition has wrongly chosen it."""
-    return use.site.kind is SiteKind.CONDITION or bool(
-        re.search(r"\b(true|false)\b", use.text, re.IGNORECASE)
-    )
+    constants = (node.name.lower() for node in use.syntax.all(Form.CONSTANT))
+    return use.site.kind is SiteKind.CONDITION or any(each in ("true", "false") for each in constants)
 
 
 def _miscount(flow: Flow, tests: list[ValueUse], count: int | None) -> list[ValueUse]:
@@ -301,9 +339,9 @@ def _wrong_counter(flow: Flow, test: ValueUse, name: str, count: int) -> list[Va
     last, first = flow.source(test, name), flow.last_run(test, assignments - increments)
     if not (increments and last and first):
         return []
-    if dict(last.statement.values).get(name) in (None, count):
+    if last.statement.value_of(name) in (None, count):
         return []
-    if dict(first.statement.values).get(name) not in (0, 1):  # a server counts itself once at most
+    if first.statement.value_of(name) not in (0, 1):  # a server counts itself once at most
         return [first]
     if last.statement.number in increments:
         return [last, *flow.conditions(last)[:1]]
@@ -332,4 +370,15 @@ def _only_obeys_caller(flow: Flow, use: ValueUse, step: Taken) -> bool:
     if use.site.kind is SiteKind.CONDITION or flow.program.is_decided(use.site):
         return False
     writes_log = isinstance(step.place, Write) and step.place.variable is Field.LOG
-    return writes_log or not _COMPUTES.search(use.text.partition("=")[2])
+    return writes_log or not _computes(use.site.syntax)
+
+
+def _computes(statement: SyntaxNode) -> bool:
+    """Whether a statement makes the value that it assigns, such as ``index + 1`` or ``rf.log.base``."""
+    values = [node.last for node in statement.all(Form.ASSIGN, Form.PAIR)]
+    return any(
+        (node.form is Form.OPERATOR and node.name in ("+", "-") and len(node.parts) > 1)
+        or (node.form is Form.FIELD and node.owner.form is Form.FIELD)
+        for value in values
+        for node in value.walk()
+    )

@@ -37,6 +37,8 @@ def _effects(program: Program, site: Site) -> Iterator[str]:
     yield from (part.name for part in site.assigns if not part.is_local)
     library_calls = [name for name in site.calls if name not in program.functions]
     yield from library_calls
+    if program.applies(site):
+        yield "applyCh"  # also if the channel has another name
     # ``rf.applyCh <- msg`` and ``self.timer.cancel()`` assign nothing. They act on what they read.
     is_run_for_effect = site.kind is SiteKind.PLAIN and not site.assigns and not program.only_prints(site)
     only_calls_own_code = site.calls and not library_calls

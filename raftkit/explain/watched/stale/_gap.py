@@ -1,18 +1,16 @@
 """Finds where a thread has let others run between a read and a step, and where it took its lock again."""
 
-import re
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from raftkit.course.syntax_tree import Form
 from raftkit.explain.watched.lines.execution import Statement
-from raftkit.explain.watched.program import Program, mentions
+from raftkit.explain.watched.program import Program, is_lock_block, mentions
 from raftkit.explain.watched.records import Site
 from raftkit.explain.watched.stale._search import CALLERS, StaleRead
 
 _TAKES, _RELEASES = "^(r?lock|acquire)$", "^(r?unlock|release)$"
 """Also the names of a student's wrappers, such as ``rf.lock("ticker")``."""
-_WITH_LOCK = re.compile(r"\s*(async )?with [\w.]+:")
-"""``with self.lock:``, but not ``with open(file):``."""
 
 
 class Opening(NamedTuple):
@@ -42,45 +40,71 @@ class Gap:
 
 def gap_of(stale: StaleRead) -> Gap:
     """Return the gap in which the first field of a stale read has changed."""
-    flow, (read, _, write), act = stale.origin.flow, stale.fields[0], stale.acts[0].statement
-    ran = sorted(flow.earlier, key=lambda each: each.position)
+    before, after = _around_change(stale)
+    relock = _find_relock(stale, after)
+    step = _step_in_function_of_check(stale, relock)
+    # A check that was made before the gap belongs above all work under the new lock. A value only has to be read anew.
+    is_check = stale.fields[0].read.is_check
+    work = [
+        each for each in after if relock and is_check and _follows(stale.origin.flow.program, each, relock)
+    ]
+    unchecked = min([step, *work], key=lambda each: each.site.line)
+    return Gap(_opening(stale, before, after), relock, unchecked, step)
+
+
+def _around_change(stale: StaleRead) -> tuple[list[Statement], list[Statement]]:
+    """Return what the thread ran from its read to the other thread's write, and from that write to its step."""
+    (read, _, write), act = stale.fields[0], stale.acts[0].statement
+    ran = sorted(stale.origin.flow.earlier, key=lambda each: each.position)
     before = [read.use.statement, *(each for each in ran if read.position < each.position < write.position)]
-    after = [each for each in ran if write.position < each.position < act.position]
+    return before, [each for each in ran if write.position < each.position < act.position]
+
+
+def _opening(stale: StaleRead, before: list[Statement], after: list[Statement]) -> Opening:
+    """Return what let the other thread in. If no lock was given up, it is the statement in which this one waited."""
     # The statement in which a thread is held up ends only after the change, be it an Unlock or a sleep.
-    held_up = after[0] if after else act
-    opening = (
+    held_up = after[0] if after else stale.acts[0].statement
+    return (
         _find_unlock(stale, before, held_up)
         or _find_end_of_section(stale, before)
         or _find_new_thread(stale)
         or Opening("let other threads run at", held_up.site, before[-1].at_ns, has_released=False)
     )
-    functions = {each.site.function for each in stale.acts}
-    relocks = [
-        each for each in after if each.site.function in functions and _takes_lock(flow.program, each.site)
-    ]
-    relock = relocks[-1] if relocks else None
-    readers = (each.site.function for each in flow.callers(read.use, CALLERS))
-    function = relock.site.function if relock else next(filter(functions.__contains__, readers), "")
-    own = (each.statement for each in stale.acts if each.statement.thread == act.thread)
-    step = next((each for each in own if each.site.function == function), act)
-    locked = [each for each in after if relock and read.is_check and _follows(flow.program, each, relock)]
-    return Gap(opening, relock, min([step, *locked], key=lambda each: each.site.line), step)
+
+
+def _find_relock(stale: StaleRead, after: list[Statement]) -> Statement | None:
+    """Return the last Lock on the way to the step. One in a function that has returned since does not cover it."""
+    under_way = {each.site.function for each in stale.acts}
+    locks = [each for each in after if each.site.function in under_way and _takes_lock(each.site)]
+    return locks[-1] if locks else None
+
+
+def _step_in_function_of_check(stale: StaleRead, relock: Statement | None) -> Statement:
+    """Return the step, or the call that leads to it from the function in which a new check belongs.
+
+    That function has taken the lock again. If none has, it is the innermost one that both the read and the step are in.
+    """
+    act, under_way = stale.acts[0].statement, {each.site.function for each in stale.acts}
+    readers = (each.site.function for each in stale.origin.flow.callers(stale.fields[0].read.use, CALLERS))
+    function = relock.site.function if relock else next((each for each in readers if each in under_way), "")
+    of_own_thread = (each.statement for each in stale.acts if each.statement.thread == act.thread)
+    return next((each for each in of_own_thread if each.site.function == function), act)
 
 
 def _follows(program: Program, statement: Statement, lock: Statement) -> bool:
     """Whether a statement does some work below a Lock, in the same function."""
     site = statement.site
     is_below = site.function == lock.site.function and site.line > lock.site.line
-    is_work = not (program.only_prints(site) or _is_deferred(program, site))
+    is_work = not (program.only_prints(site) or _is_deferred(site))
     return is_below and is_work and statement.position > lock.position
 
 
-def _takes_lock(program: Program, site: Site) -> bool:
-    return mentions(_TAKES, site.calls) or bool(_WITH_LOCK.match(program.text(site)))
+def _takes_lock(site: Site) -> bool:
+    return mentions(_TAKES, site.calls) or is_lock_block(site)
 
 
-def _is_deferred(program: Program, site: Site) -> bool:
-    return program.text(site).lstrip().startswith("defer ")
+def _is_deferred(site: Site) -> bool:
+    return site.syntax.form is Form.DEFER
 
 
 def _find_unlock(stale: StaleRead, before: list[Statement], held_up: Statement) -> Opening | None:
@@ -92,11 +116,7 @@ def _find_unlock(stale: StaleRead, before: list[Statement], held_up: Statement) 
     wrappers = flow.callers(flow.use(held_up, 0), 1)[1:] if held_up.site.function not in functions else []
     for statement in (*before, held_up, *(each.statement for each in wrappers)):
         site = statement.site
-        if (
-            site.function in functions
-            and mentions(_RELEASES, site.calls)
-            and not _is_deferred(flow.program, site)
-        ):
+        if site.function in functions and mentions(_RELEASES, site.calls) and not _is_deferred(site):
             return Opening("released the lock at", site, min(statement.at_ns, before[-1].at_ns))
     return None
 
@@ -117,18 +137,11 @@ def _section_around(program: Program, site: Site) -> list[Site]:
     sites = [program.sites[number] for number in program.functions[site.function]]
     for head in reversed([each for each in sites if each.file == site.file and each.line < site.line]):
         later = [each for each in sites if each.file == site.file and each.line > head.line]
-        if _is_deferred(program, head) and mentions(_RELEASES, head.calls):
+        if _is_deferred(head) and mentions(_RELEASES, head.calls):
             return later
-        if _WITH_LOCK.match(program.text(head)):
-            outside = (each.line for each in later if _indent(program, each) <= _indent(program, head))
-            if site.line < (end := min(outside, default=max(each.line for each in later) + 1)):
-                return [each for each in later if each.line < end]
+        if is_lock_block(head) and site.line <= head.syntax.end:
+            return [each for each in later if each.line <= head.syntax.end]
     return []
-
-
-def _indent(program: Program, site: Site) -> int:
-    text = program.text(site)
-    return len(text) - len(text.lstrip())
 
 
 def _find_new_thread(stale: StaleRead) -> Opening | None:

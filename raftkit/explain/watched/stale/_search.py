@@ -12,7 +12,6 @@ from raftkit.explain.watched.life import Write
 from raftkit.explain.watched.lines import Origin
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
 from raftkit.explain.watched.log import Entries
-from raftkit.explain.watched.program import fields_in
 from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import paper_rules as paper
@@ -73,34 +72,47 @@ class StaleRead:
 
 def find_stale_read(history: History, origin: Origin, finding: Finding | None) -> StaleRead | None:
     """Return the outdated read behind the step of a finding; or, without a finding, behind the failure's own step."""
-    place, is_crash = origin.step.place, origin.step.flaw is Flaw.CRASH
-    if finding and finding.delay_ns is not None:
-        return None  # a standstill takes many such steps, and a gap is hit only now and then
-    if not (finding or is_crash or isinstance(place, Write)):
-        return None  # a wait, or one request of a flood, is not wrong by itself
+    if not _may_come_from_a_gap(origin, finding):
+        return None
     acts = origin.flow.callers(origin.act, CALLERS)
     reads = [*_reads(origin.flow, acts)]
-    if finding and (got := place.message_at_hand()):
+    if finding and (got := origin.step.place.message_at_hand()):
         # All that was read before an RPC is old when the reply comes. The rules know which test a reply must pass.
         reads = [read for read in reads if read.position > got.position]
     changes = _changes_by_others(history, origin, acts, finding)
-    outdated = {path: found for path in changes if (found := _find_outdated(path, changes[path], reads))}
+    fields = _outdated_that_matter(history, origin, finding, changes, reads)
+    of_one_statement = [each for each in fields if each.read.shown.site == fields[0].read.shown.site]
+    return StaleRead(origin, acts, of_one_statement) if fields else None
 
-    # Many fields change whenever a lock is free. A read counts if the broken rule is about its field; or if another
-    # thread has also changed what the step overwrites, or crashes on.
+
+def _may_come_from_a_gap(origin: Origin, finding: Finding | None) -> bool:
+    """Whether a step is wrong by itself, so that a single unlucky gap can explain it."""
+    if finding:
+        return (
+            finding.delay_ns is None
+        )  # a standstill takes many such steps, and a gap is hit only now and then
+    # A wait, or one request of a flood, is not wrong by itself.
+    return origin.step.flaw is Flaw.CRASH or isinstance(origin.step.place, Write)
+
+
+def _outdated_that_matter(
+    history: History,
+    origin: Origin,
+    finding: Finding | None,
+    changes: dict[str, list[FieldWrite]],
+    reads: list[FieldRead],
+) -> list[OutdatedRead]:
+    """Return the outdated reads that bear on a step, those of the broken rule first.
+
+    Many fields change whenever a lock is free. A read counts if the broken rule is about its field; or if another
+    thread has since changed what the step overwrites, or crashes on.
+    """
     touched = _touched_paths(history, origin)
     disturbed_at = max((changes[path][-1].position for path in touched if changes.get(path)), default=0)
-    ruled = [] if is_crash else _ruled_paths(history, finding)
-    fields = [
-        outdated[path]
-        for path in dict.fromkeys([*ruled, *touched, *history.layout.paths.values()])
-        if path in outdated and (path in ruled or outdated[path].read.position < disturbed_at)
-    ]
-    if not fields:
-        return None
-    return StaleRead(
-        origin, acts, [each for each in fields if each.read.shown.site == fields[0].read.shown.site]
-    )
+    ruled = [] if origin.step.flaw is Flaw.CRASH else _ruled_paths(history, finding)
+    paths = dict.fromkeys([*ruled, *touched, *history.layout.paths.values()])
+    outdated = filter(None, (_find_outdated(path, changes.get(path, []), reads) for path in paths))
+    return [each for each in outdated if each.path in ruled or each.read.position < disturbed_at]
 
 
 def _ruled_paths(history: History, finding: Finding | None) -> list[str]:
@@ -165,7 +177,8 @@ def _reads(flow: Flow, acts: list[ValueUse]) -> Iterator[FieldRead]:
     tests = [test for act in acts for test in (*flow.conditions(act), *flow.guards(act))]
     for root in (*tests, acts[0]):
         for use in _with_sources(flow, root):
-            for name in fields_in(use.text, use.reads):
+            fields = flow.program.fields_in(use.site, use.syntax)
+            for name in (each.field for each in fields if each.field in use.reads):
                 yield FieldRead(name, use, _asking(flow, use), root is not acts[0])
 
 

@@ -4,7 +4,11 @@ import ast
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, fields
 
+from msgspec import structs
+
 from raftkit.contract import ApplyMsg
+from raftkit.course.python_tree import PythonScope, tree_of
+from raftkit.course.syntax_tree import VARIABLE_MARK, Form
 from raftkit.explain.watched.records import NO_SITE, Assignment, Site, SiteKind
 
 MUTATING_METHODS = frozenset({
@@ -36,6 +40,7 @@ class SourceStatement:
     node: ast.stmt | ast.match_case
     head: list[ast.AST]
     function: str
+    scope: PythonScope
     parent: int
     branch: bool
 
@@ -60,35 +65,46 @@ def find_statements(tree: ast.Module, first_site: int) -> list[SourceStatement]:
     """Return the statements of all functions in the order of the source, which is that of their numbers."""
     found: list[SourceStatement] = []
 
-    def add(node: ast.stmt | ast.match_case, head: list[ast.AST], function: str, *place: object) -> int:
-        found.append(SourceStatement(node, head, function, *place))  # type: ignore[arg-type]
-        return first_site + len(found) - 1
+    def outside(block: ast.AST, function: str, scope: PythonScope) -> None:
+        """Look for the functions of a module or a class, whose own statements are no sites."""
+        for node in ast.iter_child_nodes(block):
+            if isinstance(node, Function):
+                inner = scope.inside(node, is_method=isinstance(block, ast.ClassDef))
+                inside(node.body, function or node.name, inner, NO_SITE, True)
+            else:
+                outside(node, function, scope)
 
-    def visit(body: Iterable[ast.AST], function: str, parent: int, branch: bool, is_inside: bool) -> None:
+    def inside(body: Iterable[ast.AST], function: str, scope: PythonScope, parent: int, branch: bool) -> None:
+        def add(node: ast.stmt | ast.match_case, head: list[ast.AST], parent: int, branch: bool) -> int:
+            found.append(SourceStatement(node, head, function, scope, parent, branch))
+            return first_site + len(found) - 1
+
         for node in body:
             if isinstance(node, Function):
-                visit(node.body, function or node.name, NO_SITE, True, True)
-            elif not is_inside or isinstance(node, ast.ClassDef):
-                visit(ast.iter_child_nodes(node), function, NO_SITE, True, False)
+                inside(node.body, function, scope.inside(node, is_method=False), NO_SITE, True)
+            elif isinstance(node, ast.ClassDef):
+                outside(node, function, scope)
             elif isinstance(node, ast.Try | ast.TryStar):
                 handlers = [each for handler in node.handlers for each in handler.body]
-                visit([*node.body, *handlers, *node.orelse, *node.finalbody], function, parent, branch, True)
+                inside(
+                    [*node.body, *handlers, *node.orelse, *node.finalbody], function, scope, parent, branch
+                )
             elif isinstance(node, ast.Match):
-                add(node, [node.subject], function, parent, branch)
+                add(node, [node.subject], parent, branch)
                 place = parent, branch
                 for case in node.cases:  # like a chain of elif
-                    site = add(case, _head(case), function, *place)
-                    visit(case.body, function, site, True, True)
+                    site = add(case, _head(case), *place)
+                    inside(case.body, function, scope, site, True)
                     place = site, False
             elif isinstance(node, ast.stmt) and not isinstance(node, _NO_SITES) and not is_text(node):
-                site = add(node, _head(node), function, parent, branch)
+                site = add(node, _head(node), parent, branch)
                 if isinstance(node, _CONDITIONS):
-                    visit(node.body, function, site, True, True)
-                    visit(getattr(node, "orelse", ()), function, site, False, True)
+                    inside(node.body, function, scope, site, True)
+                    inside(getattr(node, "orelse", ()), function, scope, site, False)
                 else:
-                    visit(getattr(node, "body", ()), function, parent, branch, True)
+                    inside(getattr(node, "body", ()), function, scope, parent, branch)
 
-    visit(tree.body, "", NO_SITE, True, False)
+    outside(tree, "", PythonScope())
     return found
 
 
@@ -149,11 +165,13 @@ class Definitions:
 
     def describe(self, statement: SourceStatement, file: str) -> Site:
         """Return the site of a statement."""
-        parts = statement.parts()
+        parts, scope = statement.parts(), statement.scope
         called = [part.func for part in parts if isinstance(part, ast.Call)]
-        reads = _names(part for part in parts if part not in called)
+        reads = _names((part for part in parts if part not in called), scope)
         if isinstance(statement.node, ast.AugAssign):
-            reads = _unique([last_name(statement.node.target), *reads])
+            reads = _unique([_key(statement.node.target, scope), *reads])
+        assigns = (each for part in (statement.node, *parts) for each in self._assignments(part, scope))
+        mentioned = (name for name in reads if name in self._functions)
         return Site(
             file,
             statement.start[0],
@@ -162,9 +180,10 @@ class Definitions:
             _KINDS.get(type(statement.node), SiteKind.PLAIN),
             statement.parent,
             statement.branch,
-            tuple(each for part in (statement.node, *parts) for each in self._assignments(part) if each.name),
+            tuple(each for each in assigns if each.name),
             reads,
-            _unique([*map(last_name, called), *(name for name in reads if name in self._functions)]),
+            _unique([*(_key(each, scope) for each in called), *mentioned]),
+            tree_of(statement.node, scope),
         )
 
     def _fields_of(self, node: ast.ClassDef) -> list[str]:
@@ -179,11 +198,11 @@ class Definitions:
         ]
         return list(_unique([*inherited, *declared]))
 
-    def _assignments(self, node: ast.AST) -> Iterator[Assignment]:
+    def _assignments(self, node: ast.AST, scope: PythonScope) -> Iterator[Assignment]:
         match node:
             case ast.Assign(targets, value):
                 for target in targets:
-                    yield from _stores(target, [value])
+                    yield from _stores(target, [value], scope)
             case (
                 ast.AnnAssign(target=target, value=ast.expr() as value)
                 | ast.NamedExpr(target, value)
@@ -191,58 +210,70 @@ class Definitions:
                 | ast.AsyncFor(target, value)
                 | ast.withitem(value, ast.expr() as target)
             ):
-                yield from _stores(target, [value])
+                yield from _stores(target, [value], scope)
             case ast.AugAssign(target, _, value):
-                yield from _stores(target, [ast.Name(last_name(target), ast.Load()), value])
+                for each in _stores(target, [value], scope):
+                    yield structs.replace(each, reads=_unique([each.name, *each.reads]))
             case ast.Delete(targets):
                 for target in targets:
-                    yield from _stores(target, [target.slice] if isinstance(target, ast.Subscript) else [])
+                    yield from _stores(
+                        target, [target.slice] if isinstance(target, ast.Subscript) else [], scope
+                    )
             case ast.Dict(keys, values):
                 for key, value in zip(keys, values, strict=True):
                     if isinstance(key, ast.Constant) and isinstance(key.value, str):
-                        yield _field(key.value, value)
+                        yield _field(key.value, value, scope)
             case ast.Call(function, arguments, keywords):
                 if (mutated := mutated_by(node)) is not None:
-                    yield from _stores(mutated, arguments)
+                    yield from _stores(mutated, arguments, scope)
                 for name, value in zip(self._fields.get(last_name(function), ()), arguments, strict=False):
                     if isinstance(value, ast.Starred):
                         break
-                    yield _field(name, value)
-                yield from (_field(keyword.arg, keyword.value) for keyword in keywords if keyword.arg)
+                    yield _field(name, value, scope)
+                yield from (_field(keyword.arg, keyword.value, scope) for keyword in keywords if keyword.arg)
 
 
-def _stores(target: ast.expr, values: Sequence[ast.expr]) -> Iterator[Assignment]:
+def _stores(target: ast.expr, values: Sequence[ast.expr], scope: PythonScope) -> Iterator[Assignment]:
     if not isinstance(target, ast.Tuple | ast.List):
-        name, variable = last_name(target), target
-        while isinstance(variable, ast.Subscript | ast.Starred):
-            variable = variable.value
-        is_local = isinstance(variable, ast.Name) and variable.id == name
-        reads = _names(part for value in values for part in ast.walk(value))
-        yield Assignment(name, target.lineno, reads, is_local)
+        name = _key(target, scope)
+        reads = _names((part for value in values for part in ast.walk(value)), scope)
+        yield Assignment(name, target.lineno, reads, name.startswith(VARIABLE_MARK))
         return
     match values:
         case [ast.Tuple(elements) | ast.List(elements)] if len(elements) == len(target.elts):
             for each, value in zip(target.elts, elements, strict=True):
-                yield from _stores(each, [value])
+                yield from _stores(each, [value], scope)
         case _:
             for each in target.elts:
-                yield from _stores(each, values)
+                yield from _stores(each, values, scope)
 
 
-def _field(name: str, value: ast.expr) -> Assignment:
-    return Assignment(name, value.lineno, _names(ast.walk(value)), False)
+def _field(name: str, value: ast.expr, scope: PythonScope) -> Assignment:
+    return Assignment(name, value.lineno, _names(ast.walk(value), scope), False)
 
 
-def _names(parts: Iterable[ast.AST]) -> tuple[str, ...]:
+def _key(node: ast.AST, scope: PythonScope) -> str:
+    """Return the last name of an expression as a site has it: with a mark for a variable, and none for the receiver."""
+    match node:
+        case ast.Name(name) if scope.form_of(name) is not Form.NAME:
+            return "" if name == scope.receiver else VARIABLE_MARK + name
+        case ast.Subscript(slice=ast.Constant(value=str(name))):
+            return name
+        case ast.Subscript(value=inner) | ast.Starred(value=inner):
+            return _key(inner, scope)
+    return last_name(node)
+
+
+def _names(parts: Iterable[ast.AST], scope: PythonScope) -> tuple[str, ...]:
     """Return the names that these nodes load, and the keys that they look up."""
     names = []
     for part in parts:
         match part:
             case ast.Name(ctx=ast.Load()) | ast.Attribute(ctx=ast.Load()) | ast.Subscript(ctx=ast.Load()):
-                names.append(last_name(part))
+                names.append(_key(part, scope))
             case ast.Call(ast.Attribute(attr="get"), [ast.Constant(str(key)), *_]):
                 names.append(key)
-    return _unique(name for name in names if name != "self")
+    return _unique(names)
 
 
 def _strings(node: ast.expr) -> list[str]:

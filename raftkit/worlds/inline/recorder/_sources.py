@@ -11,6 +11,7 @@ from types import CodeType, FrameType
 import msgspec
 
 from raftkit.contract import Location
+from raftkit.course.python_tree import outline_of
 from raftkit.explain.watched.records import NO_SITE
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source
@@ -25,7 +26,7 @@ _NO_FUNCTIONS = frozenset({"<module>", "<listcomp>", "<setcomp>", "<dictcomp>", 
 
 class _File:
     def __init__(self, source: bytes, tree: ast.Module, first_site: int) -> None:
-        self.source = source
+        self.source, self.tree = source, tree
         self.first_site = first_site
         self.statements: list[SourceStatement] = find_statements(tree, first_site)
         self.starts = [statement.start for statement in self.statements]
@@ -76,9 +77,8 @@ class SourceCompiler:
         for filename in self.unsent:
             file, name = self._files[filename], os.path.relpath(filename, self._folder)
             sites = [self._definitions.describe(statement, name) for statement in file.statements]
-            outputs.append(
-                SourceLoaded(name, decode_source(file.source), file.first_site, msgspec.msgpack.encode(sites))
-            )
+            packed = map(msgspec.msgpack.encode, (sites, outline_of(file.tree)))
+            outputs.append(SourceLoaded(name, decode_source(file.source), file.first_site, *packed))
         self.unsent.clear()
         return outputs
 

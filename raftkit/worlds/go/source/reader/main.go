@@ -27,6 +27,7 @@ type file struct {
 	text       string
 	characters []int32 // before each byte
 	shift      int     // from a position in the part that is being read to an offset
+	positions  *token.FileSet
 	lists      map[string]row
 	passedTo   map[offset]string // by the place of a first argument, the function that is called
 }
@@ -54,10 +55,12 @@ func answer(name, text, tags string) (p packer) {
 			f.characters[i+1]++
 		}
 	}
+	var trees packer
 	syntax, err := f.parse("", 0, len(text))
 	if err == nil {
 		f.declarations(syntax)
 		f.bodies(syntax)
+		trees = outlineOf(syntax, f.line, func(*ast.Ident) bool { return false }).packed()
 	}
 	if starts := f.scan(); err != nil { // after a missing brace, the parser would pass over all later functions
 		head, _ := f.parse("", 0, starts[0])
@@ -67,7 +70,9 @@ func answer(name, text, tags string) (p packer) {
 			f.declarations(part)
 		}
 	}
-	p.table(len(f.lists) + 2)
+	p.table(len(f.lists) + 3)
+	p.text("packed_outline")
+	p.bytes(trees)
 	p.fields([]field{{"is_built", f.isBuilt(name, tags)}, {"is_built_in_virtual_time", f.isBuilt(name, tags+",faketime")}})
 	for key, list := range f.lists {
 		p.text(key)
@@ -77,10 +82,11 @@ func answer(name, text, tags string) (p packer) {
 }
 
 func (f *file) parse(prefix string, from, to int) (*ast.File, error) {
-	f.shift = from - len(prefix) - 1
-	mode := parser.ParseComments | parser.SkipObjectResolution
-	return parser.ParseFile(token.NewFileSet(), "", prefix+f.text[from:to], mode)
+	f.shift, f.positions = from-len(prefix)-1, token.NewFileSet()
+	return parser.ParseFile(f.positions, "", prefix+f.text[from:to], parser.ParseComments)
 }
+
+func (f *file) line(at token.Pos) int { return f.positions.PositionFor(at, false).Line }
 
 func (f *file) isBuilt(name, tags string) bool {
 	context := build.Default

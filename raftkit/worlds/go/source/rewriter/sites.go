@@ -36,6 +36,7 @@ type site struct {
 	number, line, lastLine, kind int
 	assigns                      []assignment
 	reads, calls                 []string
+	syntax                       *tree
 	mayWrite                     bool   // the recorder looks at the server's fields after it
 	lock                         string // the source text of the lock that it takes
 }
@@ -50,6 +51,7 @@ type assignment struct {
 // site adds the site from one position to another, which consists of the given nodes. A node may be nil.
 func (r *rewriter) site(at place, kind int, from token.Pos, to token.Pos, nodes ...ast.Node) *site {
 	s := &site{place: at, number: len(r.sites), line: r.line(from), lastLine: r.line(to), kind: kind}
+	s.syntax = r.file.outline.statements[from]
 	r.sites = append(r.sites, s)
 	for _, node := range nodes {
 		if node != nil {
@@ -101,10 +103,21 @@ func (r *rewriter) assign(s *site, target ast.Expr, values ...ast.Expr) {
 	_, isVariable := target.(*ast.Ident)
 	s.mayWrite = s.mayWrite || !isVariable
 	if name != nil {
-		variable, ok := r.info.ObjectOf(name).(*types.Var)
-		isLocal := ok && !variable.IsField() && variable.Parent() != variable.Pkg().Scope()
-		s.assigns = append(s.assigns, assignment{name.Name, r.line(target.Pos()), r.allNames(values...), isLocal})
+		s.assigns = append(s.assigns, assignment{r.key(name), r.line(target.Pos()), r.allNames(values...), r.isLocal(name)})
 	}
+}
+
+func (r *rewriter) isLocal(name *ast.Ident) bool {
+	variable, ok := r.info.ObjectOf(name).(*types.Var)
+	return ok && !variable.IsField() && variable.Parent() != variable.Pkg().Scope()
+}
+
+// key returns a name as the lists of a site have it: $term for a variable, so that it is never the field term.
+func (r *rewriter) key(name *ast.Ident) string {
+	if r.isLocal(name) {
+		return "$" + name.Name
+	}
+	return name.Name
 }
 
 // describeLiteral adds the fields of a struct that is built.
@@ -201,7 +214,7 @@ func (r *rewriter) names(node ast.Node, found func(name string, isFunction bool)
 			_, isType := object.(*types.TypeName)
 			_, isDeclared := r.info.Defs[node]
 			if !skipped[node] && !isType && !isDeclared && (isFunction || isVariable || object == nil || called[node]) {
-				found(node.Name, isFunction || called[node])
+				found(r.key(node), isFunction || called[node])
 			}
 		}
 	})
@@ -282,7 +295,7 @@ func add(names []string, name string) []string {
 }
 
 func (s *site) pack(p *packer, file string) {
-	p.array(10)
+	p.array(11)
 	p.text(file)
 	p.integer(int64(s.line))
 	p.integer(int64(s.lastLine))
@@ -300,6 +313,7 @@ func (s *site) pack(p *packer, file string) {
 	}
 	p.texts(s.reads)
 	p.texts(s.calls)
+	s.syntax.pack(p)
 }
 
 func (p *packer) texts(texts []string) {
