@@ -2,11 +2,12 @@
 
 from typing import Any
 
-from raftkit.linearizability import without_padding
+from raftkit.linearizability import excerpt, first_difference, without_padding
 from raftkit.support.text import sanitize_line, shorten
 
 _LONGEST_VALUE = 120
 """Characters: a request with a few entries fits, and a snapshot's bytes do not fill the screen."""
+_AROUND_DIFFERENCE = _LONGEST_VALUE - len("……")
 _LONGEST_READ = 4000
 """Characters that are cleaned before the cut. A hostile value may have megabytes."""
 
@@ -22,6 +23,9 @@ def difference(one: Any, other: Any, name: str = "") -> str:
     for part_name, part, counterpart in _corresponding_parts(one, other, name):
         if part != counterpart:
             return difference(part, counterpart, part_name)
+    if type(one) is str and type(other) is str:
+        place = first_difference(one, other)
+        one, other = excerpt(one, _AROUND_DIFFERENCE, place), excerpt(other, _AROUND_DIFFERENCE, place)
     values = f"{format_value(one)}, then {format_value(other)}"
     return f"{name} is {values}" if name else values
 

@@ -7,9 +7,11 @@ alone is the evidence.
 from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass
+from math import inf
 from typing import Any
 
-from raftkit.linearizability._history import Operation, Outcome
+from raftkit.linearizability._excerpts import first_difference, place_of_write
+from raftkit.linearizability._history import Kind, Operation, Outcome
 from raftkit.linearizability._models import Model
 from raftkit.linearizability._refutation import FreedHistory, decide, known_until, uncertain
 from raftkit.linearizability._search import LONG_STATE, Found, Refuted, search
@@ -29,6 +31,7 @@ class Counterexample:
         blocked: The one among them that is impossible; when it had not returned yet, an order existed.
         order: Those that have a place in that order.
         others: How many further operations there are on the key; no choice of their moments helps.
+        wrong_at: Where the value that ``blocked`` has read contradicts the other operations; None if that is not known.
     """
 
     key: str
@@ -36,6 +39,7 @@ class Counterexample:
     blocked: Operation
     order: tuple[Operation, ...]
     others: int
+    wrong_at: int | None = None
 
 
 def explain(operations: Sequence[Operation], by: Operation, model: Model[Any], budget: int) -> Counterexample:
@@ -53,7 +57,22 @@ def explain(operations: Sequence[Operation], by: Operation, model: Model[Any], b
         blocked=blocked,
         order=tuple(operation for operation in order if id(operation) in placed),
         others=len(operations) - len(kept),
+        wrong_at=_wrong_place(blocked, kept, known),
     )
+
+
+def _wrong_place(read: Operation, kept: Sequence[Operation], known: Sequence[Operation]) -> int | None:
+    """Give where a value has an Append twice, lacks one of the evidence, or departs from another read."""
+    if not isinstance(value := read.result, str):
+        return None
+    appends = [each for each in known if each.action.kind is Kind.APPEND and each.action.value]
+    doubled = [each for each in appends if value.count(each.action.value) > 1]
+    lost = [each for each in appends if each in kept and each.action.value not in value]
+    for write in (*doubled, *lost):
+        earlier = (each.action.value for each in appends if (each.returned_ns or inf) < write.called_ns)
+        return place_of_write(value, write.action.value, earlier)
+    others = (each.result for each in kept if isinstance(each.result, str))
+    return next((first_difference(value, each) for each in others if not value.startswith(each)), None)
 
 
 def _first_blocked(

@@ -6,11 +6,11 @@
 Distances are those of reading, not of time: moments keep their order, and labels find room.
 """
 
-import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from itertools import pairwise
 
 from raftkit.linearizability._counterexample import Counterexample
+from raftkit.linearizability._excerpts import excerpt
 from raftkit.linearizability._history import Action, Kind, Operation, Outcome, Result, VersionedResult
 from raftkit.model import seconds
 from raftkit.support.text import pluralize
@@ -24,11 +24,11 @@ LONGEST_VALUE = 40
 def headline(found: Counterexample, caller: str = "client") -> str:
     """Say in one sentence what cannot be: ``client 2 read x = 1, 2.100s to 2.200s, after ...``."""
     blocked = found.blocked
-    text = f"{caller} {blocked.client} {describe_operation(blocked)}, {_when(blocked)}"
+    text = f"{caller} {blocked.client} {describe_operation(blocked, found.wrong_at)}, {_when(blocked)}"
     before = [o for o in found.operations if o.outcome is Outcome.OK and _is_before(o, blocked)]
     if before:
         last = max(before, key=lambda o: o.returned_ns or 0)
-        what, at = describe_operation(last), seconds(last.returned_ns or 0)
+        what, at = describe_operation(last, found.wrong_at), seconds(last.returned_ns or 0)
         is_refused = isinstance(last.result, VersionedResult) and last.result.error != "OK"
         return f"{text}, after {caller} {last.client} {what}{'' if is_refused else ', acknowledged'} at {at}"
     return f"{text}: no order of the operations on {found.key} explains this"
@@ -49,7 +49,8 @@ def describe_counterexample(
             if place
             else ""
         )
-        line = f"{caller} {operation.client} {describe_operation(operation)}, {_when(operation, show_time)}"
+        what = describe_operation(operation, found.wrong_at)
+        line = f"{caller} {operation.client} {what}, {_when(operation, show_time)}"
         lines.append(f"{line}: {note}" if note else line)
     if found.others:
         more = pluralize(found.others, "more operation")
@@ -57,8 +58,8 @@ def describe_counterexample(
     return lines
 
 
-def describe_operation(operation: Operation) -> str:
-    """Say what an operation did, or tried to do: ``read x = 1``."""
+def describe_operation(operation: Operation, place: int | None = None) -> str:
+    """Say what an operation did, or tried to do: ``read x = 1``. Of a long value, show this place."""
     action = operation.action
     if isinstance(operation.result, VersionedResult) and (action.expected or operation.result.error != "OK"):
         return f"called {describe_action(action)} and got {shown(operation.result.error)}"
@@ -66,7 +67,7 @@ def describe_operation(operation: Operation) -> str:
         return f"asked for {describe_action(action)}"
     match action.kind:
         case Kind.GET:
-            return f"read {action.key} = {shown(operation.result)}"
+            return f"read {action.key} = {shown(operation.result, place)}"
         case Kind.PUT:
             return f"put {action.key} = {shown(action.value)}"
         case Kind.APPEND:
@@ -91,21 +92,15 @@ def describe_action(action: Action) -> str:
             return f"cas {action.key} {shown(action.expected)}→{shown(action.value)}"
 
 
-def shown(value: Result) -> str:
-    """Show a value: its end, when it is long, since that is where values grow."""
+def shown(value: Result, place: int | None = None) -> str:
+    """Show a value. Of a long one, show a place; or else the end, since that is where values grow."""
     if isinstance(value, VersionedResult):
         is_read = value.error == "OK" and (value.value or value.version)
         return f"{shown(value.value)} (version {value.version})" if is_read else shown(value.error)
     text = "[" + " ".join(value) + "]" if isinstance(value, tuple) else str(value)
     if text in ("", "[]"):
         return "nothing"
-    text = without_padding(text)
-    return text if len(text) <= LONGEST_VALUE else "…" + text[-LONGEST_VALUE:]
-
-
-def without_padding(text: str) -> str:
-    """Shorten the dashes that make a value long, so that its other characters stay in view."""
-    return re.sub(r"(?<=[;\w])-{50,}…?", "-…", text) if "-" * 50 in text else text
+    return excerpt(text, LONGEST_VALUE, place)
 
 
 def _is_before(operation: Operation, other: Operation) -> bool:
@@ -127,7 +122,8 @@ def draw_counterexample(found: Counterexample, caller: str = "client") -> list[s
     """Draw it; no lines when it would be too wide to read."""
     if len({operation.called_ns for operation in found.operations}) > WIDEST:
         return []
-    columns = _columns(found.operations)
+    labels = {operation: _label(operation, found.wrong_at) for operation in found.operations}
+    columns = _columns(labels)
     width = max(columns.values(), default=0) + 1
     if width > WIDEST:
         return []
@@ -141,7 +137,7 @@ def draw_counterexample(found: Counterexample, caller: str = "client") -> list[s
         mine = [operation for operation in found.operations if operation.client == client]
         for row, overlapping in enumerate(_rows(mine)):
             name = f"{caller} {client}" if row == 0 else ""
-            text = _lane(overlapping, columns, width)
+            text = _lane(overlapping, labels, columns, width)
             mark = "  impossible in any order" if any(o is found.blocked for o in overlapping) else ""
             lines.append(f"{name:<{names}} {text.rstrip()}{mark}".rstrip())
     return lines
@@ -151,16 +147,16 @@ _Moment = tuple[int, bool]
 """When, and whether it is a return: at one moment calls come first."""
 
 
-def _columns(operations: Iterable[Operation]) -> dict[_Moment, int]:
+def _columns(labels: dict[Operation, str]) -> dict[_Moment, int]:
     """Give each moment a column, later ones further right, so that every label fits its bar."""
-    calls = {(o.called_ns, False) for o in operations}
-    moments = sorted(calls | {(_end_ns(o), True) for o in operations})
+    calls = {(o.called_ns, False) for o in labels}
+    moments = sorted(calls | {(_end_ns(o), True) for o in labels})
     columns = dict.fromkeys(moments, 0)
     for earlier, moment in pairwise([(-1, False), *moments]):
         needed = [columns[earlier] + _GAP] if earlier in columns else [0]
         if moment[1]:
-            ending = [o for o in operations if _end_ns(o) == moment[0]]
-            needed += [columns[(o.called_ns, False)] + len(_label(o)) + 3 for o in ending]
+            ending = [o for o in labels if _end_ns(o) == moment[0]]
+            needed += [columns[(o.called_ns, False)] + len(labels[o]) + 3 for o in ending]
         columns[moment] = max(needed)
     return columns
 
@@ -183,20 +179,22 @@ def _rows(operations: list[Operation]) -> list[list[Operation]]:
     return rows
 
 
-def _lane(operations: list[Operation], columns: dict[_Moment, int], width: int) -> str:
+def _lane(
+    operations: list[Operation], labels: dict[Operation, str], columns: dict[_Moment, int], width: int
+) -> str:
     cells = [" "] * width
     for operation in operations:
         first, last = columns[(operation.called_ns, False)], columns[(_end_ns(operation), True)]
         end = "┤" if operation.outcome is Outcome.OK else "┄"
-        cells[first : last + 1] = "├" + f"─{_label(operation)}".ljust(last - first - 1, "─") + end
+        cells[first : last + 1] = "├" + f"─{labels[operation]}".ljust(last - first - 1, "─") + end
     return "".join(cells)
 
 
-def _label(operation: Operation) -> str:
+def _label(operation: Operation, place: int | None) -> str:
     text = describe_action(operation.action)
     if operation.outcome is not Outcome.OK:
         return f"{text} ?"
-    return f"{text} → {shown(operation.result)}" if _answers(operation) else text
+    return f"{text} → {shown(operation.result, place)}" if _answers(operation) else text
 
 
 def _answers(operation: Operation) -> bool:

@@ -5,6 +5,8 @@ from enum import StrEnum
 
 SLOW_CALLS = "slow_calls"
 """The cause of a test of a service that took too long, although no call is stuck."""
+SAVED_SIZES = "saved_sizes"
+"""The cause of a test of a service whose snapshots are too large. It only gives their sizes."""
 NEVER_SYNCS = "file_never_synced"
 """One defect, although each line that writes can lose something."""
 

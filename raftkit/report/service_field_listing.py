@@ -19,7 +19,8 @@ from raftkit.report.field_listing import (
 )
 from raftkit.support.text import pluralize
 
-_RECEIVER = re.compile(r"^(?:kv|sc|sm|rsm|self)\.")
+_RECEIVER = re.compile(r"^\w+\.")
+"""People copy ``kv.values`` from their source, whatever its receiver is called."""
 
 
 @dataclass(slots=True)

@@ -4,7 +4,7 @@ The row ``values`` says where two long values in the tester's message first diff
 that only the start of a long hang was traced, so the other rows tell of that part.
 """
 
-from raftkit.model import SLOW_CALLS, Basis, Failure, Layer
+from raftkit.model import SAVED_SIZES, SLOW_CALLS, Basis, Failure, Layer
 
 
 def call_rows(failure: Failure) -> list[tuple[str, str]]:
@@ -15,11 +15,11 @@ def call_rows(failure: Failure) -> list[tuple[str, str]]:
 
 
 def is_symptom(failure: Failure) -> bool:
-    """Whether the explanation only says how far a stuck or slow call has got. That is not called a cause."""
+    """Whether the explanation only gives sizes, or says how far a stuck or slow call has got. That is no cause."""
     told = failure.explanation
     if told is None or told.bare_cause or (failure.blame and failure.blame.layer is Layer.RAFT):
         return False
-    return told.cause == SLOW_CALLS or bool(told.call and not told.call.has_returned)
+    return told.cause in (SLOW_CALLS, SAVED_SIZES) or bool(told.call and not told.call.has_returned)
 
 
 def has_telling_blame(failure: Failure) -> bool:

@@ -90,6 +90,9 @@ def test_a_wrong_service_is_blamed_and_its_call_is_followed(
     if name == "forgets_its_clerks":
         assert failure.fields[0].name.startswith("state.last_numbers[")
         assert failure.fields[0].function == "_restore"
+        assert failure.fields[1].text.startswith("got that write again at index")
+    if name == "restores_an_old_snapshot":
+        assert (failure.fields[0].text[:15], failure.fields[0].function) == ("lost that write", "_restore")
     if name == "reads_without_the_log":
         assert failure.fields[0].name == f'state.values["{failure.explanation.call.key}"]'
     if failure.findings.operations:

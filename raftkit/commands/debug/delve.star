@@ -165,21 +165,28 @@ def command_servers(args):
     if not found:
         print("No Raft server has started yet.")
     elif args:
-        print_field(args.strip().removeprefix("rf."), found)
+        print_field(args.strip(), found)
     else:
         for index, (name, structs) in enumerate(found.items()):
             if index:
                 print()
             print_table(name, {title: cells_of(variable(struct), found) for title, struct in structs.items()})
 
-def print_field(path, found):
-    name = path.replace("[", ".").partition(".")[0]
-    owners = [
+def first_name(path):
+    return path.replace("[", ".").partition(".")[0]
+
+def owners_of(path, found):
+    return [
         (title, struct)
         for structs in found.values()
         for title, struct in structs.items()
-        if name in [field.Name for field in variable(struct).Children]
+        if first_name(path) in [field.Name for field in variable(struct).Children]
     ]
+
+def print_field(path, found):
+    if path.startswith(first_name(path) + ".") and not owners_of(path, found):  # a receiver, as in rf.log
+        path = path.partition(".")[2]
+    name, owners = first_name(path), owners_of(path, found)
     depth = default_load_config().MaxVariableRecurse
     dlv_command("config max-variable-recurse %d" % max(depth, 4))  # down to the commands in a log
     for title, struct in owners:

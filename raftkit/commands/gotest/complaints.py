@@ -50,6 +50,7 @@ _COMPLAINTS = (
     ("(did|does)(n't| not) (return|complete|finish)|no progress", "CallNeverReturned", Proof.NOTHING),
     ("too slow", "TooSlow", Proof.NOTHING),
     ("not trimmed", "ServiceStateTooLarge", Proof.NOTHING),
+    ("snapshot too large|Raft state are too big", "SnapshotTooLarge", Proof.NOTHING),
     ("not linearizable|(missing|duplicate|wrong order for) element", UNKNOWN, Proof.BUG),
     (r"get wrong value|Get\(.*\): expected:|Get\(.*\) returns \(.*\) != |Get value err", UNKNOWN, Proof.BUG),
     (r"(Get|Put|Submit \d+) in minority completed", UNKNOWN, Proof.BUG),
@@ -65,7 +66,7 @@ _COMPLAINTS = (
     ),
 )
 """The words, the kind of failure that raftkit's own check of the same thing reports, and what they prove."""
-_OF_SERVICES = ("CallNeverReturned", "TooSlow", "ServiceStateTooLarge")
+_OF_SERVICES = ("CallNeverReturned", "TooSlow", "ServiceStateTooLarge", "SnapshotTooLarge")
 _PUTS = re.compile(r"Wrong number of puts: server (\d{1,9}) clnts &?\{(\d{1,9}) (\d{1,9})\}")
 OF_SNAPSHOTS = ("SnapshotMismatch", "SnapshotCorrupt")
 OF_APPLIES = ("AppliedOutOfOrder", "StateMachineSafetyViolated")

@@ -3,9 +3,9 @@
 import mmap
 import re
 from dataclasses import dataclass
-from itertools import zip_longest
 from pathlib import Path
 
+from raftkit.linearizability import excerpt, first_difference
 from raftkit.worlds.go import with_virtual_times
 from raftkit.worlds.go.race_report import race_reports, without_addresses, without_reports
 
@@ -37,7 +37,8 @@ _COMPLAINTS = (
 )
 _TWO_VALUES = re.compile(rb"(?:expected|wanted):\n *+(.*+)\n[ ,]*+(?:received:|got)\n *(.*)")
 """How the testers of the services print a wrong value."""
-BEFORE_DIFFERENCE, AFTER_DIFFERENCE = 10, 20
+AROUND_DIFFERENCE = 30
+"""Characters of each value. Then both fit into the first two lines of a report."""
 _HEADING = re.compile(r"^Test(?P<part> \(\w+\))?: (?P<title>.{1,300}?) ?\.\.\.", re.MULTILINE)
 _PART_IN_TITLE = re.compile(r" \(\d[A-Z]\b[^()]*\)")
 _NUMBERS = re.compile(
@@ -68,7 +69,8 @@ class GoTestOutput:
 
     Attributes:
         title: How the lab's tester calls the test; may be empty.
-        complaint: Why it failed, as t.Fatal said it first; may be empty.
+        complaint: Why it failed, as t.Fatal said it first; may be empty. Two long values are cut where they differ.
+        complaint_with_ends: The same with the ends of all values, as traces and groups of failures have it.
         place: File and line of that complaint.
         difference: Where its two values differ, if they are too long to be shown whole.
         lines: The last lines that the test printed itself, before any dump.
@@ -79,6 +81,7 @@ class GoTestOutput:
 
     title: str = ""
     complaint: str = ""
+    complaint_with_ends: str = ""
     place: str = ""
     difference: str = ""
     lines: str = ""
@@ -101,11 +104,12 @@ def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) 
         dump = _decode(data[end : end + DUMP_BYTES])
         race = next(race_reports(data), "") if has_races else ""
         search_gave_up, (complaint, place) = data.find(_GAVE_UP) >= 0, _complaint(data)
-        difference = _difference(data)
+        difference, excerpts = _difference(data)
     numbers = _NUMBERS.search(text)
     return GoTestOutput(
         title=_title(text),
-        complaint=complaint,
+        complaint=_in_one_line(complaint, excerpts),
+        complaint_with_ends=_in_one_line(complaint, {}),
         place=place,
         difference=difference,
         lines=_last_lines(without_reports(text) if has_races else text),
@@ -154,30 +158,33 @@ def _decode(data: bytes, *, without: bytes = b"") -> str:
     return data.translate(None, without).decode("utf-8", "replace")
 
 
-def _complaint(data: mmap.mmap) -> tuple[str, str]:
-    """The first complaint, and its place. A client's complaint does not end the test, so it may be anywhere."""
+def _complaint(data: mmap.mmap) -> tuple[list[str], str]:
+    """The first complaint's lines and place. That of a client does not end the test, so it may be anywhere."""
     for pattern in _COMPLAINTS:
         if found := pattern.search(data):
-            first, *values = (line.strip() for line in _decode(found["text"]).split("\n"))
-            # Values grow by appends, so they differ at their ends.
-            ends = (
-                each if len(each) <= VALUE_CHARACTERS else f"…{each[-VALUE_CHARACTERS:]}" for each in values
-            )
-            return " ".join([first[:LONGEST_LINE], *ends]).strip(), _decode(found["place"])
-    return "", ""
+            return [line.strip() for line in _decode(found["text"]).split("\n")], _decode(found["place"])
+    return [""], ""
 
 
-def _difference(data: mmap.mmap) -> str:
-    """Show two long values where they first differ. A lost Append may be anywhere in them."""
+def _in_one_line(complaint: list[str], excerpts: dict[str, str]) -> str:
+    """Join the lines of a complaint. Of a long value without an excerpt the end is kept, where appends make it grow."""
+    first, *values = complaint
+    ends = (each if len(each) <= VALUE_CHARACTERS else f"…{each[-VALUE_CHARACTERS:]}" for each in values)
+    shown = (excerpts.get(value, end) for value, end in zip(values, ends, strict=True))
+    return " ".join([first[:LONGEST_LINE], *shown]).strip()
+
+
+def _difference(data: mmap.mmap) -> tuple[str, dict[str, str]]:
+    """Say where two long values first differ. Also return for each value its excerpt at that place."""
     starts = [at for word in (b"expected:\n", b"wanted:\n") if (at := data.find(word)) >= 0]
     found = _TWO_VALUES.match(data, min(starts), min(starts) + LAST_BYTES) if starts else None
     values = [_decode(each, without=_FRAMES) for each in found.groups()] if found else []
-    if len(set(values)) < 2 or max(map(len, values)) <= BEFORE_DIFFERENCE + AFTER_DIFFERENCE:
-        return ""
-    at = next(at for at, (one, other) in enumerate(zip_longest(*values)) if one != other)
-    start, end = max(at - BEFORE_DIFFERENCE, 0), at + AFTER_DIFFERENCE
-    expected, received = ("…" * (start > 0) + each[start:end] + "…" * (len(each) > end) for each in values)
-    return f"first differ at character {at + 1:,}: expected {expected!r}, received {received!r}"
+    if len(set(values)) < 2 or max(map(len, values)) <= AROUND_DIFFERENCE:
+        return "", {}
+    at = first_difference(*values)
+    expected, received = (excerpt(each, AROUND_DIFFERENCE, at) for each in values)
+    text = f"first differ at character {at + 1:,}: expected {expected!r}, received {received!r}"
+    return text, {values[0].strip(): expected, values[1].strip(): received}
 
 
 def _title(text: str) -> str:

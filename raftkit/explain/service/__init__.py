@@ -9,11 +9,18 @@ from raftkit.explain.from_trace.threads import misuse
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._calls import deciding_request, describe_call
-from raftkit.explain.service._operations import KEY_CALLS, LONG_NS, ClerkOperation, operations_of, reached
+from raftkit.explain.service._operations import (
+    KEY_CALLS,
+    LONG_NS,
+    ClerkOperation,
+    ClerkRequest,
+    operations_of,
+)
 from raftkit.explain.service._pace import pace
+from raftkit.explain.service._sizes import saved_bytes, snapshots_too_large, state_too_large
 from raftkit.explain.service._threads import threads_of_call
 from raftkit.explain.service._waiting import stuck_call
-from raftkit.explain.service._wrong_answers import wrong_answer
+from raftkit.explain.service._wrong_answers import OF_ONE_WRITE, wrong_answer
 from raftkit.explain.value_text import format_value
 from raftkit.model import ExplanationStep, Layer, machine_name
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -21,7 +28,6 @@ from raftkit.model.paper_rules import SERVICE_DUTIES
 from raftkit.trace import (
     Applied,
     Event,
-    Persisted,
     Raised,
     Restored,
     ServerCreated,
@@ -33,12 +39,15 @@ from raftkit.trace import (
 __all__ = [
     "BEYOND_RAFT",
     "KEY_CALLS",
+    "OF_ONE_WRITE",
     "ClerkOperation",
+    "ClerkRequest",
     "deciding_request",
     "describe_call",
     "follow",
     "operations_of",
     "pace",
+    "saved_bytes",
     "threads_of_call",
     "wrong_answer",
 ]
@@ -179,24 +188,10 @@ def _of_server(context: FailureContext) -> Cause:
         return NO_CAUSE
     server = failure.servers[0]
     if failure.kind == "ServiceStateTooLarge":
-        return _state_too_large(context, server)
+        return state_too_large(history, server)
+    if failure.kind == "SnapshotTooLarge":
+        return snapshots_too_large(history)
     if raised := history.latest(Raised, server):
         text = f"{machine_name(server, history.size)} at {at(raised)}"
         return Cause("exception", (server,), text, misuse(failure, history, raised), raised, is_bare=True)
     return NO_CAUSE
-
-
-def _state_too_large(context: FailureContext, server: int) -> Cause:
-    """Say how far a service with too large a saved state has got the log, and when it last made a snapshot."""
-    history = context.history
-    saved, taken = history.latest(Persisted, server), history.latest(SnapshotTaken, server)
-    last = reached(history, server)
-    if saved is None or last is None:
-        return NO_CAUSE
-    text = f"S{server}'s service has got the log up to index {last}, and "
-    text += (
-        f"last called snapshot() for index {taken.index}, at {at(taken)}"
-        if taken
-        else "has never called snapshot()"
-    )
-    return Cause("state_too_large", (server,), text, proofs=[saved, *filter(None, [taken])])

@@ -26,7 +26,8 @@ def describe_call(operation: ClerkOperation, role: str = "") -> FailedCall:
     server = request.server if request else next((each.server for each in operation.starts), None)
     subject = f"{operation}, {role}," if role else str(operation)
     if operation.returned:
-        words = subject, "returned", result_text(operation.returned.result), f"at {at(operation.returned)}"
+        result = result_text(operation.returned.result, operation.wrong_at)
+        words = subject, "returned", result, f"at {at(operation.returned)}"
         outcome = " ".join(filter(None, words))
     else:
         outcome = f"{subject} has not returned since {at(called)}"
@@ -72,7 +73,7 @@ def _answers_text(operation: ClerkOperation) -> str:
         # A controller's call has many steps. Those that are done say nothing of the one that hangs.
         if request.end and (operation.is_own(request) or not deciding or request.method == deciding.method):
             group = operation.history.group_of(request.server)
-            alike.setdefault((group, request.method, _answer_text(request)), []).append(request)
+            alike.setdefault((group, request.method, _answer_text(operation, request)), []).append(request)
     kinds = sorted(alike.values(), key=lambda each: (deciding not in each, -each[-1].sent.call))
     texts = [_alike_text(operation, each) for each in kinds[:MOST_ANSWERS]]
     if others := sum(map(len, kinds[MOST_ANSWERS:])):
@@ -98,12 +99,12 @@ def _alike_text(operation: ClerkOperation, requests: Sequence[ClerkRequest]) -> 
     method = "" if operation.is_own(first) else f"{first.method} "
     if first.answer is None:
         return f"{pluralize(len(requests), f'{method}request')} to {servers} got no answer"
-    text = f"{servers} answered {f'its {method}with ' if method else ''}{_answer_text(first)}"
+    text = f"{servers} answered {f'its {method}with ' if method else ''}{_answer_text(operation, first)}"
     earliest, *later = sorted((each.answer for each in requests if each.answer), key=lambda each: each.at_ns)
     return f"{text} {len(requests):,} times from {at(earliest)} to {at(later[-1])}" if later else text
 
 
-def _answer_text(request: ClerkRequest) -> str:
+def _answer_text(operation: ClerkOperation, request: ClerkRequest) -> str:
     """Return the error of a reply, which all of the course's services have; or else the fields that are not empty."""
     if request.answer is None:
         return ""
@@ -113,4 +114,4 @@ def _answer_text(request: ClerkRequest) -> str:
         if type(error) is str and error.isidentifier() and not reply.get("WrongLeader"):
             return value_text(error).strip("'")
         reply = {name: value for name, value in reply.items() if value not in ("", None)}
-    return value_text(reply) or "an empty reply"
+    return operation.reply_text(reply) or "an empty reply"

@@ -10,7 +10,7 @@ from math import inf
 from typing import NamedTuple
 
 from raftkit.explain.service._operations import ClerkOperation, result_text, value_text
-from raftkit.linearizability import MAYBE, OK
+from raftkit.linearizability import MAYBE, OK, first_difference
 
 MOST_UNORDERED = 5
 """Writes whose orders are all tried: 5 have 326, counting those that leave some out."""
@@ -183,16 +183,22 @@ def _key_text(certain: ClerkOperation | None, value: str, later: Sequence[ClerkO
 
 def _wrong_answer_text(call: ClerkOperation, result: object, allowed: _Allowed) -> str:
     """Say what a call returned, what is known of its key, and the first few answers that would be right."""
-    answers = list(dict.fromkeys(map(_text, allowed.results)))
+    values = (_value_in(each) for each in allowed.results)
+    call.wrong_at = max(first_difference(_value_in(result), each) for each in values)
+    answers = list(dict.fromkeys(_text(each, call.wrong_at) for each in allowed.results))
     right = " or ".join(answers[:MOST_TOLD]) + (" or the like" if len(answers) > MOST_TOLD else "")
     return (
-        f"{call} returned {_text(result)}. By the other calls' results, {call.called.key} {allowed.key_text}, "
-        f"so this {call.called.kind.title()} must return {right}"
+        f"{call} returned {_text(result, call.wrong_at)}. By the other calls' results, "
+        f"{call.called.key} {allowed.key_text}, so this {call.called.kind.title()} must return {right}"
     )
 
 
-def _text(result: object) -> str:
-    return str(result) if result in (OK, NO_KEY, WRONG_VERSION) else result_text(result)
+def _value_in(result: object) -> str:
+    return str(result[0] if isinstance(result, list) else result)
+
+
+def _text(result: object, place: int) -> str:
+    return str(result) if result in (OK, NO_KEY, WRONG_VERSION) else result_text(result, place)
 
 
 def _begin(call: ClerkOperation) -> int:

@@ -14,7 +14,7 @@ from typing import Any
 from raftkit.explain.cause import at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.value_text import format_value
-from raftkit.linearizability import without_padding
+from raftkit.linearizability import excerpt
 from raftkit.model import SECOND, ExplanationStep
 from raftkit.support.text import listed, pluralize, shorten
 from raftkit.trace import (
@@ -40,6 +40,8 @@ CONTROLLER_CALLS = ("InitConfig", "InitController", "ChangeConfigTo")
 LONG_NS = SECOND
 """What has not changed for so long before the end is stuck. The second run of a hang goes on for twice as long."""
 LONGEST_VALUE = 60
+VALUE_IN_REPLY = 30
+"""Characters of a wrong value in a reply, whose other fields need room, too."""
 MOST_LISTED = 4
 """Indexes in a sentence, and attempts in a story."""
 
@@ -73,6 +75,7 @@ class ClerkOperation:
 
     Attributes:
         lookups: In a sharded service, the requests without the call's key: they ask which group has that key.
+        wrong_at: Where the value that it has read is wrong, once that is known. A long value is shown there.
     """
 
     history: RunHistory
@@ -80,6 +83,7 @@ class ClerkOperation:
     returned: OperationReturned | None = None
     requests: list[ClerkRequest] = field(default_factory=list)
     lookups: list[ClerkRequest] = field(default_factory=list)
+    wrong_at: int | None = None
 
     def __str__(self) -> str:
         return f"{self.clerk}'s {self.call}"
@@ -240,16 +244,19 @@ class ClerkOperation:
         if self._came_too_late(request):
             yield request.delivery, self.arrival_text(request)
         elif request.reply:
-            yield request.reply, self._reply_text(request)
+            yield request.reply, self._moment_of_reply(request)
 
     def _last_moments(self) -> Iterator[tuple[Event, str]]:
         """Tell the last answer that the clerk got; then its return, or else the request that is still unanswered."""
         last_answer = self.last_answer
         for request in self.requests:
             if request.reply and request.reply is last_answer:
-                yield request.reply, self._reply_text(request)
+                yield request.reply, self._moment_of_reply(request)
         if self.returned:
-            yield self.returned, f"{self} returned {result_text(self.returned.result)}".rstrip()
+            yield (
+                self.returned,
+                f"{self} returned {result_text(self.returned.result, self.wrong_at)}".rstrip(),
+            )
         elif self.requests and (last := self.requests[-1]).delivery and not last.reply:
             yield last.delivery, f"{self.clerk} → S{last.server}  its last request arrived, and has no reply"
 
@@ -276,10 +283,23 @@ class ClerkOperation:
         }
         return arrived.get(max((each for each in arrived if each < line(start)), default=0))
 
-    def _reply_text(self, request: ClerkRequest) -> str:
+    def reply_text(self, reply: object) -> str:
+        """Word a reply. If it carries the wrong value that the call has read, that is cut where it is wrong."""
+        if type(reply) is dict and self.wrong_at is not None:
+            short = excerpt(self.value_read, VALUE_IN_REPLY, self.wrong_at)
+            reply = {name: short if self._is_value_read(part) else part for name, part in reply.items()}
+        return value_text(reply)
+
+    def _is_value_read(self, part: object) -> bool:
+        """Whether a field of a reply is that value. The trace has only the start of a long field."""
+        return (
+            type(part) is str and len(part) > VALUE_IN_REPLY and self.value_read.startswith(part.rstrip("…"))
+        )
+
+    def _moment_of_reply(self, request: ClerkRequest) -> str:
         assert request.reply is not None
         lost = "; the clerk never got this reply" if type(request.end) is RpcFailed else ""
-        return f"S{request.server} → {self.clerk}  answered {value_text(request.reply.reply)}{lost}"
+        return f"S{request.server} → {self.clerk}  answered {self.reply_text(request.reply.reply)}{lost}"
 
 
 def operations_of(history: RunHistory) -> dict[int, ClerkOperation]:
@@ -343,17 +363,16 @@ def indexes_text(indexes: Sequence[int]) -> str:
     return f"index{'es' * (len(indexes) > 1)} {listed(map(str, indexes))}" if indexes else "no index"
 
 
-def result_text(result: object) -> str:
+def result_text(result: object, place: int | None = None) -> str:
     """What a call has returned."""
     match result:
         case [value, version, error]:
-            return f"{value_text(value)}, version {version}" if error == "OK" else value_text(error)
-    return "" if result is None else value_text(result)
+            return f"{value_text(value, place)}, version {version}" if error == "OK" else value_text(error)
+    return "" if result is None else value_text(result, place)
 
 
-def value_text(value: object) -> str:
-    """A reply or a result. Of a long text the end is shown, because appends make it grow there."""
+def value_text(value: object, place: int | None = None) -> str:
+    """A reply or a result. Of a long text a place is shown; or else the end, because appends make it grow there."""
     if type(value) is str:
-        text = without_padding(value)
-        return repr(text if len(text) <= LONGEST_VALUE else "…" + text[-LONGEST_VALUE:])
+        return repr(excerpt(value, LONGEST_VALUE, place))
     return shorten(format_value(value), LONGEST_VALUE)

@@ -11,11 +11,15 @@ from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service._due_answers import WrongAnswer, first_wrong_answer
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
+from raftkit.explain.service._snapshot_trail import find_setback
 from raftkit.explain.value_text import difference
+from raftkit.linearizability import place_of_write
 from raftkit.trace import Applied, Event, Restored, RpcReplied, ServerCreated, SnapshotApplied
 
 Found = tuple[Cause, ClerkOperation]
 """A cause, and the write that it is about."""
+OF_ONE_WRITE = ("write_missing", "executed_again")
+"""The causes that name a write which a service has lost, or has executed twice."""
 
 
 def wrong_answer(
@@ -46,15 +50,19 @@ def _cause_of(
     writes = _recognisable_writes(call, on_key)
     for cause, write in _denied_writes(call, shown, on_key):
         return cause, [write]
-    if call.history.group_of(0):
-        return _across_groups(call, writes, wrong)
-    for cause, write in _reasons(call, shown if call in shown else [], writes, every):
+    is_sharded = bool(call.history.group_of(0))
+    evidence = shown if call in shown else []
+    for cause, write in (
+        _across_groups(call, writes) if is_sharded else _reasons(call, evidence, writes, every)
+    ):
+        earlier = (each.called.value for each in writes if each.ended_before(write.called))
+        call.wrong_at = place_of_write(call.value_read, write.called.value, earlier)
         return cause, [write, call]
     if wrong:
         answer = call.last_answer
         servers = (answer.target,) if answer else ()
         return Cause("wrong_answer", servers, wrong.text), [call]
-    return NO_CAUSE, _with_last_write(call, shown)
+    return NO_CAUSE, [call] if is_sharded else _with_last_write(call, shown)
 
 
 def _with_last_write(call: ClerkOperation, shown: Sequence[ClerkOperation]) -> list[ClerkOperation]:
@@ -105,19 +113,17 @@ def _puts_in(read: ClerkOperation, writes: Sequence[ClerkOperation]) -> list[Cle
     return [each for each in writes if each.called.kind == "put" and each.count_in(read.value_read)]
 
 
-def _across_groups(
-    call: ClerkOperation, writes: Sequence[ClerkOperation], wrong: WrongAnswer | None
-) -> tuple[Cause, list[ClerkOperation]]:
+def _across_groups(call: ClerkOperation, writes: Sequence[ClerkOperation]) -> Iterator[Found]:
     """In a sharded service, find a write that an answer has twice or lacks, and say where that was committed.
 
     No more is known: a key moves between groups, whose indexes cannot be compared.
     """
     answer = call.last_answer
     if answer is None:
-        return NO_CAUSE, [call]
+        return
     for write in writes:
         if write.count_in(call.value_read) > 1:
-            return _executed_again_in_groups(write, call, answer), [write, call]
+            yield _executed_again_in_groups(write, call, answer), write
     gave = f"S{answer.target} of {call.history.group_of(answer.target)} gave this answer at {at(answer)}"
     puts = _puts_in(call, writes)
     for write in reversed(writes):
@@ -125,10 +131,7 @@ def _across_groups(
             text = (
                 f"{call} lacks {write}, which was committed at {write.commits_text} and had returned. {gave}"
             )
-            return Cause("write_missing", (answer.target,), text, step=answer), [write, call]
-    if wrong is None:
-        return NO_CAUSE, [call]
-    return Cause("wrong_answer", (answer.target,), wrong.text), [call]
+            yield Cause("write_missing", (answer.target,), text, step=answer), write
 
 
 def _executed_again_in_groups(write: ClerkOperation, read: ClerkOperation, answer: RpcReplied) -> Cause:
@@ -153,9 +156,17 @@ def _reasons(
     for write in shown_writes:
         if _says_done(write) and write.starts and not write.commits:
             yield _never_committed(write)
-    for write in reversed(shown_writes):
+    # The search for a short counter-example may have chosen another read in the place of the write.
+    emptying = [each for each in every if each.called.key == blocked.called.key and _empties(each, blocked)]
+    others = [each for each in writes if all(put.ended_before(each.called) for put in emptying)]
+    for write in (*reversed(shown_writes), *others):
         if _lacks(blocked, write):
             yield from _missing(write, blocked, writes)
+
+
+def _empties(call: ClerkOperation, read: ClerkOperation) -> bool:
+    """Whether a call is a Put of an empty value that a read may show. No value can tell that it has taken effect."""
+    return call.called.kind == "put" and not call.called.value and not read.ended_before(call.called)
 
 
 def _denied_writes(
@@ -268,6 +279,12 @@ def _missing(
         )
         yield Cause("stale_read", (server,), text, step=answer), write
     elif not is_rightly_replaced:
+        if setback := find_setback(history, server, index, answer):
+            yield (
+                Cause("write_missing", (server,), f"{text}. {setback.text}", "", answer, setback.proofs),
+                write,
+            )
+            return
         text += f". S{server} answered, and its service had got the log up to index {last}"
         # A Put that is in the log both before and after the write may have been executed again.
         for put in (each for each in puts if index < max(each.commits, default=0)):

@@ -96,11 +96,12 @@ def test_it_stops_at_the_reported_line_server_and_time(failure):
 
 
 def test_servers_and_threads_show_the_cluster(failure):
-    _, table, field, unknown, threads, _ = session(failure, "servers; servers me; servers nothing; threads")
+    typed = "servers; servers me; servers node.me; servers nothing; threads"
+    _, table, field, with_receiver, unknown, threads, _ = session(failure, typed)
     rows = {name: cells for name, *cells in map(str.split, table.splitlines())}
     assert (rows["raft.Raft"], rows["me"]) == (["S0", "S1", "S2"], ["0", "1", "2"])
     assert "leader" in map(str.lower, rows["role"])
-    assert field.split() == ["S0:", "0", "S1:", "1", "S2:", "2"]
+    assert field.split() == with_receiver.split() == ["S0:", "0", "S1:", "1", "S2:", "2"]
     assert "No server has a field" in unknown
     assert threads.count("in ticker") == 1
     assert re.search(r"\* goroutine \d+  replication.go:\d+ in AppendEntries", threads)

@@ -158,6 +158,7 @@ def test_a_slow_test_is_told_from_a_stuck_one(tmp_path):
 def test_long_values_are_shown_where_they_differ(lab):
     screen = gotest(lab, "kvraft", "TestLongValue3A", "--seed", "1").stdout
     assert re.search(r"character 2: expected 'abc01\d+…', received 'ac01", " ".join(screen.split()))
+    assert re.search(r"expected: abc01\d+… received: ac01", " ".join(screen.split()))
     assert not {"blame", "note"} & set(rows_of(screen))
 
 

@@ -190,11 +190,14 @@ def test_a_test_that_needs_real_time_is_not_applicable(tmp_path: Path) -> None:
     assert ending.signature(0) is None
 
 
-def test_a_complaint_of_several_lines_keeps_the_ends_of_its_values(tmp_path: Path) -> None:
+def test_a_complaint_shows_its_values_where_they_differ_and_its_trace_keeps_their_ends(
+    tmp_path: Path,
+) -> None:
     value = "x" * 100
-    text = f"\n\x0f    a_test.go:3: wanted:\n        {value}1\n        got\n        {value}2\x0e\n        other\n"
-    complaint = read_output(written(tmp_path, text)).complaint
-    assert complaint == f"wanted: …{value[:59]}1 got …{value[:59]}2"
+    text = f"\n\x0f    a_test.go:3: wanted:\n        {value}1{value}\n        got\n        {value}2{value}\x0e\n        other\n"
+    output = read_output(written(tmp_path, text))
+    assert output.complaint == f"wanted: …{value[:10]}1{value[:19]}… got …{value[:10]}2{value[:19]}…"
+    assert output.complaint_with_ends == f"wanted: …{value[:60]} got …{value[:60]}"
 
 
 LITTERS = """

@@ -65,6 +65,11 @@ def test_a_wrong_name_gets_each_table_once():
     assert refusal.value.advice == "one of seen[], state"
 
 
+def test_a_field_may_be_named_with_any_receiver():
+    stored = stored_after(3)
+    assert service_field_lines(stored, "server.state")[1:] == service_field_lines(stored, "state")[1:]
+
+
 def test_python_data_is_followed_into_tables_up_to_their_limit():
     class Service:
         def __init__(self):

@@ -15,10 +15,12 @@ from raftkit.explain.go_words import go_text
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service import (
     BEYOND_RAFT,
+    OF_ONE_WRITE,
     ClerkOperation,
     describe_call,
     operations_of,
     pace,
+    saved_bytes,
     threads_of_call,
     wrong_answer,
 )
@@ -75,8 +77,10 @@ def with_raft_blamed(result: Result, above: Failure, events: Sequence[Event]) ->
     if group := RunHistory(events).group_of(0):
         blame = replace(blame, text=f"{blame.text}; the trace shows only its group, {group}")
     call = above.explanation.call if above.explanation else None
-    if call and group:  # its text names the servers by their numbers in the whole run
-        call = replace(call, text=call.text.rpartition(". ")[0] or call.text, server=None)
+    if call and above.explanation and above.explanation.cause in OF_ONE_WRITE:
+        call = replace(call, text=above.explanation.broken_by)  # Raft's cause takes its row
+    if call and group:  # its further sentences name the servers by their numbers in the whole run
+        call = replace(call, text=call.text.partition(". ")[0], server=None)
     told = failure.explanation and replace(failure.explanation, call=call)
     return replace(result, failure=replace(failure, blame=blame, explanation=told))
 
@@ -173,10 +177,13 @@ def _check_meant(
     waits = _is_overdue(result, history) or _is_about(result, "CallNeverReturned")
     if waits and (stuck := _stuck_calls(result, history, operations)):
         return _never_returned(_first_of(stuck, stacks), stacks.threads)
-    sizes = {each.server: each.state_bytes for each in history.all(Persisted)}
-    if sizes and _is_about(result, "ServiceStateTooLarge"):
-        largest = max(sizes, key=sizes.__getitem__)
-        return Failure(kind="ServiceStateTooLarge", summary="", servers=(largest,))
+    if sizes := saved_bytes(history):
+        if _is_about(result, "ServiceStateTooLarge"):
+            largest = max(sizes, key=lambda server: sizes[server].state)
+            return Failure(kind="ServiceStateTooLarge", summary="", servers=(largest,))
+        if _is_about(result, "SnapshotTooLarge"):
+            largest = max(sizes, key=lambda server: sizes[server].snapshot)
+            return Failure(kind="SnapshotTooLarge", summary="", servers=(largest,))
     is_about_time = _is_about(result, "TooSlow") or _is_overdue(result, history)
     return None if is_about_time else wrong_history(history, operations)
 

@@ -15,6 +15,7 @@ from raftkit.commands.gotest.tracing.events import EventWriter, SnapshotOffer, T
 from raftkit.commands.gotest.tracing.judging import Judge, Objection
 from raftkit.commands.gotest.tracing.layout import Group, Instance, RunLayout, title_of
 from raftkit.model import NotJudged, Result
+from raftkit.runner.failures import traced_reason
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
 
@@ -158,7 +159,7 @@ class TappedRun:
         try:
             trace.emit(self._began(view, has_groups=group is None or is_alone))
             writer.write(self._run)
-            reason = f"{result.failure.kind}: {result.failure.summary}" if result.failure else ""
+            reason = traced_reason(result.failure) if result.failure else ""
             trace.emit(TestEnded(self._run[-1].at_ns, result.verdict.value, reason))
         finally:
             trace.close()

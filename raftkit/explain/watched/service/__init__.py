@@ -1,6 +1,7 @@
 """What the fields of a service above Raft did in a watched run. These are facts; no rule judges them.
 
 ``_jobs`` reads the recording, ``_facts`` chooses the row ``fields``, and ``_stored`` makes what ``why --field`` lists.
+``_fate_of_write`` has the facts of a lost or doubled write, and ``_shared_tables`` those of too large snapshots.
 """
 
 from contextlib import suppress
@@ -11,9 +12,10 @@ from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.service._facts import facts_of_call
 from raftkit.explain.watched.service._jobs import ServiceRun
+from raftkit.explain.watched.service._shared_tables import shared_tables
 from raftkit.explain.watched.service._stored import service_changes
 from raftkit.explain.watched.states import write_states
-from raftkit.model import Failure
+from raftkit.model import SAVED_SIZES, Failure
 
 __all__ = ["with_service_fields"]
 
@@ -23,7 +25,8 @@ def with_service_fields(
 ) -> Failure:
     """Return a failure with the fields that its call has read, and store all changes beside the trace."""
     run = ServiceRun(recording, history)
-    facts = facts_of_call(run, failure)
+    is_about_sizes = failure.explanation is not None and failure.explanation.cause == SAVED_SIZES
+    facts = shared_tables(run) if is_about_sizes else facts_of_call(run, failure)
     with suppress(OSError):
         write_states(trace_file, [], service_changes(run, [each.name for each in facts]))
     return replace(failure, fields=facts)

@@ -1,17 +1,25 @@
 """Chooses the fields on which the answer to a failed call depended, each with its last change before it was read.
 
-If a write took effect twice, these are the fields that were read the second time.
+If a write was lost or took effect twice, they are the changes that did so, and what was read for that.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from raftkit.explain.service import ClerkOperation, deciding_request, operations_of, wrong_answer
+from raftkit.explain.service import (
+    OF_ONE_WRITE,
+    ClerkOperation,
+    ClerkRequest,
+    deciding_request,
+    operations_of,
+    wrong_answer,
+)
 from raftkit.explain.watched.field_paths import is_within, outer_paths, pattern_of
-from raftkit.explain.watched.field_values import FieldWrite, line_of_write
+from raftkit.explain.watched.field_values import FieldWrite
 from raftkit.explain.watched.records import ABSENT
+from raftkit.explain.watched.service._fate_of_write import Fate, fate_of
 from raftkit.explain.watched.service._jobs import Job, ServiceRun
-from raftkit.model import MOST_FIELD_FACTS, Failure, FieldFact, seconds
+from raftkit.model import MOST_FIELD_FACTS, Failure, FieldFact
 
 MOST_CANDIDATES = 50
 """Of the reads. A job that copies a shard reads every key."""
@@ -25,23 +33,41 @@ def facts_of_call(run: ServiceRun, failure: Failure) -> tuple[FieldFact, ...]:
     operations = operations_of(run.history) if call and run.recording.is_complete else {}
     if call is None or call.operation not in operations:
         return ()
-    copies = _second_execution(run, failure, operations)
+    fate, of_call = _fate_of_write(run, failure, operations), operations[call.operation]
+    # A copy is looked up in a table that its job then updates. An answer follows from the last check.
+    reasons = _facts_of_reads(run, [(fate.job, _updated_first(fate.job))] if fate.job else [])
+    reasons = [each for each in reasons if all(each.name != told.name for told in fate.facts)]
+    checks = _facts_of_reads(run, ((job, reversed(job.reads)) for job in _jobs_of(run, of_call, call.server)))
+    if not fate.facts:
+        return tuple(checks[:MOST_FIELD_FACTS])
+    # What was read for the call is left out, because that call only shows the harm.
+    return tuple([*reasons[:1], *fate.facts, *reasons[1:]][:MOST_FIELD_FACTS])
+
+
+def _fate_of_write(run: ServiceRun, failure: Failure, operations: dict[int, ClerkOperation]) -> Fate:
+    """Follow the write that a failure's cause names, if it names one."""
+    shown = [operations[number] for number in failure.findings.operations if number in operations]
+    if not (shown and failure.explanation and failure.explanation.cause in OF_ONE_WRITE):
+        return Fate()
+    every = list(operations.values())
+    _, followed = wrong_answer(shown[0], shown, every)
+    return fate_of(run, followed[0], followed[-1], every)
+
+
+def _facts_of_reads(run: ServiceRun, reads: Iterable[tuple[Job, Iterable[str]]]) -> list[FieldFact]:
+    """Return a fact for each path that these jobs have read: first the elements of tables, and last the background."""
     # A table that handlers fill is one of waiters. It says how an answer travels, and not what it is.
     of_handlers = {pattern_of(path) for job in run.handlers.values() for path in job.changed}
     facts: dict[str, FieldFact] = {}
-    for job in [*copies, *_jobs_of(run, operations[call.operation], call.server)]:
+    for job, paths in reads:
         on_the_way = {outer for path in job.reads for outer in outer_paths(path)}
-        # An answer follows from the last check. A copy is looked up in a table that the job then updates.
-        for path in _updated_first(job) if job in copies else reversed(job.reads):
+        for path in paths:
+            if path in on_the_way or len(facts) >= MOST_CANDIDATES:
+                continue
             is_waiter = any(pattern_of(each) in of_handlers for each in (path, path.partition("[")[0]))
-            if (
-                path not in on_the_way
-                and len(facts) < MOST_CANDIDATES
-                and (fact := _find_fact(run, job, path))
-            ):
+            if fact := _find_fact(run, job, path):
                 facts.setdefault(fact.name, replace(fact, is_background=fact.is_background or is_waiter))
-    ordered = sorted(facts.values(), key=lambda each: (each.is_background, "[" not in each.name))
-    return tuple(ordered[:MOST_FIELD_FACTS])
+    return sorted(facts.values(), key=lambda each: (each.is_background, "[" not in each.name))
 
 
 def _updated_first(job: Job) -> list[str]:
@@ -50,42 +76,38 @@ def _updated_first(job: Job) -> list[str]:
 
 
 def _jobs_of(run: ServiceRun, operation: ClerkOperation, server: int | None) -> Iterator[Job]:
-    """Yield the jobs of the deciding request. If that is merely under way, the last answered one stands for it."""
-    request = deciding_request(operation)
-    if request and not request.reply and request is not operation.waiting_request:
-        answered = (each for each in reversed(operation.requests) if each.reply and each.server == server)
-        request = next(answered, request)
-    if request and not request.delivery:
+    """Yield what a server did for one request of a call: for the commands that it started, then in its handler."""
+    line, request = run.history.line, _telling_request(operation, server)
+    if request is None:  # the tests of rsm call the server itself
+        began, ended = line(operation.called), len(run.history.events)
+    elif request.delivery is None:  # no server has seen it
         return
-    first = run.history.line(request.delivery if request and request.delivery else operation.called)
-    last = run.history.line(request.reply) if request and request.reply else len(run.history.events)
-    starts = (each for each in operation.starts if each.server == server)
-    indexes = {each.index for each in starts if first <= run.history.line(each) <= last}
-    for job in run.commands:
-        if job.took and job.took.index in indexes and job.turn.server == server and job.turn.line <= last:
+    else:
+        began, ended = (
+            line(request.delivery),
+            line(request.reply) if request.reply else len(run.history.events),
+        )
+    # The call's earlier requests have started commands, too. They say nothing of this answer.
+    indexes = {
+        each.index for each in operation.starts if each.server == server and began <= line(each) <= ended
+    }
+    for job in run.jobs_for(server, indexes):
+        is_before_reply = job.turn.line <= ended  # else the handler had given up on the command
+        if is_before_reply:
             yield job
-    if first in run.handlers:
-        yield run.handlers[first]
+    if handler := run.handlers.get(began):
+        yield handler
 
 
-def _second_execution(run: ServiceRun, failure: Failure, operations: dict[int, ClerkOperation]) -> list[Job]:
-    """If a write has taken effect twice, return the job that has let the copy pass. A later Get only shows the harm."""
-    shown = [operations[number] for number in failure.findings.operations if number in operations]
-    if not (
-        shown and shown[0].returned and failure.explanation and failure.explanation.cause == "executed_again"
-    ):
-        return []
-    _, followed = wrong_answer(shown[0], shown, list(operations.values()))
-    group_of = run.history.group_of
-    writes = (each for each in followed if each.called.kind != "get")
-    copies = {(group_of(copy.server), copy.index) for each in writes for copy in each.deliveries[1:]}
-    jobs = [
-        job
-        for job in run.commands
-        if job.took and not job.took.is_snapshot and (group_of(job.turn.server), job.took.index) in copies
-    ]
-    key = f'["{followed[0].called.key}"]'
-    return [job for job in jobs if any(key in path for path in job.changed)][:1]
+def _telling_request(operation: ClerkOperation, server: int | None) -> ClerkRequest | None:
+    """Return the deciding request. If that is merely under way, the server's last answered one stands for it."""
+    request = deciding_request(operation)
+    if request is None or request.reply:
+        return request
+    if request is operation.waiting_request:  # its handler hangs, and what that has read is the reason
+        return request
+    answered = (each for each in reversed(operation.requests) if each.reply and each.server == server)
+    return next(answered, request)
 
 
 def _find_fact(run: ServiceRun, job: Job, read: str) -> FieldFact | None:
@@ -107,15 +129,12 @@ def _find_fact(run: ServiceRun, job: Job, read: str) -> FieldFact | None:
     old = before[-1].text if before and before[-1].turn.incarnation == write.turn.incarnation else None
     command = run.command_of(write)
     took = command.took if command else None
-    text = _change_text(old, write.text)
-    if took:
-        text += f" by snapshot {took.index}" if took.is_snapshot else f" at index {took.index}"
-    fact = FieldFact(server=server, name=path, text=f"{text} at t={seconds(write.turn.at_ns)}")
+    fact = run.fact_of_change(path, write, _change_text(old, write.text))
     # Neither a setting such as maxraftstate, nor a counter such as lastApplied, is about this call.
     is_routine = "[" not in path and (took is None or write.value == took.index)
     # The tests of rsm call Submit without a request, so its table of waiters is not known as that of a handler.
     is_routine |= took is None and any(run.recording.sites[site].function == "Submit" for site in write.stack)
-    return _with_place(run, replace(fact, is_background=is_routine), write)
+    return replace(fact, is_background=is_routine)
 
 
 def _change_text(old: str | None, new: str) -> str:
@@ -138,13 +157,5 @@ def _lost_in_restart(run: ServiceRun, job: Job, path: str, last: FieldWrite) -> 
             if each.turn.incarnation == job.turn.incarnation
         )
         if setups := [each for each in own if not run.command_of(each) and each.turn.at_ns <= job.turn.at_ns]:
-            return _with_place(run, fact, setups[-1])
+            return run.with_place(fact, setups[-1])
     return fact
-
-
-def _with_place(run: ServiceRun, fact: FieldFact, write: FieldWrite) -> FieldFact:
-    if not write.stack:
-        return fact
-    site = run.recording.sites[write.stack[0]]
-    line = line_of_write(site, fact.name)
-    return replace(fact, at_ns=write.turn.at_ns, file=site.file, line=line, function=site.function)

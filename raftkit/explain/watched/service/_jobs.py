@@ -1,14 +1,16 @@
 """Sorts the reads and writes of a service by the command or the request that they were for."""
 
 import sys
-from dataclasses import dataclass, field
+from collections.abc import Collection
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.field_paths import pattern_of
-from raftkit.explain.watched.field_values import FieldWrite, field_writes
+from raftkit.explain.watched.field_values import FieldWrite, field_writes, line_of_write
 from raftkit.explain.watched.records import Changed, PathRead, Received, Recording, Took, Turn
 from raftkit.explain.watched.replay import living
+from raftkit.model import FieldFact, seconds
 
 
 @dataclass(eq=False)
@@ -66,3 +68,23 @@ class ServiceRun:
         """Return the command or the snapshot that was being applied at a write."""
         job = self._writers.get(write.position)
         return job if job and job.took else None
+
+    def jobs_for(self, server: int | None, indexes: Collection[int]) -> list[Job]:
+        """Return what a server did for the commands at these indexes."""
+        own = (job for job in self.commands if job.turn.server == server)
+        return [job for job in own if job.took and not job.took.is_snapshot and job.took.index in indexes]
+
+    def fact_of_change(self, path: str, write: FieldWrite, what: str) -> FieldFact:
+        """Say what has happened to a field, for which command or snapshot, and at which line."""
+        if (job := self.command_of(write)) and (took := job.took):
+            what += f" by snapshot {took.index}" if took.is_snapshot else f" at index {took.index}"
+        text = f"{what} at t={seconds(write.turn.at_ns)}"
+        return self.with_place(FieldFact(server=write.turn.server, name=path, text=text), write)
+
+    def with_place(self, fact: FieldFact, write: FieldWrite) -> FieldFact:
+        """Return a fact with the time and the line of a write."""
+        if not write.stack:
+            return fact
+        site = self.recording.sites[write.stack[0]]
+        line = line_of_write(site, fact.name)
+        return replace(fact, at_ns=write.turn.at_ns, file=site.file, line=line, function=site.function)
