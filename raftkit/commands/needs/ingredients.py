@@ -2,6 +2,9 @@
 
 "The course's tests" are those of Raft and of the key/value service above it. The latter add partitions in which both
 sides keep running, seven busy servers, and snapshots at any index.
+
+Where the course has something similar, that takes an ingredient's place: a link that loses all replies then loses some.
+Otherwise a defect that needs any lost reply would seem to need such a link.
 """
 
 from collections.abc import Callable, Iterable
@@ -18,6 +21,7 @@ Edit: TypeAlias = Callable[[Tree, int], Tree]
 Fields: TypeAlias = dict[str, Tree]
 
 COURSE_SIZES = (3, 5, 7)
+COURSE_LOSS = "10%"
 LONG_OUTAGE_NS, SHORT_OUTAGE = 20 * SECOND, "5s"
 NO_STEP: Tree = {"sleep": "1ms"}
 """Takes the place of a fault among steps, because a list of steps must not be empty."""
@@ -175,7 +179,7 @@ INGREDIENTS = (
         "one-way links",
         (
             _faults("partition", _in_both_directions),
-            _faults("drop", lambda drop: None if _is_on_one_link(drop) else drop),
+            _faults("drop", lambda drop: {**drop, "chance": COURSE_LOSS} if _is_on_one_link(drop) else drop),
             _faults("cut"),
         ),
     ),
