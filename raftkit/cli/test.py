@@ -1,6 +1,7 @@
 """``raftkit test``: run tests against an implementation."""
 
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -65,6 +66,7 @@ from raftkit.support.option_values import (
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.session import Options
+    from raftkit.report.defects import Defect
     from raftkit.runs.past.last_failed import LastFailed
 
 
@@ -255,6 +257,7 @@ def run_tests(
         quiet=quiet,
         verbose=verbose,
         on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
+        on_defects=lambda run, defects, warn: _find_needs(run, defects, workers, warn),
     )
     if last is not None:
         from raftkit.pytest_plugin.last_failed import repeating
@@ -284,6 +287,15 @@ def _watch(options: "Options") -> int:
     from raftkit.pytest_plugin.watch import watch
 
     return watch(options)
+
+
+def _find_needs(run: Path, defects: "list[Defect]", jobs: int | None, warn: Callable[[str], None]) -> None:
+    from raftkit.runs.course_tests import has_course_test
+
+    if not all(has_course_test(each.result for each in defect.records) for defect in defects):
+        from raftkit.commands.needs.session import find_needs  # slow to import
+
+        find_needs(run, defects, jobs, warn)
 
 
 def _say_when_decided(folder: Path, jobs: int | None) -> None:

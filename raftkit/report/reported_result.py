@@ -3,14 +3,16 @@
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from raftkit.model import SCHEDULE, Failure, Result
-from raftkit.report.needs import Needs
 from raftkit.support.run_names import (
     command_from_here,
 )
 from raftkit.support.text import sanitize_line
+
+if TYPE_CHECKING:
+    from raftkit.report.needs import Needs
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,7 +43,7 @@ class ReportedResult:
     like: str = ""
     implementation: str = ""
     gotest: str = ""
-    needs: Needs | None = None
+    needs: "Needs | None" = None
 
     @property
     def can_cost_points(self) -> bool | None:

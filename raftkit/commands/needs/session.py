@@ -24,6 +24,7 @@ from raftkit.report.terminal import open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.find_test import find_test
 from raftkit.runs.after_verdict import after_verdict
+from raftkit.runs.batch.cores_and_signals import cores
 from raftkit.runs.chaos import TEST
 from raftkit.runs.course_tests import has_course_test
 from raftkit.runs.past.history import SavedRun
@@ -53,7 +54,7 @@ class _Storm:
     test: Test
 
 
-def find_needs(run: Path, defects: Sequence[Defect], jobs: int, warn: Callable[[str], None]) -> None:
+def find_needs(run: Path, defects: Sequence[Defect], jobs: int | None, warn: Callable[[str], None]) -> None:
     """NeedsSearch for the first defects that only storms have found, and store each result in its failure's folder.
 
     Args:
@@ -68,7 +69,7 @@ def find_needs(run: Path, defects: Sequence[Defect], jobs: int, warn: Callable[[
             if (storm.folder / NEEDS_FILE).exists():  # a batch was continued
                 continue
             others = [defect for defect in defects if defect is not storm.defect]
-            if needs := _search(storm, others, min(jobs, MOST_JOBS), events):
+            if needs := _search(storm, others, min(jobs or cores(), MOST_JOBS), events):
                 AtomicFile(storm.folder / NEEDS_FILE).write_value(msgspec.to_builtins(needs))
 
 
