@@ -15,8 +15,11 @@ ONE_APPLIER = (
     "after last_applied and raises last_applied in one step, and holds no lock while it sends"
 )
 SNAPSHOT_BY_APPLIER = (
-    "let InstallSnapshot only install, raise commit_index, and wake the one thread that applies. Only that thread "
-    "sets last_applied and sends, with no lock held: first a snapshot beyond last_applied, then entries"
+    "let InstallSnapshot only install, raise commit_index, and wake the applying thread. Only that one sets "
+    "last_applied and sends, holding no lock: first a snapshot beyond last_applied, then entries"
+)
+SNAPSHOT_FIRST = (
+    "give the service every installed snapshot before any entry that follows it, both from one thread"
 )
 BUILD_AS_LEADER = (
     "wherever an AppendEntries or InstallSnapshot is built, check that the server still leads, and read current_term "

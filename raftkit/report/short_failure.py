@@ -71,6 +71,11 @@ class Detail:
     fields: int = MOST_FIELD_FACTS
     has_extras: bool = True
 
+    @property
+    def advice(self) -> int:
+        """Rows for the advice. It is cut last: whoever follows half of a remedy makes the next bug."""
+        return LONGEST_TEXT if self.prose > 1 else self.prose
+
 
 WHOLE = Detail()
 
@@ -139,7 +144,7 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
         *fact_lines(_facts(failure, detail), f"  {'fields':<{LABEL_WIDTH}} ", room),
         *_row("blame", blame_text(record) if has_telling_blame(failure) else "", room, detail.prose),
         *_row("note", with_argument(_note(failure), record.argument), room, LONGEST_HEAD),
-        *_row("try", with_argument(failure.advice, record.argument), room, detail.prose),
+        *_row("try", with_argument(failure.advice, record.argument), room, detail.advice),
         *_row("test", _line_of_test(failure), room),
     ]
 
@@ -258,7 +263,7 @@ def cause_and_code(
         f"{'':{margin}}{'try':<9}",
         sanitize_line(with_argument(failure.advice, argument)),
         _room(width),
-        detail.prose,
+        detail.advice,
     )
     test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_line_of_test(failure)), _room(width), 1)
     fields = fact_lines(_facts(failure, detail), f"{'':{margin}}{'fields':<9}", _room(width))

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
+from raftkit.explain import remedies
 from raftkit.explain.cause import Absence, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
@@ -233,7 +234,7 @@ def _index_skipped_cause(history: RunHistory, step: Applied, previous: _Given | 
         fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not got"
         suspects.append(Suspect(arrival, fact))
         if call.last_index == step.index - 1:  # with that snapshot before it, the step would be right
-            advice = "give the service a snapshot before any entry that follows it, both from one thread"
+            advice = remedies.SNAPSHOT_FIRST
     elif beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step):
         suspects.append(beyond)
     return with_suspects("index_skipped", step, text, suspects, advice, [previous] if previous else [])

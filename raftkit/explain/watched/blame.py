@@ -72,7 +72,7 @@ _OF_ELECTIONS = (paper.ONE_VOTE, paper.NEW_VOTE, paper.MAJORITY_OF_VOTES, paper.
 def wrong_steps(
     history: History, failure: Failure, inputs: Collection[str]
 ) -> tuple[Finding | None, list[Finding]]:
-    """Return the finding that explains a failure, and the first forbidden step of each other kind.
+    """Return the finding that explains a failure, and the forbidden steps of other kinds, the earliest first.
 
     It is the first forbidden step that leads to the failure, or else the step whose delays explain it. ``inputs`` are
     the names that a crash depends on.
@@ -89,12 +89,11 @@ def wrong_steps(
         _stalling_steps(failure, [*by_rule.values()], since_ns),
         (finding for finding in forbidden if _is_at_traces_cause(finding, failure)),
     )
-    first_of_kind = {finding.breach: finding for finding in reversed([*forbidden, *errors])}
-    if cause := next(causes, None):
-        first_of_kind.pop(cause.breach, None)
-        cause = find_error_behind(history, cause, errors) or cause
-        first_of_kind.pop(cause.breach, None)
-    return cause, sorted(first_of_kind.values(), key=lambda finding: finding.at.position)
+    step = next(causes, None)
+    cause = step and (find_error_behind(history, step, errors) or step)
+    told = {each.breach for each in (step, cause) if each}
+    others = [finding for finding in (*forbidden, *errors) if finding.breach not in told]
+    return cause, sorted(others, key=lambda finding: finding.at.position)
 
 
 def _convicted_step_first(findings: Iterator[Finding], failure: Failure) -> Iterator[Finding]:

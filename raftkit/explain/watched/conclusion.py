@@ -18,11 +18,12 @@ from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Inputs
 from raftkit.explain.watched.finding import Finding, Omitted, StepAttempt, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.inputs import wrong_input
-from raftkit.explain.watched.life import TraceMark
+from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
 from raftkit.explain.watched.rules.applying import refused_snapshot
 from raftkit.explain.watched.rules.elections import builds_request_when_deposed
+from raftkit.explain.watched.rules.requests import request_of_two_terms
 from raftkit.explain.watched.snapshot_sender import with_remedy
 from raftkit.explain.watched.stale import find_stale_read, with_stale_read
 from raftkit.explain.watched.step_story import marks_of_call, story_of_step
@@ -44,10 +45,8 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     if unwritten := _unwritten(failure, history, finding):
         return unwritten
     uses = (shown,) if shown and crash_inputs else ()
-    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, shown, uses)
-    others = _not_told_yet(
-        others, cause.text or (failure.explanation.broken_by if failure.explanation else "")
-    )
+    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, others, shown, uses)
+    others = _not_told_yet(others, cause, failure)
     return replace(
         cause,
         also_seen=[each.text for each in others[:MOST_OTHERS]],
@@ -55,10 +54,14 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     )
 
 
-def _not_told_yet(findings: list[Finding], told: str) -> list[Finding]:
-    """Leave out what the cause or an earlier finding says already. Two rules may find one step, in the same words."""
-    texts, news = [told], []
+def _not_told_yet(findings: list[Finding], cause: Cause, failure: Failure) -> list[Finding]:
+    """Return the first step of each kind but the cause's. Two rules may find one step, and it is told only once."""
+    texts = [cause.text or (failure.explanation.broken_by if failure.explanation else "")]
+    kinds, news = {cause.name}, []
     for finding in findings:
+        if (kind := finding.breach.name.lower()) in kinds:
+            continue
+        kinds.add(kind)
         if not any(text and (finding.text in text or text in finding.text) for text in texts):
             texts.append(finding.text)
             news.append(finding)
@@ -97,6 +100,7 @@ def _best_cause(
     failure: Failure,
     history: History,
     finding: Finding | None,
+    others: list[Finding],
     shown: Origin | None,
     uses: tuple[Origin, ...],
 ) -> Cause:
@@ -111,8 +115,8 @@ def _best_cause(
         and failure.index is not None
     ):
         finding = refused_snapshot(history, failure.servers[0], failure.index)
-    if finding is None and shown:
-        finding = wrong_input(history, shown, failure.kind)
+    if finding is None and shown and (finding := wrong_input(history, shown, failure.kind)):
+        finding = _source_among(others, history, finding) or finding
     if finding:
         return _of_finding(failure, history, finding, uses)
     if shown and (stale := find_stale_read(history, shown, None)):
@@ -123,6 +127,19 @@ def _best_cause(
             return _as_pattern(cause, BugPattern.DEPOSED_LEADER_SENDS, remedies.BUILD_AS_LEADER)
         return cause
     return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
+
+
+def _source_among(others: list[Finding], history: History, effect: Finding) -> Finding | None:
+    """Return the forbidden write that a wrong value was computed from, as a next index is from a match index."""
+    place, origin = effect.step.place, origin_of(history, effect.step)
+    for each in others:
+        write = each.step.place
+        if not (origin and isinstance(write, Write) and history.name(write.variable) in origin.inputs):
+            continue
+        slots = [*filter(write.concerns, write.new)] if isinstance(write.new, dict) else [None]
+        if any(write is place.life.slot_write(write.variable, slot, place.position - 1) for slot in slots):
+            return replace(each, text=f"{each.text}. Then {effect.text}")
+    return None
 
 
 def _unwritten(failure: Failure, history: History, finding: Finding | None) -> Cause | None:
@@ -146,6 +163,8 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
     """Return a finding as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
     finding = with_remedy(history, finding)
     origin = origin_of(history, finding.step, _inputs(finding))
+    if origin and (mixed := request_of_two_terms(finding, origin.use.statement.position)):
+        finding, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
     stale = origin and find_stale_read(history, origin, finding)
     earlier = wrong_input(history, origin) if origin and not (uses or stale or finding.pattern) else None
     if origin and earlier and earlier.at.position <= finding.step.place.position:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
+from raftkit.explain import remedies
 from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import SNAPSHOT, History
@@ -211,7 +212,7 @@ def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str
     elif log.base == skipped_to:
         text += f". It had installed a snapshot up to index {log.base} {write.when}, which the service has not got"
         step = Taken(write, flaw=Flaw.EXACT, also=_builder_of_snapshot_msg(history.program))
-        yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, step)
+        yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, step, advice=remedies.SNAPSHOT_FIRST)
 
 
 def _builder_of_snapshot_msg(program: Program) -> tuple[int, ...]:

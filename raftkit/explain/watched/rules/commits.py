@@ -15,7 +15,11 @@ from raftkit.explain.watched.variables import Field, State
 from raftkit.model import BugPattern
 from raftkit.trace.calls import PaperCall
 
-OLD_REPLY = "ignore a reply unless this server still leads, and the term of its request is still current_term"
+OLD_REPLY = (
+    "ignore a reply unless this server still leads, and the term of its request is still current_term; "
+    "but first adopt a higher term in it"
+)
+RESET_MATCH = "set every match_index to 0 after each election"
 
 
 def wrong_match(history: History) -> Iterator[Finding]:
@@ -57,8 +61,10 @@ def match_too_high(write: Write, slot: str, index: int, why: str) -> Finding:
     """Describe a match index that is too high. The reply that the thread is handling decides what is blamed."""
     text, got = f"{write.who} set {slot} to {index} {write.when}, but {why}", write.message_at_hand()
     value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
-    if got is None or (call := got.answered) is None or call.is_vote_request:
+    if got is None or (call := got.answered) is None:
         return Finding(Breach.WRONG_MATCH, text, value)
+    if call.is_vote_request:
+        return Finding(Breach.WRONG_MATCH, text, value, advice=RESET_MATCH)
     term = write.state.term
     if call.term != term:
         text += f". The reply answers a request of term {call.term}; {write.who} is in term {term}"
@@ -156,8 +162,9 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
         is_counted_wrongly = match >= commit.new_index and peer not in holders
         if election and is_counted_wrongly and (election.state.match or {}).get(peer) == match:
             text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
-            advice = "set every match_index to 0 after each election"
-            yield Finding(Breach.WRONG_MATCH, text, Omitted(election, (Field.MATCH,), "^0$"), advice=advice)
+            yield Finding(
+                Breach.WRONG_MATCH, text, Omitted(election, (Field.MATCH,), "^0$"), advice=RESET_MATCH
+            )
     yield too_few_copies(history, write, text, len(holders))
 
 

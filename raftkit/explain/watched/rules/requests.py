@@ -2,8 +2,10 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
+from raftkit.explain import remedies
 from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.cause import field_text
 from raftkit.explain.watched.breaches import Breach
@@ -15,7 +17,7 @@ from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules.tester import indexes_in_snapshots
 from raftkit.explain.watched.rules.timers import RACE_NS
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, NOBODY, Field, State
-from raftkit.model import LATE_INDEX_NS
+from raftkit.model import LATE_INDEX_NS, BugPattern
 from raftkit.model import paper_rules as paper
 from raftkit.trace.calls import PaperCall
 
@@ -67,6 +69,26 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
         has_effect=has_effect,
         wrong_field=field_text(call, key),
         rule=paper.TERMS if wrong.names == TERM else None,
+    )
+
+
+def request_of_two_terms(finding: Finding, read_at: int) -> Finding | None:
+    """Blame the term of a request instead of its wrong field, if that field was read in an earlier term.
+
+    The field was right then. A leader that was deposed and elected again has put its new term on an old request.
+    """
+    step, place = finding.step, finding.step.place
+    if finding.breach is not Breach.WRONG_REQUEST or not isinstance(step, Taken) or step.value == TERM:
+        return None
+    call, term = place.sent if isinstance(place, TraceMark) else None, place.life.state_at(read_at).term
+    if call is None or call.is_vote_request or not term or term >= call.term:
+        return None
+    return replace(
+        finding,
+        text=f"{finding.text}. It had read that field in term {term}",
+        step=Taken(place, TERM),
+        advice=remedies.BUILD_AS_LEADER,
+        pattern=BugPattern.DEPOSED_LEADER_SENDS,
     )
 
 
