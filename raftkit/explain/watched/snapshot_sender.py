@@ -36,6 +36,9 @@ def with_remedy(history: History, finding: Finding) -> Finding:
         # The write that has installed the snapshot is right. The snapshot is late because of who sends it.
         sending = Place(place.life, place.thread, place.position, place.at_ns, place.line, (send,))
         finding = replace(finding, step=Taken(sending, flaw=Flaw.EXACT, also=place.stack[:1]))
+    elif place.shows(SnapshotApplied) and isinstance(finding.step, Taken):
+        # The message was right when it was built, so no line that has filled it is to blame.
+        finding = replace(finding, step=replace(finding.step, value="", flaw=Flaw.EXACT))
     return replace(finding, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER)
 
 
