@@ -6,20 +6,17 @@ one of these leads to the next. So all get one remedy, and are one defect.
 
 from dataclasses import replace
 
-from raftkit.course.syntax_tree import VARIABLE_MARK
 from raftkit.explain import remedies
-from raftkit.explain.waits._statements import Blocking, operations_in
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.lines.flow import Flow
-from raftkit.explain.watched.program import Program, mentions
 from raftkit.explain.watched.records import Waiting
 from raftkit.explain.watched.variables import Field
 from raftkit.model import BugPattern
-from raftkit.trace import Applied, SnapshotApplied
+from raftkit.trace import SnapshotApplied
 
 _OF_ORDER = (Breach.SNAPSHOT_OVERTAKEN, Breach.SNAPSHOT_WENT_BACK)
 
@@ -61,7 +58,7 @@ def _for_held_lock(history: History, finding: Finding) -> Finding:
     stacks = (
         wait.stack for end, wait in history.records_of(holder.life, Waiting) if end.thread == holder.thread
     )
-    if not (stack := next(stacks, ())) or not _sends_to_service(history, stack[0]):
+    if not (stack := next(stacks, ())) or not history.program.applies(history.program.sites[stack[0]]):
         return finding
     if holder.thread in _installing_threads(holder.life):
         return replace(
@@ -84,7 +81,7 @@ def _send_by_handler(history: History, life: Life) -> int | None:
     writes = (write for writes in life.writes.values() for write in writes if write.thread in threads)
     functions = dict.fromkeys(program.sites[number].function for write in writes for number in write.stack)
     statements = (number for function in functions for number in program.functions[function])
-    return next((number for number in statements if _sends_to_service(history, number)), None)
+    return next((number for number in statements if program.applies(program.sites[number])), None)
 
 
 def _last_installed_snapshot(history: History) -> TraceMark | None:
@@ -109,31 +106,3 @@ def _installing_threads(life: Life) -> set[int]:
         if parent in threads:
             threads.add(thread)
     return threads
-
-
-def _sends_to_service(history: History, number: int) -> bool:
-    """Whether a statement sends on the channel from which the service has got entries, or sends a snapshot's message.
-
-    A field may hold that channel under another name than the applier's parameter has.
-    """
-    program = history.program
-    if not (channels := _channels_sent_on(program, number)):
-        return False
-    if program.applies(program.sites[number]):
-        return True
-    fields = {
-        name for name in channels if not name.startswith(VARIABLE_MARK)
-    }  # a variable is one function's own
-    known = {
-        each for mark in history.emitted if mark.shows(Applied, SnapshotApplied) for each in mark.stack[:1]
-    }
-    if any(fields & _channels_sent_on(program, each) for each in known):
-        return True
-    beside = (program.sites[each] for each in program.functions[program.sites[number].function])
-    return any(mentions("^snapshotvalid$", [part.name for part in site.assigns]) for site in beside)
-
-
-def _channels_sent_on(program: Program, number: int) -> set[str]:
-    """Return the names of the channels or queues on which a statement sends."""
-    operations = operations_in(program.sites[number].syntax)
-    return {each.last_name for each in operations if each.kind is Blocking.SEND}

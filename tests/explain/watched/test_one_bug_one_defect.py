@@ -54,12 +54,15 @@ def test_all_forms_of_a_handler_that_sends_its_snapshot_are_one_defect(tmp_path:
     assert len(defects(under_lock, late, set_back)) == 1
 
 
-def test_a_snapshot_that_gets_old_on_its_way_from_the_handler_is_blamed_on_the_send(tmp_path: Path) -> None:
+def test_a_snapshot_that_gets_old_on_its_way_from_the_handler_is_not_blamed_on_its_message(
+    tmp_path: Path,
+) -> None:
     send = "self._apply_ch.put(message)"
     build = "message = ApplyMsg(snapshot_valid=True, snapshot=data, snapshot_term=term, snapshot_index=index)"
     first = f"{build}\n        {send}\n        {COUNT}; {COMMIT}\n        {unlocked('time.sleep(1)', send)}"
     failure = blamed(tmp_path, "TestSlowFollower", (HAND_OVER, first))
-    assert (failure.kind, send in marked(failure)) == ("SnapshotWentBack", True)
+    assert (failure.kind, build in marked(failure)) == ("SnapshotWentBack", False)
+    assert any(send in line.text for line in failure.code.lines)
     assert failure.code.pattern is BugPattern.SNAPSHOT_SENT_BY_HANDLER
 
 
