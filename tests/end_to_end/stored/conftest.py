@@ -7,7 +7,7 @@ from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 
 import pytest
-from raftkit_command import run_raftkit
+from raftkit_command import run_raftkit, without_first_build
 from stored_copies import STORED, lay_out
 
 from raftkit.cli.commands import run
@@ -66,7 +66,7 @@ def raftkit(lab: Path) -> Command:
 
     def run_apart(*arguments: str, code: int = 0) -> str:
         done = run_raftkit(*arguments, timeout=600)
-        assert (done.returncode, done.stderr) == (code, ""), done.stdout + done.stderr
+        assert (done.returncode, without_first_build(done.stderr)) == (code, ""), done.stdout + done.stderr
         return done.stdout
 
     return run_apart
