@@ -68,7 +68,7 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
         """One sentence. What matters most comes first, since a small screen has room only for its beginning."""
         enough = _enough_text(self.enough)
         if not self.is_like_course:
-            return f"Besides the test's own calls, it needs {enough}."
+            return f"It needs {enough}, besides the test's own calls."
         if (compared := self.comparison) is None:
             if self.enough[1:]:
                 return f"It can cost you points: it needs {enough}."

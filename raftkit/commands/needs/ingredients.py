@@ -25,7 +25,7 @@ COURSE_LOSS = "10%"
 LONG_OUTAGE_NS, SHORT_OUTAGE = 20 * SECOND, "5s"
 NO_STEP: Tree = {"sleep": "1ms"}
 """Takes the place of a fault among steps, because a list of steps must not be empty."""
-SHORT_FORMS = {"partition": "shape", "restart": "servers"}
+SHORT_FORMS = {"partition": "shape", "restart": "servers", "call": "kind"}
 """The field that ``partition: bridge`` sets. Other faults' short forms do not matter here."""
 
 
@@ -144,7 +144,7 @@ def _only_late_requests(delay: Fields) -> Fields | None:
 
 def _is_on_one_link(drop: Fields) -> bool:
     """Whether it loses all that goes in one direction, as ``drop: {from: leader + 1, reply: false}`` does."""
-    return "chance" not in drop and ("from" in drop or "to" in drop)
+    return "chance" not in drop and "count" not in drop and ("from" in drop or "to" in drop)
 
 
 def _in_both_directions(partition: Fields) -> Fields:
@@ -184,6 +184,13 @@ INGREDIENTS = (
         ),
     ),
     Ingredient("partial partitions", (_faults("partition", _without_overlap),)),
+    Ingredient(
+        "a clerk that reaches no server",
+        (_faults("limit_clerk", lambda limit: limit if limit.get("to") != [] else None),),
+    ),
+    Ingredient(
+        "refused calls", (_faults("call", lambda call: call if call.get("kind") != "refused" else None),)
+    ),
     Ingredient("paused servers", (_faults("freeze"),)),
     Ingredient("a stalled service", (_faults("stall"), _slow_service)),
     Ingredient("disk errors", (_faults("disk_error"), _faults("unreadable_snapshot"))),
@@ -201,7 +208,9 @@ INGREDIENTS = (
         ),
         is_in_course=True,
     ),
-    Ingredient("partitions", (_faults("partition"), _faults("disconnect")), is_in_course=True),
+    Ingredient(
+        "partitions", (_faults("partition"), _faults("disconnect"), _faults("limit_clerk")), is_in_course=True
+    ),
     Ingredient(
         "lost messages",
         (

@@ -73,6 +73,7 @@ def test_test_stress_and_why_say_the_same_with_any_number_of_jobs():
 
 
 @pytest.mark.parametrize(("part", "bound"), [("2A", ""), ("swarm", "0"), ("swarm", "many")])
+@pytest.mark.slow
 def test_without_a_search_the_settings_are_listed(monkeypatch, part, bound):
     monkeypatch.setenv(BOUND_VARIABLE, bound)
     Path("drawn.yaml").write_text(SUITE.format(part=part))
@@ -89,6 +90,7 @@ def stored_defects(monkeypatch):
     return find_defects([replace(record("TestDrawn1", "ElectedWithoutMajority"), folder="TestDrawn1-1")])
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_only_the_search(monkeypatch):
     defects, warnings = stored_defects(monkeypatch), []
     monkeypatch.setattr(
@@ -99,6 +101,7 @@ def test_ctrl_c_ends_only_the_search(monkeypatch):
     assert stored() == []
 
 
+@pytest.mark.slow
 def test_a_search_that_is_too_slow_or_cannot_tell_two_defects_apart_gives_no_row(monkeypatch):
     defects, warnings = stored_defects(monkeypatch), []
     twin = find_defects([record("TestOther", "ElectedWithoutMajority")])

@@ -205,6 +205,27 @@ def test_each_kind_of_fault_belongs_to_an_ingredient():
         assert take_out(INGREDIENTS, tree, 1)["tests"]["Test"]["steps"] == [{"sleep": "1ms"}], name
 
 
+@pytest.mark.parametrize(
+    ("step", "words"),
+    [
+        ({"drop": {"from": "1"}}, ["one-way links"]),
+        ({"drop": {"from": "1", "count": "1"}}, ["lost messages"]),
+        ({"delay": {"by": "1s"}}, ["very late requests", "late replies"]),
+        ({"delay": {"by": "1s", "reply": "true"}}, ["late replies"]),
+        ({"partition": "bridge"}, ["partial partitions", "partitions"]),
+        ({"limit_clerk": {"clerk": "1", "to": []}}, ["a clerk that reaches no server", "partitions"]),
+        ({"call": {"kind": "refused"}}, ["refused calls"]),
+        ({"call": {"kind": "put"}}, []),
+        ({"restart": "all"}, ["crashes"]),
+        ({"restart": "crashed"}, []),
+        ({"sleep": "1min"}, ["a very long outage"]),
+    ],
+)
+def test_the_fields_of_a_step_decide_which_ingredients_it_is(step, words):
+    tree = {"tests": {"Test": {"servers": "3", "steps": [step]}}}
+    assert [each.words for each in ingredients_of(tree)] == words
+
+
 def test_seeds_take_turns_among_the_nearest_sizes_of_the_course():
     def sizes(servers):
         tree = {"tests": {"Test": {"servers": str(servers), "steps": []}}}
