@@ -22,12 +22,14 @@ import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from cost import Cost, cost_of, cpu_seconds_so_far
+from cost import Cost, cost_of, cpu_seconds_so_far, seconds_until
 
 ROOT = Path(__file__).resolve().parents[1]
 RAFTKIT = (sys.executable, "-m", "raftkit")
 REFERENCE, ORDINARY, GO = "impls/reference/raft.py", "bench/ordinary_raft.py", "impls/go/2022"
 ONE_TEST, LAB = "test TestBasicAgree2B", "test 2A 2B 2C 2D"
+MUTANTS = ("votes_twice", "truncates_always", "does_not_save_its_vote")
+"""One bug each of elections, of replication and of saving."""
 ROUNDS = 3
 """How often a short command runs. The table has the median."""
 CLASS_SIZE, CLASS_SEEDS, CLASS_CORES = 200, 5, 2
@@ -151,6 +153,15 @@ def go_labs(scratch: Path) -> Table:
         yield [f"`raftkit {command}`", *lab.test_row(command)]
 
 
+def red_runs(scratch: Path) -> Table:
+    folder = warm_lab(scratch, REFERENCE).folder
+    yield ["wrong Raft", "real s to the first failure", "CPU s"]
+    for mutant in MUTANTS:
+        command = [*RAFTKIT, *LAB.split(), "--seed", "1", "--impl", f"{ROOT}/impls/mutants/{mutant}.py"]
+        first = statistics.median(seconds_until("FAILED", command, folder) for _ in range(ROUNDS))
+        yield [f"`{mutant}`", f"{first:.1f}", f"{cost_of(command, folder, exit_code=1).cpu_seconds:.1f}"]
+
+
 def options(scratch: Path) -> Table:
     lab = warm_lab(scratch, ORDINARY)
     yield ["option", "CPU s", "ratio"]
@@ -205,6 +216,7 @@ TABLES: dict[str, tuple[str, Callable[[Path], Table]]] = {
     "short": ("Short runs", short_runs),
     "python": ("Python labs", python_labs),
     "go": ("Go labs", go_labs),
+    "red": ("Runs that fail", red_runs),
     "options": ("Options", options),
     "grading": ("Grading", grading),
     "growth": ("Growth", growth),

@@ -5,6 +5,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -24,11 +25,11 @@ class Cost:
     memory_bytes: int
 
 
-def cost_of(command: Sequence[str], folder: Path) -> Cost:
+def cost_of(command: Sequence[str], folder: Path, exit_code: int = 0) -> Cost:
     """Run a command in a folder, and wait for all its processes. The caller must have no other children.
 
     Raises:
-        SystemExit: The command failed, so its cost is that of another job.
+        SystemExit: The command did not end with ``exit_code``, so its cost is that of another job.
     """
     if sys.platform == "linux":  # adopt orphans: otherwise init gets their times
         ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
@@ -42,10 +43,30 @@ def cost_of(command: Sequence[str], folder: Path) -> Cost:
                 memory_bytes = max(memory_bytes, usage.ru_maxrss * _MAXRSS_BYTES)
                 if pid == process.pid:
                     process.returncode = os.waitstatus_to_exitcode(status)
-        if process.returncode != 0:
+        if process.returncode != exit_code:
             output.seek(0)
             raise SystemExit(f"{output.read()}\n{' '.join(command)}: exit code {process.returncode}")
     return Cost(cpu_seconds, memory_bytes)
+
+
+def seconds_until(text: str, command: Sequence[str], folder: Path) -> float:
+    """Return the real time until a command prints a line with this text. The command is then interrupted.
+
+    Raises:
+        SystemExit: It has ended without such a line.
+    """
+    began = time.monotonic()
+    with subprocess.Popen(
+        command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    ) as process:
+        assert process.stdout is not None
+        has_come = any(text in line for line in process.stdout)
+        seconds = time.monotonic() - began
+        process.terminate()
+        process.communicate()
+    if not has_come:
+        raise SystemExit(f"{' '.join(command)} did not print {text}")
+    return seconds
 
 
 def cpu_seconds_so_far() -> float:

@@ -39,6 +39,16 @@ def test_a_failed_command_gives_no_figure():
     assert done.stderr.endswith("exit code 3\n")
 
 
+def test_the_time_until_a_line_ends_at_that_line_and_needs_it():
+    code = "import sys, cost; print(cost.seconds_until('FAILED', [sys.executable, '-uc', sys.argv[1]], '.'))"
+    assert (
+        0.2
+        <= float(in_bench(code, "import time; time.sleep(0.2); print('FAILED'); time.sleep(60)").stdout)
+        < 60
+    )
+    assert in_bench(code, "print('Passed')").stderr.endswith("did not print FAILED\n")
+
+
 def test_each_table_has_its_place_on_the_page(monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "bench")
     bench = importlib.import_module("bench")
