@@ -20,7 +20,7 @@ from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import Screen
 from raftkit.report.unchecked import UncheckedSummary
-from raftkit.support.text import sanitize_line
+from raftkit.support.text import pluralize, sanitize_line
 from raftkit.support.workflow_commands import is_github_actions
 
 if TYPE_CHECKING:
@@ -154,6 +154,8 @@ class Console:
         self._unexplained: set[int] = set()
         """The places of those whose report is printed later, if at all."""
         self._keys: set[tuple[str, ...]] = set()
+        self._without_line = 0
+        """How many failures have got no lines, because they look like an earlier one."""
         self._headed = ""
         self._seed_shown: int | None = None
         self._warned: set[str] = set()
@@ -189,6 +191,7 @@ class Console:
         if has_failed and is_explained_later:
             self._unexplained.add(len(self._failures) - 1)
         is_known = has_failed and not is_new and self._headed != result.id
+        self._without_line += is_known
         if is_known or (self.is_quiet and result.verdict.is_fine):
             return
         # These come test by test, not seed by seed.
@@ -265,6 +268,9 @@ class Console:
         self._screen.close()
         if not self.is_quiet and any(result.servers for result in results):
             self._screen.line(LEGEND, "dim")
+        if self._without_line and not self.is_quiet:
+            others = pluralize(self._without_line, "test")
+            self._screen.line(f"not listed above: {others} that ended like one before", "dim")
         last = last_line(
             ending, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )

@@ -55,7 +55,7 @@ class _Storm:
 
 
 def find_needs(run: Path, defects: Sequence[Defect], jobs: int | None, warn: Callable[[str], None]) -> None:
-    """NeedsSearch for the first defects that only storms have found, and store each result in its failure's folder.
+    """Search for the first defects that only storms have found, and store each result in its failure's folder.
 
     Args:
         run: The folder that has those of the failures.
