@@ -24,7 +24,7 @@ QUICK_IN_PYTHON = (
     "elected_without_majority",
     "vote_refused",
     "wrong_match",
-    "not_applied",
+    "not_restored",
 )
 
 GO_BUGS = {

@@ -210,6 +210,7 @@ def test_generators_docstrings_and_nested_definitions_work_as_before(watch: Watc
         ("self.log.append(last)", {"log": ("$last",)}),
         ("del self.log[n:]", {"log": ("$n",)}),
         ("return Reply(self.a, success=n > 1)", {"term": ("a",), "success": ("$n",)}),
+        ("return Vote(n, last)", {"term": ("$n",), "granted": ("$last",)}),
         ("return Pair(n, last)", {"left": ("$n",), "right": ("$last",)}),
         ("return {'term': peer['term']}", {"term": ("term", "$peer")}),
     ],
@@ -221,6 +222,13 @@ def test_what_a_statement_assigns(watch: Watch, statement: str, assigned: dict[s
         class Reply:
             term: int
             success: bool
+        class Message:
+            def __init__(this, t):
+                this.term = t
+        class Vote(Message):
+            def __init__(this, first, ok):
+                super().__init__(first)
+                this.granted = bool(ok)
     """
     seen = watch(f"def begin(self): pass\ndef other(self, peer, last, n):\n    {statement}\n", definitions)
     assigns = seen.site(statement).assigns

@@ -187,10 +187,10 @@ class Definitions:
         )
 
     def _fields_of(self, node: ast.ClassDef) -> list[str]:
+        inherited = [name for base in node.bases for name in self._fields.get(last_name(base), ())]
         for each in node.body:
             if isinstance(each, ast.FunctionDef) and each.name == "__init__":
-                return [parameter.arg for parameter in (*each.args.posonlyargs, *each.args.args)][1:]
-        inherited = [name for base in node.bases for name in self._fields.get(last_name(base), ())]
+                return _fields_of_constructor(each, inherited)
         declared = [
             last_name(each.target)
             for each in node.body
@@ -231,6 +231,29 @@ class Definitions:
                         break
                     yield _field(name, value, scope)
                 yield from (_field(keyword.arg, keyword.value, scope) for keyword in keywords if keyword.arg)
+
+
+def _fields_of_constructor(constructor: ast.FunctionDef, inherited: list[str]) -> list[str]:
+    """Return the field that each parameter fills: ``term`` for ``t`` after ``self.term = t``; empty for none."""
+    scope = PythonScope().inside(constructor, is_method=True)
+    filled: dict[str, str] = {}
+    for tree in (tree_of(node, scope) for node in ast.walk(constructor) if isinstance(node, ast.stmt)):
+        stores = [
+            (target.field, value) for target, value in tree.assigned() if target.owner.form is Form.RECEIVER
+        ]
+        if tree.method == "__init__":  # that of the base class
+            stores = [
+                *zip(
+                    inherited,
+                    (each for each in tree.arguments if each.form is not Form.RECEIVER),
+                    strict=False,
+                )
+            ]
+        for field, value in stores:
+            for variable in value.all(Form.VARIABLE):
+                filled.setdefault(variable.name, field)
+    parameters = [*constructor.args.posonlyargs, *constructor.args.args][1:]
+    return [filled.get(each.arg, "") for each in parameters]
 
 
 def _stores(target: ast.expr, values: Sequence[ast.expr], scope: PythonScope) -> Iterator[Assignment]:
