@@ -97,14 +97,14 @@ def _since_then(place: TraceMark, call: PaperCall, wrong: _WrongField) -> str:
     now = place.state
     if wrong.names == TERM or now.term == call.term:
         return ""
-    text = f". That was in term {call.term}; the request left when {place.who} was in term {now.term}"
+    text = f" while in term {call.term}"
     entries = call.brought_entries.items()
     if (
         wrong.names == ENTRIES
         and now.log
         and any(term > call.term and now.log.has(at, term) for at, (term, _) in entries)
     ):
-        text += ", and has entries that a later leader had put into its log by then"
+        text += ". The request has what overwrote that"
     return text
 
 
