@@ -31,7 +31,7 @@ GO_BUGS = {
     "a slice is never made": ("TestAgree", "\trf.matchIndex = make([]int, len(rf.peers))\n", ""),
     "another variable is sent": ("TestAgree", "LeaderCommit: rf.commitIndex,", "LeaderCommit: prev + 1,"),
     "a wrong match": ("TestOldLeader", "rf.matchIndex[peer] = index", "rf.matchIndex[peer] = index + 1"),
-    "a wrong count": ("TestOldLeader", "count := 1", "count := 2"),
+    "a wrong count": ("TestOldLeader", "count := 1", "count := 0"),
     "a wrong previous index": ("TestAgree", "prev := rf.nextIndex[peer] - 1", "prev := rf.nextIndex[peer]"),
     "a field is not set": ("TestAgree", "\t\tTerm:         rf.currentTerm,\n", ""),
     "votes are refused": ("TestAgree", "return index >= last", "return index > last"),
