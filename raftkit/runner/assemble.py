@@ -69,7 +69,9 @@ def assemble_test(
 
 def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
-    simulation = Simulation(make_world(replace(request, probed_program=""), test, seed, None), seed)
+    # It must end as it did beside the first run, so it has neither a debugger's probes nor a recorder.
+    plain = replace(request, probed_program="", is_watched=False)
+    simulation = Simulation(make_world(plain, test, seed, None), seed)
     options = ClusterOptions(servers=test.servers, voters=test.voters, disk=request.mode.disk)
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
 
