@@ -24,7 +24,7 @@ from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.trace import Event, StepBegan
+from raftkit.trace import Event, SnapshotApplied, StepBegan
 from raftkit.trace.causality import past, server_of
 
 LATELY_NS = 5 * SECOND
@@ -231,7 +231,7 @@ def _reaches(history: History, finding: Finding, server: int) -> bool:
     place = finding.step.place
     if place.server == server:
         return True
-    if finding.breach.rule is paper.SNAPSHOT and isinstance(place, Write):
+    if finding.breach.rule is paper.SNAPSHOT and not place.shows(SnapshotApplied):
         later = (got for got in history.received if got.server == server and got.position > place.position)
         return any(got.delivered and got.delivered.is_snapshot for got in later)
     # A server that has no right to lead sends to all, but only its first request is a finding.
