@@ -1,9 +1,11 @@
 """A Go lab's messages are understood whatever its author calls their fields, learned or told."""
 
+import json
 from pathlib import Path
 
 import pytest
 from go_runs import Run
+from raftkit_command import run_raftkit
 from variants import copy_lab, needs_go
 
 from raftkit.contract import go_rpc_names
@@ -48,6 +50,15 @@ def test_a_field_is_learned_or_told(lab: Path, run: Run) -> None:
     with (lab / "src/raft/raft.go").open("a") as file:
         file.write("\n//raftkit:names Epoch=Term\n")
     assert "without saving its log" in run(lab, "TestPersist12C", mode=RunMode(schedule=1)).reason
+
+
+@pytest.mark.slow
+@needs_go
+def test_a_process_that_only_watches_learns_the_same(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(lab)
+    assert run_raftkit("test", "TestPersist12C", "--seed", "1", timeout=600).returncode == 1
+    failure = json.loads(Path(".raftkit/runs/last/run.json").read_text())["tests"][0]["failure"]
+    assert (failure["code"]["file"], failure["watch_note"]) == ("raft/replication.go", "")
 
 
 def test_a_name_that_is_none_of_the_papers_is_refused(tmp_path: Path) -> None:
