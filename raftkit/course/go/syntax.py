@@ -7,9 +7,10 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from raftkit.course.syntax_tree import FileOutline, decode_outline
+if TYPE_CHECKING:
+    from raftkit.course.syntax_tree import FileOutline
 
 Edit = tuple[int, int, str]
 """The start and the end of a part of a text, and what takes its place."""
@@ -145,8 +146,10 @@ class GoFile:
     packed_outline: bytes = b""
 
     @cached_property
-    def outline(self) -> FileOutline:
+    def outline(self) -> "FileOutline":
         """Its functions and statements as trees. Only explanations need them, so they are decoded late."""
+        from raftkit.course.syntax_tree import decode_outline  # it needs msgspec, and --help must not wait
+
         return decode_outline(self.packed_outline)
 
     @cached_property
