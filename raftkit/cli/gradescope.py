@@ -23,7 +23,7 @@ def init_gradescope(
 ) -> None:
     """Make an autograder for Gradescope: a folder that you zip and upload."""
     from raftkit.commands.grade.gradescope_autograder import hides_total, make_autograder
-    from raftkit.report.failure_layout import relative_path
+    from raftkit.support.paths import relative_path
     from raftkit.support.text import pluralize
 
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):

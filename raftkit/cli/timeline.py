@@ -38,11 +38,10 @@ def timeline(
 
     The page is a single file that works offline. You can send it by mail or attach it to a bug report.
     """
-    from raftkit.report.failure_layout import relative_path
     from raftkit.report.timeline import write_report
     from raftkit.runs.past.history import TRACE_FILE
     from raftkit.runs.past.lookup import find_trace
-    from raftkit.support.paths import RESULT_FILE
+    from raftkit.support.paths import RESULT_FILE, relative_path
 
     answer_about_run(run)
     trace_if_needed(run)

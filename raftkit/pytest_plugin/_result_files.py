@@ -7,7 +7,6 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.after_verdict import DRAWING, failed_work
@@ -16,7 +15,7 @@ from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.past.store import RunWriter
 from raftkit.support.files import AtomicFile
 from raftkit.support.machine_faults import fault_of
-from raftkit.support.paths import RESULT_FILE
+from raftkit.support.paths import RESULT_FILE, relative_path
 
 LONG_BYTES = 1 << 18
 """A report of more than this, some hundreds of results, is not written after each test."""

@@ -1,6 +1,5 @@
 """A failure in full: what broke and by whom, expected and observed, how to repeat it, what led there, and the rule."""
 
-import os
 import re
 from collections.abc import Sequence
 from pathlib import Path
@@ -19,7 +18,7 @@ from raftkit.report.wait_rows import wait_lines
 from raftkit.support.explaining_limits import (
     is_too_long,
 )
-from raftkit.support.paths import suites_dir
+from raftkit.support.paths import relative_path, suites_dir
 from raftkit.support.text import cut_lines, sanitize_line, sanitize_lines
 
 LABEL_WIDTH = 10
@@ -232,14 +231,6 @@ def suite_path(path: str) -> str:
     if Path(path).is_relative_to(suites_dir()):
         return str("suites" / Path(path).relative_to(suites_dir()))
     return relative_path(path)
-
-
-def relative_path(path: str) -> str:
-    """Return a path relative to the current folder if it lies below it, else as it is."""
-    if not os.path.isabs(path):
-        return path
-    relative = os.path.relpath(path)
-    return path if relative.startswith("..") else relative
 
 
 def _prose(text: str, room: int) -> str:

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.report.ending import CommandEnding
-from raftkit.report.failure_layout import relative_path
 from raftkit.support.files import AtomicFile
+from raftkit.support.paths import relative_path
 
 
 @dataclass(slots=True)

@@ -28,7 +28,6 @@ from raftkit.report.failure_layout import (
     deferred_watch,
     noticed_elsewhere,
     other_steps,
-    relative_path,
 )
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.folding import wrap_words
@@ -37,7 +36,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.service_rows import call_rows, has_telling_blame, is_symptom
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.report.wait_rows import wait_lines
-from raftkit.support.paths import is_library_file
+from raftkit.support.paths import is_library_file, relative_path
 from raftkit.support.text import sanitize_line, shorten
 
 LONGEST_HEAD = 2

@@ -87,3 +87,11 @@ def is_library_file(filename: str) -> bool:
     if filename.startswith(_BUNDLED):
         return False
     return filename.startswith((*_OURS, _PYTHONS)) or bool(_INSTALLED.search(filename))
+
+
+def relative_path(path: str) -> str:
+    """Return a path relative to the current folder if it lies below it, else as it is."""
+    if not os.path.isabs(path):
+        return path
+    relative = os.path.relpath(path)
+    return path if relative.startswith("..") else relative

@@ -57,6 +57,7 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
             "cli.doctor",
             "report.timeline",
             "report.defects",
+            "report.failure_layout",
             "report.github",
             "worlds.go",
             "worlds.program",

@@ -10,7 +10,6 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.errors import ContractError
-from raftkit.report.failure_layout import relative_path
 from raftkit.runner.subject import name_for
 from raftkit.runner.tested_source import (
     TRUSTED,
@@ -20,6 +19,7 @@ from raftkit.runner.tested_source import (
 from raftkit.runs.batch.spec import BatchError
 from raftkit.runs.batch.subjects import load_implementation
 from raftkit.suite import Test
+from raftkit.support.paths import relative_path
 
 VERSIONS_FOLDER = "versions"
 GIT_SECONDS = 60.0

@@ -22,7 +22,6 @@ from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
 from raftkit.report.terminal import open_screen, print_error, say
@@ -43,7 +42,7 @@ from raftkit.runs.past.replay import (
     unchanged_text,
 )
 from raftkit.runs.past.replay_text import replay_lines
-from raftkit.support.paths import impls_dir
+from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
 from raftkit.trace import TestBegan, TraceError, read_trace

@@ -7,9 +7,9 @@ from raftkit.commands.shrink.candidate_check import ShrinkTarget
 from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, put, suite_text, test_path, the_test
 from raftkit.course.names import rename_tests
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.options import run_options
+from raftkit.support.paths import relative_path
 from raftkit.support.text import sanitize_line
 
 WIDTH = 108

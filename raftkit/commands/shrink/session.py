@@ -22,7 +22,6 @@ from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
@@ -31,7 +30,7 @@ from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.past.lookup import find_run
 from raftkit.runs.past.replay import plan_replay
 from raftkit.support.files import check_writable
-from raftkit.support.paths import impls_dir
+from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.text import pluralize, sanitize_line
 
 # -- Shrinking one failure

@@ -3,7 +3,6 @@
 from contextlib import ExitStack
 from pathlib import Path
 
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import say
 from raftkit.runs.batch.folder_lock import lock_folder
 from raftkit.runs.batch.progress import RunProgress
@@ -12,7 +11,7 @@ from raftkit.runs.batch.spec import BatchError, BatchSpec, load_spec
 from raftkit.runs.batch.summary import resume_command
 from raftkit.runs.past.history import STRESS_FILE
 from raftkit.runs.past.store import RunWriter, list_as_last
-from raftkit.support.paths import RUNS, new_run_folder
+from raftkit.support.paths import RUNS, new_run_folder, relative_path
 from raftkit.support.text import sanitize_line
 
 

@@ -5,7 +5,6 @@ from pathlib import Path
 
 from raftkit.model import Failure, Result
 from raftkit.report.defects import Defect, find_defects
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.needs import load_needs
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause
@@ -15,6 +14,7 @@ from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.text import failure_in, saved_files
+from raftkit.support.paths import relative_path
 from raftkit.support.run_names import (
     run_argument,
 )

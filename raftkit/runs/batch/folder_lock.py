@@ -6,7 +6,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from raftkit.errors import RaftkitError
-from raftkit.report.failure_layout import relative_path
+from raftkit.support.paths import relative_path
 
 LOCK_FILE = ".lock"
 

@@ -14,7 +14,6 @@ from raftkit.report.advised_commands import advised_commands, more_text
 from raftkit.report.console import in_one_row
 from raftkit.report.defects import Defect, defect_key
 from raftkit.report.ending import count_texts
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
 from raftkit.report.needs import needs_row
@@ -36,6 +35,7 @@ from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
+from raftkit.support.paths import relative_path
 from raftkit.support.processes.stats import command_seconds
 from raftkit.support.run_names import (
     run_argument,

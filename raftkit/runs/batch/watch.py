@@ -15,9 +15,9 @@ import msgspec
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import TerminalScreen, open_screen, print_error
 from raftkit.runs.batch.saved_files import SavedFiles
+from raftkit.support.paths import relative_path
 from raftkit.support.processes.fork import Fork
 from raftkit.support.text import sanitize_lines
 from raftkit.worlds.sandbox import die_with_parent

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -20,6 +19,7 @@ from raftkit.runner.tested_source import (
     text_digest,
 )
 from raftkit.runs.past.history import TRACE_FILE, SavedRun
+from raftkit.support.paths import relative_path
 from raftkit.trace import TestEnded
 
 

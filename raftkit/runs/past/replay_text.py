@@ -4,7 +4,6 @@ import shlex
 
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Result, seconds
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
 from raftkit.report.short_failure import cause_and_code
@@ -15,6 +14,7 @@ from raftkit.runs.options import gotest_options, mode_options, one_test_limits
 from raftkit.runs.past.replay import Replay, unchanged_text
 from raftkit.runs.past.test_names import test_name
 from raftkit.runs.past.text import watched_lines
+from raftkit.support.paths import relative_path
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 

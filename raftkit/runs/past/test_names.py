@@ -3,8 +3,7 @@
 from collections.abc import Iterable
 from pathlib import Path
 
-from raftkit.report.failure_layout import relative_path
-from raftkit.support.paths import suites_dir
+from raftkit.support.paths import relative_path, suites_dir
 
 
 def test_name(suite: str, test: str) -> str:

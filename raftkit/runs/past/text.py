@@ -14,7 +14,7 @@ from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
 from raftkit.report.advised_commands import with_argument
 from raftkit.report.decided import load_decided
 from raftkit.report.ending import RunVerdict, count_texts, verdict_word
-from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
+from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text
 from raftkit.report.last_screen import shrunk
 from raftkit.report.needs import load_needs
 from raftkit.report.reported_result import ReportedResult, repeat_stored
@@ -24,6 +24,7 @@ from raftkit.runner.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
+from raftkit.support.paths import relative_path
 from raftkit.support.run_names import (
     run_argument,
 )

@@ -9,8 +9,8 @@ import msgspec
 
 from raftkit.contract import locate
 from raftkit.contract.languages import python_files
-from raftkit.report.failure_layout import relative_path
 from raftkit.runs.batch.dask.version_check import ClusterError, EngineVersion, engine
+from raftkit.support.paths import relative_path
 
 MOST_FILES = 4000
 MOST_BYTES = 96 << 20
