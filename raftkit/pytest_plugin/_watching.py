@@ -5,7 +5,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator
 from contextlib import closing
 from dataclasses import dataclass
 
-from raftkit.model import Failure, Result
+from raftkit.model import Failure, Result, Verdict
 from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import open_screen
@@ -55,9 +55,11 @@ class FailedTest:
     @property
     def is_enough(self) -> bool:
         """Whether watching a similar failure would show no more."""
-        return bool(self.failure.code) or not (
-            may_have_line(self.failure) and can_be_watched(self.request, self.result)
-        )
+        if (
+            self.failure.code or self.result.verdict is Verdict.BUSY
+        ):  # an endless loop has its line in its stack
+            return True
+        return not (may_have_line(self.failure) and can_be_watched(self.request, self.result))
 
 
 def watch_failures(runs: list[FailedTest], jobs: int, on_watched: Callable[[FailedTest], None]) -> None:

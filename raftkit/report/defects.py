@@ -198,6 +198,8 @@ def defect_key(record: ReportedResult) -> tuple[str, ...]:
     if code:
         return PurePath(code.file).name, str(code.line)
     if frames := own_frames(failure):
+        if failure.kind == "BusyLoop" and frames[0].file.endswith(".go"):
+            return _check(failure)  # its line is a sample, and differs from run to run
         return PurePath(frames[0].file).name, frames[0].line
     if failure.explanation and failure.explanation.cause:
         return (failure.explanation.cause,)

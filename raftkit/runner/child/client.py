@@ -254,6 +254,8 @@ class RunnerClient:
             return unwatched
         if is_late or not answer.trace_digest:
             return without_line(result, f"did not finish: {answer.reason}")
+        if answer.verdict is result.verdict is Verdict.BUSY:
+            return result  # the same loop was stopped at another of its lines
         return without_line(result, "behaved differently from the first, although it had the same seed")
 
     # --- one conversation ---

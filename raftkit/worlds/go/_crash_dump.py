@@ -168,12 +168,17 @@ def _function(stack: str) -> str:
 
 
 def looped(dump: CrashDump, limits: Limits) -> RunFailed:
-    """Time did not pass: some goroutine never waits."""
-    where = f" at {dump.place}" if dump.place else ""
+    """Time did not pass: some goroutine never waits.
+
+    Its stack is one sample. For ``for !rf.killed() {}``, that may end in ``killed``, which has no loop. Only the
+    outermost function is the same in each sample, so failures are grouped by that.
+    """
+    functions = [line for line in dump.stack.splitlines() if not line.startswith(" ")] if dump.place else []
+    where = "" if not functions else f", last seen at {dump.place}" if functions[1:] else f" at {dump.place}"
     return RunFailed.of(
         "BusyLoop",
         f"a goroutine loops without ever waiting for anything{where}",
-        variant=dump.place.rpartition("/")[2],
+        variant=_function(functions[-1]) if functions else "",
         expected="the loop calls time.Sleep, or waits on a channel or a sync.Cond",
         observed=f"in {limits.idle_seconds:g} s of real time, no virtual time passed; the stack below shows where",
         advice="add time.Sleep(10 * time.Millisecond) to the loop, or wait on a sync.Cond; without a change, this code "
