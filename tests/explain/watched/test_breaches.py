@@ -280,3 +280,14 @@ def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path:
     breach, bug = OTHER_FORMS[form]
     failure = watch(edited(tmp_path, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
     assert (failure.explanation.cause, failure.code.function) == (breach.name.lower(), bug.place()[0])
+
+
+def test_a_leader_that_steps_down_after_it_takes_a_term_has_not_stayed(tmp_path: Path) -> None:
+    """It saves between the two steps, and only ``get_state`` is wrong."""
+    raft = edited(
+        tmp_path,
+        ("self.role = FOLLOWER\n            self._save()", "self._save()\n            self.role = FOLLOWER"),
+        ("self.role = LEADER\n", "self.role = LEADER; self.has_led = True\n"),
+        ("self.current_term, self.role == LEADER", "self.current_term, hasattr(self, 'has_led')"),
+    )
+    assert watch(raft, "2A::TestReElection2A", tmp_path).blamed().explanation.cause == "acted_as_leader"

@@ -87,6 +87,8 @@ def _how_it_came_to_lead(history: History, act: TraceMark, term: int) -> Finding
         return _changed_term_on_winning(term_write, term)
     if promotion.after.term == term:
         return _elected_without_majority(history, promotion.write_of(Field.ROLE), term)
+    if roles and roles[0] and roles[0] != LEADER:  # it has stepped down, if only just after it took the term
+        return _acted_as_leader(act, term, roles[0], has_led=True)
     return _stayed_leader(term_write, term) if term_write else None
 
 
