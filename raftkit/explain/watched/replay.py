@@ -28,12 +28,13 @@ from raftkit.explain.watched.records import (
     Turn,
     Waiting,
 )
-from raftkit.explain.watched.variables import OF_THE_LOG, role_named
+from raftkit.explain.watched.variables import OF_THE_LOG, Field, role_named
 from raftkit.model import MS
 from raftkit.trace import (
     Applied,
     Event,
     PartsDeclared,
+    Persisted,
     RpcDelivered,
     RpcReplied,
     ServerCrashed,
@@ -218,6 +219,7 @@ class _LifeReader:
         self._variables = {path: variable for variable, path in layout.paths.items()}
         self._values: dict[str, Any] = {}
         self._open_writes: list[Write] = []
+        self._last_save = -1
         self._open_requests: dict[tuple[int, bool], TraceMark] = {}
 
     def read_write(self, position: int, turn: Turn, record: Changed | EntriesChanged) -> None:
@@ -247,6 +249,8 @@ class _LifeReader:
             self._open_requests[event.call, event.copy] = mark
         elif type(event) is RpcReplied:
             mark.request = self._open_requests.pop((event.call, event.copy), None)
+        elif type(event) is Persisted and self._open_writes and self._open_writes[-1].thread == turn.thread:
+            self._last_save = position  # it has saved only a snapshot, so its disk still has the old log
         elif type(event) is ServerCreated:  # the constructor's writes are the first state, and no change
             life.born, life.first, self._open_writes = mark, self._layout.state(self._values), []
 
@@ -262,7 +266,8 @@ class _LifeReader:
             after, self._open_writes = replace(after, log=before.log), log_writes
         if after != before:
             earliest = life.changes[-1].position + 1 if life.changes else 0
-            life.changes.append(Writes(max(writes[0].position, earliest), before, after, writes))
+            position = max(writes[0].position, earliest, self._last_save + 1)
+            life.changes.append(Writes(position, before, after, writes))
 
 
 def read_lives(
@@ -273,7 +278,7 @@ def read_lives(
     layout: FieldReading,
 ) -> list[Life]:
     """Return the incarnations of all servers, in the order in which they began."""
-    unfinished = _unfinished(records, {layout.paths.get(each) for each in OF_THE_LOG})
+    unfinished = _unfinished(recording, records, events, layout)
     end_ns, servers = _recorded_until_ns(recording, events), _servers(events)
     crashes_ns = {
         (each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed
@@ -322,18 +327,26 @@ def _recorded_until_ns(recording: Recording, events: Sequence[Event]) -> int:
     return events[-1].at_ns if recording.is_complete or last_turn is None else last_turn.at_ns
 
 
-def _unfinished(records: Sequence[LivingRecord], paths: set[str | None]) -> set[int]:
+def _unfinished(
+    recording: Recording, records: Sequence[LivingRecord], events: Sequence[Event], layout: FieldReading
+) -> set[int]:
     """Return the positions of those writes of the log after which the same thread at once changes another part of it.
 
     Between ``log = log[n:]`` and ``lastIncludedIndex = index``, every entry seems to have a wrong index. A cut that is
-    followed by an append is one update, too.
+    followed by an append is one update, too. A message or a save ends an update, but a save of the snapshot alone
+    does not: it shows the log to nobody.
     """
+    paths = {layout.paths.get(each) for each in OF_THE_LOG}
+    log_names = set(layout.paths.get(Field.LOG, "").split("."))
     unfinished: set[int] = set()
     last: dict[tuple[int, int, int], tuple[int, int, str]] = {}
     for position, turn, record in records:
         thread = turn.server, turn.incarnation, turn.thread
         if isinstance(record, Received | Emitted):
-            last.pop(thread, None)
+            if thread in last and not _saves_only_snapshot(
+                recording, events, last[thread][0], position, log_names
+            ):
+                del last[thread]
         elif isinstance(record, Changed | EntriesChanged) and record.path in paths:
             earlier, at_ns, path = last.get(thread, (0, 0, record.path))
             if path != record.path and turn.at_ns - at_ns < ONE_UPDATE_NS:
@@ -341,3 +354,19 @@ def _unfinished(records: Sequence[LivingRecord], paths: set[str | None]) -> set[
             is_cut = isinstance(record, EntriesChanged) and not record.terms
             last[thread] = position, turn.at_ns, "" if is_cut else record.path
     return unfinished
+
+
+def _saves_only_snapshot(
+    recording: Recording, events: Sequence[Event], write_at: int, position: int, log_names: set[str]
+) -> bool:
+    """Whether a record is a save of a snapshot, for which no statement has read the log since a write of it."""
+    write, save = recording.records[write_at], recording.records[position]
+    event = events[save.line - 1] if type(save) is Emitted and 0 < save.line <= len(events) else None
+    if type(event) is not Persisted or not event.snapshot_bytes:
+        return False
+    assert isinstance(write, Changed | EntriesChanged)
+    assert isinstance(save, Emitted)
+    ran = {each.site for each in recording.records[write_at:position] if type(each) is Ran}
+    # A statement is recorded when it ends: those of the write come after it, and those of the save are still missing.
+    since = (ran - {*write.stack}) | {*save.stack}
+    return all(log_names.isdisjoint(recording.sites[number].reads) for number in since)
