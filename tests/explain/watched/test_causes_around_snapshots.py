@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from watching import edited, watch
 
+from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.rules.logs import wrong_compactions, wrong_entries
 
 COMPACT = "self.log = self.log.compacted(index)\n                self._save(snapshot)"
@@ -38,3 +39,17 @@ def test_a_half_compacted_log_is_judged_only_if_it_is_saved(
     history = watch(edited(tmp_path, in_two_steps(save)), "TestRestartAtSnapshot", tmp_path).history()
     assert any(change.after.log and change.after.log.base == 9 for change in history.changes)
     assert bool([*wrong_compactions(history), *wrong_entries(history)]) is is_judged
+
+
+def test_a_cut_for_a_snapshot_in_another_thread_gets_the_advice_for_snapshots(tmp_path: Path) -> None:
+    install = "self._install(args.last_included_index, args.last_included_term, args.data)"
+    in_thread = (
+        "thread = threading.Thread(target=self._install, args=(args.last_included_index, "
+        "args.last_included_term, args.data)); thread.start(); thread.join()"
+    )
+    drops_tail = ("if index <= self.log.last_index and self.log.term_at(index) == term:", "if False:")
+    sends_again = ("self.next_index[peer] = last + 1", "pass")
+    run = watch(edited(tmp_path, (install, in_thread), drops_tail, sends_again), "TestTwoSnapshots", tmp_path)
+    cut = next(each for each in wrong_entries(run.history()) if each.breach is Breach.ENTRY_DELETED)
+    assert cut.step.place.message_at_hand() is None
+    assert "keep the entries behind it" in cut.advice

@@ -112,7 +112,7 @@ def wrong_entries(history: History) -> Iterator[Finding]:
         if (index := cut_without_new_start(change)) is not None:
             yield _start_not_moved(history, write, index)
         elif deleted := _wrongly_deleted(history, change, old, new):
-            yield _entry_deleted(change, *deleted, old, new)
+            yield _entry_deleted(history, change, *deleted, old, new)
         yield from _conflicting_tail_kept(write, old, new)
         if finding := _invented_entry(history, change, old, new):
             yield finding
@@ -146,26 +146,43 @@ def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tu
     return None
 
 
-def _entry_deleted(change: Writes, index: int, why: str, old: Log, new: Log) -> Finding:
+def _entry_deleted(history: History, change: Writes, index: int, why: str, old: Log, new: Log) -> Finding:
     """Describe a wrong deletion. Of a cut and an append, blame the write after which the log was shortest."""
     writes = [write for write in change.writes if isinstance(write.new, Entries)]
     cut = min(writes, key=lambda write: write.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
     text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
     step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
     return Finding(
-        Breach.ENTRY_DELETED, text, step, advice=_advice_on_cut(cut), entries=range(index, old.last + 1)
+        Breach.ENTRY_DELETED,
+        text,
+        step,
+        advice=_advice_on_cut(history, cut, old, new),
+        entries=range(index, old.last + 1),
     )
 
 
-def _advice_on_cut(cut: Write) -> str | None:
+def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | None:
     """Say what has to stay of a log that is cut for a snapshot; None if it is cut for something else."""
     got = cut.message_at_hand()
+    if new.base > old.base and not (got and got.delivered):
+        # An event loop cuts the log for a snapshot that another thread has got. The log's new start tells which.
+        earlier = (each for each in reversed(cut.life.received) if each.position < cut.position)
+        got = next((each for each in earlier if _snapshot_index(history, each) == new.base), got)
+        if got is None or got.answered:
+            return ""
     if got and got.delivered and got.delivered.is_snapshot:
         return (
             "ignore a snapshot that ends at or before commit_index. If the log has its last entry, with the same term, "
             "keep the entries behind it; only otherwise drop the whole log"
         )
     return Breach.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
+
+
+def _snapshot_index(history: History, got: TraceMark) -> int | None:
+    """Return where the snapshot ends that a server gets from its service or from a leader; None for other events."""
+    if type(got.event) is SnapshotTaken:
+        return history.layout.index_in_log(got.event.index)
+    return got.delivered.last_index if got.delivered and got.delivered.is_snapshot else None
 
 
 def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[Finding]:
