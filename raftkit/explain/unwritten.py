@@ -268,7 +268,7 @@ SAVING_FUNCTIONS = (
     "^(restore|load)(state)?$",
 )
 """The handouts have ``persist`` and ``readPersist``, which are empty until part C."""
-RESTORE, NO_ENTRIES, NO_APPLY = "no_restore", "no_entries", "no_apply"
+RESTORE, NO_ENTRIES, NO_APPLY, NO_INSTALL = "no_restore", "no_entries", "no_apply", "no_install"
 REQUIREMENTS = (
     Requirement(
         name="no_request",
@@ -359,7 +359,7 @@ REQUIREMENTS = (
         functions=("^snapshot$",),
     ),
     Requirement(
-        name="no_install",
+        name=NO_INSTALL,
         missed=_no_install,
         rule=paper.AFTER_A_SNAPSHOT,
         task="Figure 13: send InstallSnapshot to a follower whose next entry is in the snapshot",

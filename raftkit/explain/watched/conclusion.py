@@ -8,11 +8,12 @@
 A forbidden step that does not lead to the failure is never the cause. The first such step is a defect of its own.
 """
 
+from collections.abc import Collection
 from dataclasses import replace
 
 from raftkit.explain import remedies
 from raftkit.explain.cause import Cause
-from raftkit.explain.unwritten import unmet_requirements
+from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
 from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Inputs
 from raftkit.explain.watched.finding import Finding, Omitted, StepAttempt, Taken
@@ -29,6 +30,7 @@ from raftkit.explain.watched.stale import find_stale_read, with_stale_read
 from raftkit.explain.watched.step_story import marks_of_call, story_of_step
 from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
+from raftkit.explain.watched.variables import Field
 from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep
 from raftkit.model.failure_kinds import Trait, has_trait
 
@@ -42,7 +44,7 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     shown = origin_of(history, own) if own else None  # the statement at which the failure itself has shown
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     finding, others = wrong_steps(history, failure, crash_inputs)
-    if unwritten := _unwritten(failure, history, finding):
+    if unwritten := _unwritten(failure, history, finding, crash_inputs):
         return unwritten
     uses = (shown,) if shown and crash_inputs else ()
     cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, others, shown, uses)
@@ -142,9 +144,13 @@ def _source_among(others: list[Finding], history: History, effect: Finding) -> F
     return None
 
 
-def _unwritten(failure: Failure, history: History, finding: Finding | None) -> Cause | None:
+def _unwritten(
+    failure: Failure, history: History, finding: Finding | None, crash_inputs: Collection[str]
+) -> Cause | None:
     """Return the first function that is not written yet, unless another rule was broken before it was needed."""
     for requirement, cause in unmet_requirements(history.trace, failure):
+        if requirement.name == NO_INSTALL and _crashes_elsewhere(history, crash_inputs):
+            continue
         line = history.trace.line(cause.step) if cause.step else 0
         is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not requirement.rule
         if finding and is_forbidden and finding.at.line < line:
@@ -157,6 +163,15 @@ def _unwritten(failure: Failure, history: History, finding: Finding | None) -> C
                 cause, text=f"{cause.text}. {text}", code=code, key_lines=_with_end(failure, {line})
             )
     return None
+
+
+def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
+    """Whether a crash does not depend on a next index. A leader that looks for a follower's next entry reads that.
+
+    InstallSnapshot would not prevent a crash in ``log[newCommitIndex]``, although some follower needs it.
+    """
+    is_known = bool(crash_inputs) and Field.NEXT in history.layout.paths
+    return is_known and history.name(Field.NEXT) not in crash_inputs
 
 
 def _of_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Cause:

@@ -7,6 +7,7 @@ from watching import edited, watch
 
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.rules.logs import wrong_compactions, wrong_entries
+from raftkit.model import CodeBasis
 
 COMPACT = "self.log = self.log.compacted(index)\n                self._save(snapshot)"
 SEND_SNAPSHOT = "if prev < base:  # Raft §7: the next entry is gone, the snapshot has it"
@@ -53,3 +54,25 @@ def test_a_cut_for_a_snapshot_in_another_thread_gets_the_advice_for_snapshots(tm
     cut = next(each for each in wrong_entries(run.history()) if each.breach is Breach.ENTRY_DELETED)
     assert cut.step.place.message_at_hand() is None
     assert "keep the entries behind it" in cut.advice
+
+
+def without_install_snapshot(*edits: tuple[str, str]) -> list[tuple[str, str]]:
+    return [
+        (
+            "snapshot = InstallSnapshotArgs(self.current_term, self._me, base, self.log.base_term, data)",
+            "pass",
+        ),
+        ('self._call(peer, "install_snapshot", snapshot, self._on_installed)', "pass"),
+        *edits,
+    ]
+
+
+@pytest.mark.parametrize(("index", "is_cause"), [("prev", True), ("self.commit_index", False)])
+def test_an_unwritten_install_snapshot_explains_only_a_crash_at_a_next_index(
+    index: str, is_cause: bool, tmp_path: Path
+) -> None:
+    crash = (SEND_SNAPSHOT, f"if base:\n            self.log.entries[{index} + 100]\n        {SEND_SNAPSHOT}")
+    failure = watch(edited(tmp_path, *without_install_snapshot(crash)), "TestSnapshot", tmp_path).blamed()
+    assert failure.kind == "IndexError"
+    assert (failure.explanation.cause == "no_install") is is_cause
+    assert failure.code.basis is (CodeBasis.UNWRITTEN if is_cause else CodeBasis.CRASH)
