@@ -1,11 +1,15 @@
 """The first missing stage of an election or of an entry, and the exchange that repeats: each where it is proved."""
 
+from types import SimpleNamespace
+
 import pytest
 from stories import Story, replicated
 
-from raftkit.model import SECOND
+from raftkit.explain.history import RunHistory
+from raftkit.explain.watched.blame import before_flood
+from raftkit.model import SECOND, Failure
 from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
-from raftkit.trace import RpcAnswered, RpcReplied, Started
+from raftkit.trace import RpcAnswered, RpcReplied, ServerCreated, Started
 
 # -- Elections
 
@@ -268,6 +272,24 @@ def test_a_leader_that_repeats_less_than_was_acknowledged_must_go_forward() -> N
     story = refusing(Story().append(0, 1, 1, (7, 1)).append(0, 2, 1), (3, 0))
     story.send(0, 1, "append_entries", term=1)
     assert story.explained("RpcFlood").advice.startswith("keep next_index above the highest index")
+
+
+@pytest.mark.parametrize("snapshot_bytes", [0, 5])
+def test_a_leader_that_has_restarted_from_a_snapshot_is_not_told_to_go_back(snapshot_bytes: int) -> None:
+    story = Story().crash(0)
+    story.add(ServerCreated(story.now, 0, 2, 10, snapshot_bytes))
+    failure = refusing(story, (15, 1)).explained("NotCaughtUp")
+    assert failure.explanation.cause == "repeated_exchange"
+    assert ("lower next_index" in failure.advice) is not bool(snapshot_bytes)
+
+
+def test_a_step_during_a_flood_cannot_be_its_cause() -> None:
+    story = refusing(Story(), (8, 1), 1)
+    at_first_refusal = SimpleNamespace(at=SimpleNamespace(line=len(story.events)))
+    during = SimpleNamespace(at=SimpleNamespace(line=len(refusing(story, (8, 1), 5).events)))
+    history, steps = RunHistory(refusing(story, (8, 1), 5).events), [at_first_refusal, during]
+    assert before_flood(history, Failure(kind="RpcFlood", summary=""), steps) == [at_first_refusal]
+    assert before_flood(history, Failure(kind="NotCaughtUp", summary=""), steps) == steps
 
 
 def test_a_repeated_exchange_that_contradicts_a_log_names_that_side() -> None:

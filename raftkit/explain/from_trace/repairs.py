@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import islice
 from typing import NamedTuple
 
 from raftkit.explain import remedies
@@ -115,6 +116,21 @@ def flood(context: FailureContext) -> Iterator[Cause]:
     if isinstance(context.last, RpcSent | RpcAnswered):
         yield from _loop_with(context.history, context.last.target)
         yield from _empty_requests(context.history, context.last.target)
+
+
+def line_when_flooding(history: RunHistory) -> int | None:
+    """Return the line by which each exchange of a flood has happened ``MANY`` times; None if no exchange repeats."""
+    last = next((each for each in reversed(history.events) if isinstance(each, RpcSent | RpcAnswered)), None)
+    stall = _find_stall(history, last.target) if last else None
+    if stall is None:
+        return None
+    lines = []
+    for example, _ in stall.repeats:
+        text = _exchange_text(example)
+        same = (each for each in stall.futile + stall.heartbeats if _exchange_text(each) == text)
+        *_, handling = islice(same, MANY)
+        lines.append(history.line(handling.call.answer or handling.last_event))
+    return max(lines, default=None)
 
 
 def _empty_requests(history: RunHistory, follower: int) -> Iterator[Cause]:
@@ -294,6 +310,9 @@ def _about_a_refusal(history: RunHistory, loop: Cause, refusal: Handling) -> Cau
         return replace(by_follower, advice=advice)
     if _has_tried_earlier(history, follower, prev_index):
         return by_leader
+    if (restart := history.restart(leader)) and restart.snapshot_bytes:
+        # If it has lost the snapshot's index, a lowered next_index may lead to the same request again.
+        return _with_fact(by_leader, f"S{leader} restarted from a snapshot at {at(restart)}", restart)
     return replace(by_leader, advice=remedies.GO_BACK)
 
 

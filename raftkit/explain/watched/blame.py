@@ -5,6 +5,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice
 
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
+from raftkit.explain.from_trace.repairs import line_when_flooding
+from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.caught_errors import find_error_behind
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
@@ -83,7 +85,8 @@ def wrong_steps(
     errors = by_rule.pop(swallowed_errors)
     forbidden = _forbidden_steps(history, failure, chain.from_iterable(by_rule.values()))
     since_ns = _lately_ns(history.events)
-    leading = (finding for finding in forbidden if _leads_to(history, finding, failure, inputs, since_ns))
+    in_time = before_flood(history.trace, failure, forbidden)
+    leading = (finding for finding in in_time if _leads_to(history, finding, failure, inputs, since_ns))
     causes = chain(
         _convicted_step_first(leading, failure),
         _stalling_steps(failure, [*by_rule.values()], since_ns),
@@ -94,6 +97,12 @@ def wrong_steps(
     told = {each.breach for each in (step, cause) if each}
     others = [finding for finding in (*forbidden, *errors) if finding.breach not in told]
     return cause, sorted(others, key=lambda finding: finding.at.position)
+
+
+def before_flood(trace: RunHistory, failure: Failure, findings: list[Finding]) -> list[Finding]:
+    """Leave out the steps that were taken when a flood was under way. Its check fails long after it has begun."""
+    line = line_when_flooding(trace) if failure.kind == "RpcFlood" else None
+    return [finding for finding in findings if line is None or finding.at.line <= line]
 
 
 def _convicted_step_first(findings: Iterator[Finding], failure: Failure) -> Iterator[Finding]:

@@ -155,6 +155,10 @@ class FieldReading:
             match=found.get(Field.MATCH),
         )
 
+    def spare_bases(self) -> list[str]:
+        """Return the fields that are named like the snapshot's index, if the log's start is read from none."""
+        return [] if Field.BASE in self.paths else self._candidates(Field.BASE, int)
+
     def _role_of(self, value: object) -> str | None:
         """Return the role that a value stands for. Once the leader's value is known, any unknown one is no leader."""
         if not isinstance(value, int | str):  # a field may change its type

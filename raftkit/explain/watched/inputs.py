@@ -48,6 +48,7 @@ def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Findi
     """Ask each check that fits the statement, the most specific first."""
     place, has_true_indexes = origin.step.place, history.layout.counts_commands
     yield from _never_made(history, origin)
+    yield from _base_not_restored(history, origin)
     yield from _wrong_term_in_reply(history, origin)
     yield from _applied_from_low_commit(history, origin)
     if kind == "CommittedWithoutMajority" and has_true_indexes:
@@ -90,6 +91,35 @@ def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
     if not assigned_at:  # Go's recorder reports a nil slice by no value at all
         return bool(life.fields.get(name, {}) == {})
     return assigned_at[-1] < born.position and life.fields.get(name) == {}
+
+
+def _base_not_restored(history: History, origin: Origin) -> Iterator[Finding]:
+    """Explain a step by a snapshot's index that a restart has set back to its first value, such as 9 to -1.
+
+    Where entries carry their indexes, the restored log looks right, so the rules for restarts see nothing.
+    """
+    place = origin.step.place
+    life, restart, log = place.life, place.life.born, place.life.first.log
+    earlier = [
+        each for each in history.lives if each.server == life.server and each.incarnation < life.incarnation
+    ]
+    if restart is None or log is None or log.base <= 0 or not earlier:
+        return
+    for path in history.layout.spare_bases():
+        name = path.rpartition(".")[2]
+        before = history.writes_of(earlier[-1]).get(path)
+        since = [each for each in history.writes_of(life).get(path, ()) if each.position < place.position]
+        if name not in origin.inputs or not before or before[-1].value != log.base or not since:
+            continue
+        position, turn, value, stack = since[-1]
+        if position < restart.position and value in (0, -1):
+            text = (
+                f"{place.who} restarted {restart.when} with {name} = {value}, but it was {log.base} before, "
+                f"and its log begins after index {log.base}"
+            )
+            step = Taken(Place(life, turn.thread, position, turn.at_ns, turn.line, stack), flaw=Flaw.UNKNOWN)
+            advice = f"save {name} and the term of that entry with the log, and read both back at a restart"
+            yield Finding(Breach.NOT_RESTORED, text, step, advice=advice)
 
 
 def _entry_without_command(history: History, place: Place) -> Iterator[Finding]:
