@@ -26,6 +26,7 @@ from raftkit.explain.unwritten import PLACEHOLDER, RESTORE, unmet_requirements
 from raftkit.explain.wording import duplicate_text
 from raftkit.model import ExplanationStep, Failure, Layer
 from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.trace.calls import Handling
 
 
 def cause_in_trace(run: FailedRun) -> Cause | None:
@@ -96,10 +97,18 @@ def _duplicates_text(history: RunHistory, cause: Cause) -> str:
     """Return a sentence for each duplicated or late request that a cause rests on."""
     handlings = dict.fromkeys(map(history.handling_of, cause.events))
     return "".join(
-        f". What S{each.call.target} got at {at(each.delivery)} was {duplicate_text(each)}"
+        f". What S{each.call.target} {_handled_text(each)} was {duplicate_text(each)}"
         for each in handlings
         if each and each.is_copy
     )
+
+
+def _handled_text(handling: Handling) -> str:
+    """Say when a request arrived. A cause may name it by its reply, so add that time if the handler was slow."""
+    got = f"got at {at(handling.delivery)}"
+    if handling.reply is None or at(handling.reply) == at(handling.delivery):
+        return got
+    return f"{got} and answered at {at(handling.reply)}"
 
 
 def _moments(context: FailureContext, cause: Cause) -> list[ExplanationStep]:

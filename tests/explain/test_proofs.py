@@ -5,7 +5,7 @@ import random
 import pytest
 from stories import Story, replicated
 
-from raftkit.explain.cause import Cause, no_event, no_request
+from raftkit.explain.cause import Cause, at, no_event, no_request
 from raftkit.explain.failure import from_trace
 from raftkit.explain.history import RunHistory
 from raftkit.model import Explanation, Failure, Result, Verdict
@@ -58,6 +58,17 @@ def test_a_duplicate_has_its_own_reply_and_is_called_a_duplicate() -> None:
         assert (told.cause == "old_term_accepted") is accepts_copy
     assert told.broken_by.endswith("was a duplicate of the request that arrived at t=0.007s")
     assert "a duplicate of the request that arrived at t=0.007s" in told.moments[-1].text
+
+
+def test_a_duplicate_that_was_answered_late_is_named_by_both_its_times() -> None:
+    story = replicated().in_term(1, 2)
+    call = story.deliver(1, copy=True)
+    story.wait(40).reply(call, copy=True, term=1, success=True)
+    got, answered = map(at, story.events[-2:])
+    assert (
+        f"What S1 got at {got} and answered at {answered} was a duplicate"
+        in story.cause("NotCaughtUp").broken_by
+    )
 
 
 def end_of_log(story: Story, server: int = 1) -> tuple[int, int] | None:
