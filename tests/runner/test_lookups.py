@@ -12,7 +12,7 @@ import pytest
 from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.model import Limits, RunMode, Verdict
-from raftkit.runner import RunRequest, go_lab
+from raftkit.runner import RunRequest, go_build
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.lookups import once_for_each_lab, remembering
@@ -101,9 +101,9 @@ def test_other_arguments_get_their_own_answer(lab: Path) -> None:
 
 
 def test_a_program_that_has_left_the_cache_is_built_again(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(go_lab, "_build_once", lambda *_, **__: lab / "removed.world")
-    monkeypatch.setattr(go_lab, "build", lambda *_, **__: lab / "new.world")
-    assert go_lab._world_program(locate(str(lab)), RunMode()).name == "new.world"
+    monkeypatch.setattr(go_build, "_build_once", lambda *_, **__: lab / "removed.world")
+    monkeypatch.setattr(go_build, "build", lambda *_, **__: lab / "new.world")
+    assert go_build._world_program(locate(str(lab)), RunMode()).name == "new.world"
 
 
 @pytest.mark.slow
