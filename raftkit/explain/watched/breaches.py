@@ -82,7 +82,8 @@ class Breach(Enum):
         "cut the log only at the first entry whose term differs from the request's, append the entries that the log "
         "then lacks, and save")
     ENTRY_DELETED = LOGS, paper.KEPT_ENTRIES, (), "deleted an entry that had to stay", (
-        "cut the log only at an entry whose term differs from the request's: a request may be old")
+        "cut the log only at an entry whose term differs from the request's: a request may be old. Then acknowledge "
+        "and commit only up to its last entry")
     WRONG_ENTRY = LOGS, paper.CONFLICT, (), "put a wrong entry into its log", ""
     REFUSALS_REPEAT = WASTE, paper.GO_BACK, (), "kept sending what is refused", remedies.GO_BACK
     USELESS_HINT = WASTE, paper.GO_BACK, (), "refused with a useless index", (

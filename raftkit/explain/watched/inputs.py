@@ -30,7 +30,8 @@ _RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
 }
 """The lowest and the highest value. A next index may lie in the snapshot, and so may a commit index after a restart."""
 _IN_RANGE = {
-    Field.NEXT: "keep next_index between 1 and one beyond the last index of the log",
+    Field.NEXT: "after a success, take next_index from the request, as prev_log_index + len(entries) + 1; after a "
+    "refusal, keep it between 1 and one beyond the last index of the log",
     Field.APPLIED: "keep last_applied between the snapshot's index and commit_index",
     Field.COMMIT: "never set commit_index beyond the last index of the log",
 }
