@@ -43,6 +43,10 @@ READ_BY = {
 ONLY_DIAGRAMS = ("design.md",)
 LIGHTER = (
     (r" --watch", ""),  # it never ends by itself; tests/cli/test_watch.py runs it
+    (
+        "--last-failed",
+        "TestBasicAgree3B",
+    ),  # it needs a failure and its fix; tests/cli/test_last_failed.py has both
     ("(test|stress) 3[ABC]", r"\1 TestBasicAgree3B"),
     ("-n [12]00$", "-n 2"),
     ("^raftkit test$", "raftkit test TestBasicAgree3B"),
