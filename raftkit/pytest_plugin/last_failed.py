@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -48,11 +49,15 @@ def repeating(last: LastFailed, options: Options) -> Options:
 
 def remember_failed(options: Options, named: str, tests: Sequence[Test], results: RunResults) -> LastFailed:
     """Store which tests of a run have not passed, and return all that is left to repeat."""
-    names = {(test.id, test.part): _lasting_name(test) for test in tests}
+    names: defaultdict[str, list[str]] = defaultdict(list)
+    for (
+        test
+    ) in tests:  # a result has only the id, so tests of two suites that share one are repeated together
+        names[test.id].append(_lasting_name(test))
     outcomes = Outcomes()
     for result in results.results:
-        name = names[result.id, result.part]
-        outcomes.add(name, result.seed, result.verdict, is_over_total_limit=result.is_over_total_limit)
+        for name in names[result.id]:
+            outcomes.add(name, result.seed, result.verdict, is_over_total_limit=result.is_over_total_limit)
     run = LastFailed(
         named=named,
         spec=locate(named, impls=impls_dir()).spec,

@@ -167,7 +167,9 @@ def _file(runs: Path, command: Command) -> Path:
 def _load(command: Command) -> LastFailed | None:
     """Read the newest file that can be seen from here. A damaged one counts as none."""
     files = [file for runs in runs_folders() if os.path.isfile(file := _file(runs, command))]
+    if not files:
+        return None
     try:
         return msgspec.json.decode(max(files, key=os.path.getmtime).read_bytes(), type=LastFailed)
-    except (OSError, ValueError, RecursionError):  # also if there are no files
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return None
