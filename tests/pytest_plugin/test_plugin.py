@@ -71,16 +71,14 @@ def test_a_drawn_seed_is_said_first_and_is_the_same_in_every_worker(pytester: py
 
 
 @pytest.mark.slow
-def test_workers_run_the_longest_first_and_the_report_is_in_suite_order(
-    pytester: pytest.Pytester, write
-) -> None:
+def test_a_worker_runs_the_tests_in_suite_order_whatever_they_cost(pytester: pytest.Pytester, write) -> None:
     folder = write("open('order', 'a').write(request.test + '\\n'); time.sleep(0.02)")
     args = (str(folder), "--impl", str(folder), "--result-json", "out")
     pytester.runpytest_subprocess(*args, "-n", "1")
     ran = (folder / "order").read_text().split()
     report = json.loads((folder / "out").read_text())
 
-    assert ran == ["TestSecond2A", "TestThird2A", "TestFirst2A"]
+    assert ran == ["TestFirst2A", "TestSecond2A", "TestThird2A"]
     assert [test["id"] for test in report["tests"]] == ["TestFirst2A", "TestSecond2A", "TestThird2A"]
 
 
