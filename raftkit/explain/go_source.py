@@ -51,13 +51,16 @@ def _is_in_loop(file: GoFile, loop: OpenLoop, lines: list[int]) -> bool:
 
 
 def _is_empty_to_the_end(file: GoFile, loop: OpenLoop, function: GoDeclaration) -> bool:
-    """Whether no statement follows the head of a loop in its function.
+    """Whether no statement follows the head of a loop in its function, and none encloses the loop.
 
-    An empty loop with statements after it is written, and waits for something, as in ``for !due.Load() {}``.
+    Otherwise an empty loop is written, and waits for something, as in ``for !due.Load() {}``.
     """
-    first, last = file.line_at(function.start), file.line_at(function.end)
-    final = [tree for tree in file.outline if first <= tree.line <= last][-1:]
-    return any(tree.form is Form.LOOP and tree.end == file.line_at(loop.end) for tree in final)
+    first, last, head = file.line_at(function.start), file.line_at(function.end), file.line_at(loop.start)
+    statements = (
+        tree for tree in file.outline if first <= tree.line <= last and tree.form is not Form.FUNCTION
+    )
+    from_there = [tree for tree in statements if max(tree.line, tree.end) >= head]
+    return [(tree.form, tree.line) for tree in from_there] == [(Form.LOOP, head)]
 
 
 def copied_timer(run: FailedRun) -> Cause | None:

@@ -29,6 +29,6 @@ def test_an_empty_loop_is_not_written_yet(tmp_path):
     )
 
 
-@pytest.mark.parametrize(("body", "rpcs"), [("rf.elect()", 0), ("", 4)])
+@pytest.mark.parametrize(("body", "rpcs"), [("rf.elect()", 0), ("", 4), ("for !rf.due() {}", 0)])
 def test_a_loop_with_a_statement_or_beside_an_election_stays_a_busy_loop(body, rpcs, tmp_path):
     assert explained(tmp_path, body, rpcs).code is None
