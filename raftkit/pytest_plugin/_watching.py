@@ -65,6 +65,8 @@ class FailedTest:
 def watch_failures(runs: list[FailedTest], jobs: int, on_watched: Callable[[FailedTest], None]) -> None:
     """Watch one failure of each symptom, and link the others to it. ``on_watched`` gets each run that has changed."""
     groups = grouped((run for run in runs if not run.is_watched), _symptom)
+    # Only the flood has made an RpcFlood long, and its trace shows what repeats.
+    known_kinds = {"RpcFlood", *(run.failure.kind for run in runs if run.failure.code)}
     quick = [[run for run in group if not run.is_too_long] for group in groups]
     pool = LocalPool(max(1, min(jobs, len(groups))), RunnerClient)
 
@@ -84,7 +86,7 @@ def watch_failures(runs: list[FailedTest], jobs: int, on_watched: Callable[[Fail
         try:
             for chosen in in_rounds(quick, lambda run: run.is_enough):
                 watch(chosen, WATCH_SECONDS)
-            watch([*_long_ones(runs)][:1], LONG_WATCH_SECONDS)
+            watch([*_long_ones(groups, known_kinds)][:1], LONG_WATCH_SECONDS)
         finally:
             for group in groups:
                 _link(group)
@@ -104,15 +106,14 @@ def _symptom(run: FailedTest) -> Hashable:
     return failure.title, without_numbers(failure.variant), known, failure.blame and failure.blame.layer
 
 
-def _long_ones(runs: list[FailedTest]) -> Iterator[FailedTest]:
+def _long_ones(groups: list[list[FailedTest]], known_kinds: set[str]) -> Iterator[FailedTest]:
     """Yield the long failures that are worth more time. A finished lab often fails only in its longest test."""
-    kinds_with_line = {run.failure.kind for run in runs if run.failure.code}
-    for run in runs:
-        # Only the flood has made such a run long, and its trace shows what repeats.
-        is_known = run.failure.kind in kinds_with_line or run.failure.kind == "RpcFlood"
-        is_within_limit = expected_seconds(run.result.cpu_seconds) < LONG_WATCH_SECONDS
-        if run.is_too_long and is_within_limit and not (run.is_watched or is_known):
-            yield run
+    for group in groups:
+        if not any(run.is_watched for run in group):
+            for run in group:
+                is_within_limit = expected_seconds(run.result.cpu_seconds) < LONG_WATCH_SECONDS
+                if run.is_too_long and is_within_limit and run.failure.kind not in known_kinds:
+                    yield run
 
 
 def _link(group: list[FailedTest]) -> None:

@@ -95,7 +95,8 @@ def watched(monkeypatch):
             pass
 
     def failed(seed, kind, seconds, code=None):
-        failure = Failure(kind=kind, summary="x", code=code)
+        kind, _, variant = kind.partition("/")
+        failure = Failure(kind=kind, summary="x", variant=variant, code=code)
         return Result(
             id="T",
             part="2C",
@@ -127,6 +128,11 @@ def test_a_short_failure_is_watched_in_the_place_of_a_long_one(watched):
 def test_only_the_first_long_failure_of_a_new_kind_gets_more_time(watched):
     asked, _ = watched(("Known", 0.1), ("New", 60), ("Known", 5), ("New", 5), ("Other", 5))
     assert asked == [(0, WATCH_SECONDS), (3, LONG_WATCH_SECONDS)]
+
+
+def test_a_long_failure_with_a_symptom_of_its_own_gets_more_time(watched):
+    asked, _ = watched(("Known/gap", 5), ("Known/again", 0.1))
+    assert asked == [(1, WATCH_SECONDS), (0, LONG_WATCH_SECONDS)]
 
 
 def test_a_flood_does_not_get_more_time(watched):
