@@ -13,6 +13,7 @@ from raftkit.explain.watched.service._jobs import ServiceRun
 from raftkit.explain.watched.service._stored import service_changes
 from raftkit.report.service_field_listing import service_field_lines
 from raftkit.trace import ServerCreated
+from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._service_data import MOST_ELEMENTS, ServiceData
 
 PATHS = ["shards[1].State", "shards[10].State", 'shards[1].kv["a.b"]', "config.Shards[1]"]
@@ -75,7 +76,7 @@ def test_python_data_is_followed_into_tables_up_to_their_limit():
         def __init__(self):
             self.itself, self.table = self, {(1, "a"): "x", 2: None}
 
-    service, data = Service(), ServiceData(lambda kind: kind is Service)
+    service, data = Service(), ServiceData(lambda kind: ClassLayout(kind, is_own=kind is Service))
     assert dict(data.scan(service)) == {'table[1 "a"]': '"x"', "table[2]": None, "table": "2 keys"}
     assert data.scan(service) == []
     del service.table[1, "a"]

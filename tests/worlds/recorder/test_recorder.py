@@ -452,3 +452,22 @@ def test_fields_that_an_installed_base_class_writes_are_not_recorded(
     definitions = "import unwatched_base\nclass Node(unwatched_base.Base): pass\nclass Own:\n    term = 1\n"
     watched = watch(in_begin("self.node, self.own = Node(), Own()"), definitions)
     assert (watched.values("node.term"), watched.values("own.term")) == ([], [1])
+
+
+def test_fields_that_an_installed_base_class_does_not_know_are_recorded(
+    watch: Watch, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A model of pydantic is such a class. The base's methods change ``votes`` in place, and set ``role``."""
+    packages = tmp_path_factory.mktemp("lib")
+    (packages / "unwatched_model.py").write_text(
+        "import threading\nclass Model:\n    def count(self): return lambda: self.votes.add(1)\n"
+        "    @staticmethod\n    def lead(model): model.role = 2\n"
+    )
+    monkeypatch.syspath_prepend(packages)
+    definitions = """
+        import unwatched_model
+        class Disk(unwatched_model.Model):
+            def __init__(self): self.term, self.votes, self.role = 1, {0}, 0
+    """
+    watched = watch(in_begin("self.disk = Disk()", "self.disk.term = 2"), definitions)
+    assert [watched.values(f"disk.{name}") for name in ("term", "votes", "role")] == [[1, 2], [], []]

@@ -4,7 +4,7 @@ Objects are read through their dictionaries and slots. No property, comparison o
 """
 
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from datetime import datetime, timedelta
 from enum import Enum
 from functools import lru_cache
@@ -91,7 +91,8 @@ class ClassLayout:
         has_fields: Whether the objects' fields are recorded.
     """
 
-    def __init__(self, kind: type, *, is_own: bool) -> None:
+    def __init__(self, kind: type, *, is_own: bool, unwatched: Collection[str] = ()) -> None:
+        self._unwatched = unwatched
         attributes = {name: each for base in reversed(kind.__mro__) for name, each in vars(base).items()}
         self.has_fields = (is_own or kind is SimpleNamespace) and not issubclass(kind, Enum | type)
         self.name = kind.__name__
@@ -109,6 +110,13 @@ class ClassLayout:
         self.container: Any = next((base for base in bases if issubclass(kind, base)), None)
 
     def fields(self, value: Any) -> dict[Any, Any]:
+        """Return an object's fields by name, without those that code which is not watched may change."""
+        found = self.all_fields(value)
+        if self._unwatched:
+            return {name: each for name, each in found.items() if name not in self._unwatched}
+        return found
+
+    def all_fields(self, value: Any) -> dict[Any, Any]:
         """Return an object's fields by name."""
         if self._names:
             return dict(zip(self._names, tuple.__iter__(value), strict=False))
@@ -162,11 +170,11 @@ class FieldScanner:
     """Compares a server's fields with what they were at the last scan.
 
     Args:
-        is_own: Says whether the implementation defines a class. Objects of other classes have no recorded fields.
+        layout_of: Says how a class is read. Only the implementation's own classes have recorded fields.
     """
 
-    def __init__(self, is_own: Callable[[type], bool]) -> None:
-        self._is_own = is_own
+    def __init__(self, layout_of: Callable[[type], ClassLayout]) -> None:
+        self._layout_of = layout_of
         self._layouts: dict[type, ClassLayout] = {}
         self._root = _Field("", "")
         self._paths = 0
@@ -181,13 +189,13 @@ class FieldScanner:
         ``written`` names the fields that a statement may have changed in place; None stands for any.
         """
         self._written, self._changes, self._open = written, [], [id(server)]
-        self._visit_children(self._root, self._layout(type(server)).fields(server))
+        self._visit_children(self._root, self._layout(type(server)).all_fields(server))
         return self._changes
 
     def _layout(self, kind: type) -> ClassLayout:
         layout = self._layouts.get(kind)
         if layout is None:
-            layout = self._layouts[kind] = ClassLayout(kind, is_own=self._is_own(kind))
+            layout = self._layouts[kind] = self._layout_of(kind)
         return layout
 
     def _visit_children(self, parent: _Field, values: dict[Any, Any]) -> None:

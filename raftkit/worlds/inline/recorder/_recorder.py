@@ -26,8 +26,9 @@ from raftkit.explain.watched.records import (
 )
 from raftkit.simulator import BaseLock, Task
 from raftkit.worlds.inline._tracebacks import presentable, type_name
-from raftkit.worlds.inline.recorder._fields import UNRECORDED, FieldScanner, scalar
+from raftkit.worlds.inline.recorder._fields import UNRECORDED, ClassLayout, FieldScanner, scalar
 from raftkit.worlds.inline.recorder._hooks import ENTER
+from raftkit.worlds.inline.recorder._own_classes import layout_of
 from raftkit.worlds.inline.recorder._sources import SourceCompiler
 from raftkit.worlds.messages import (
     MOST_RECORDED_BYTES,
@@ -204,23 +205,15 @@ class Recorder:
         """Watch a server, before its code is loaded."""
         space = server.space
         self._watched.add(server.number)
-
-        def is_own(kind: type) -> bool:
-            # A base class from an installed package is not watched, so its writes would be seen too late.
-            modules = (space.modules.get(base.__module__) for base in kind.__mro__ if space.owns(base))
-            return space.owns(kind) and all(
-                getattr(each, "__file__", None) in self.sources for each in modules
-            )
-
         space.compile_own = self.sources.compile
-        self._follow(server, is_own)
+        self._follow(server, partial(layout_of, space, self.sources))
 
-    def _follow(self, server: "Server", is_own: Callable[[type], bool]) -> None:
+    def _follow(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> None:
         space = server.space
         space.on_spawn = partial(self._on_spawn, server)
         space.on_cancel = partial(self._on_cancel, server)
         space.on_async_lock = self._note_taking
-        space.builtins[ENTER] = partial(RecordedCall, self, _WatchedServer(server, FieldScanner(is_own)))
+        space.builtins[ENTER] = partial(RecordedCall, self, _WatchedServer(server, FieldScanner(layout_of)))
 
     def received(self, server: "Server", line: int) -> None:
         """The running thread gets the message that this line of the trace shows."""

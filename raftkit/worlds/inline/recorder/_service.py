@@ -6,6 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from raftkit.explain.watched.records import Changed, PathRead, Took
+from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._hooks import ENTER
 from raftkit.worlds.inline.recorder._recorder import Recorder
 from raftkit.worlds.inline.recorder._service_data import ServiceData
@@ -24,9 +25,9 @@ class ServiceRecorder(Recorder):
         super().__init__(world)
         self.sources = SourceCompiler(world.location, watches_service=True)
 
-    def _follow(self, server: "Server", is_own: Callable[[type], bool]) -> None:
+    def _follow(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> None:
         server.space.builtins[ENTER] = partial(
-            _ServiceCall, self, _WatchedService(server, ServiceData(is_own))
+            _ServiceCall, self, _WatchedService(server, ServiceData(layout_of))
         )
 
     def call_ended(self, server: "Server", call: int) -> None:

@@ -22,11 +22,9 @@ SHOWN_TAIL = 24
 class ServiceData:
     """The values that could be reached from a service's object at the last scan, by their paths."""
 
-    def __init__(self, is_own: Callable[[type], bool]) -> None:
+    def __init__(self, layout_of: Callable[[type], ClassLayout]) -> None:
         self.values: dict[str, Any] = {}
-        self._layout: Callable[[type], ClassLayout] = cache(
-            lambda kind: ClassLayout(kind, is_own=is_own(kind))
-        )
+        self._layout: Callable[[type], ClassLayout] = cache(layout_of)
         self._owners: dict[int, tuple[str, Any]] = {}
         """The path of each object and container, by its address. The object is kept, so that no other gets that."""
         self._before: dict[str, Any] = {}
