@@ -45,6 +45,7 @@ check: $(VENV)/.ready
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
+	$(BIN)/python tests/lint/lint_new_files.py
 	$(BIN)/python -m pytest -q tests/architecture
 
 bench: $(VENV)/.ready

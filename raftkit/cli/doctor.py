@@ -304,9 +304,9 @@ def _developers() -> list[DoctorLine]:
 
     if not (suites_dir().parent / "Makefile").is_file():
         return []
-    missing = [name for name in ("hypothesis", "jsonschema", "mypy", "ruff") if not _is_there(name)]
+    missing = [name for name in ("deno", "hypothesis", "jsonschema", "mypy", "ruff") if not _is_there(name)]
     if not missing:
-        return [DoctorLine("make check", FindingStatus.OK, "hypothesis, jsonschema, mypy, ruff")]
+        return [DoctorLine("make check", FindingStatus.OK, "deno, hypothesis, jsonschema, mypy, ruff")]
     cure = shlex.join(["pip", "install", "-e", f"{suites_dir().parent}[dev]"])
     return [DoctorLine("make check", FindingStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
 

@@ -39,9 +39,7 @@ def build_helper(toolchain: Toolchain, name: str) -> Path:
             seen = empty_module(toolchain, clock, folder)
         except ContractError:  # `gotest --real` works with a release whose library is not known
             seen, clock = Replacements(folder), Clock.REAL
-        put_source(seen, folder / "module" / name, name, "main")
-        if name == "rewriter":  # its sites have the same trees as the reader's outlines
-            seen.put(folder / "module" / name / _OUTLINE.name, _OUTLINE.read_text(encoding="utf-8"))
+        put_helper(seen, folder / "module", name)
         command = build_command(toolchain, clock, seen.save(), folder / "module/go.mod", built, name)
         code, said = run_go(command, folder / "module")
         if code:
@@ -49,6 +47,13 @@ def build_helper(toolchain: Toolchain, name: str) -> Path:
         return b""
 
     return cached(f"-{name}", (toolchain.version, own_source()), BuildInputs(), make)
+
+
+def put_helper(seen: Replacements, module: Path, name: str) -> None:
+    """Add the files of one of these programs to a module."""
+    put_source(seen, module / name, name, "main")
+    if name == "rewriter":  # its sites have the same trees as the reader's outlines
+        seen.put(module / name / _OUTLINE.name, _OUTLINE.read_text(encoding="utf-8"))
 
 
 def ask_helper(program: Path, request: object, answer: type[_T], folder: Path, *, isolate: bool) -> _T:
