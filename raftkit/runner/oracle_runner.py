@@ -63,12 +63,14 @@ class OracleRunner:
         self._is_only_group = quorum.size == test.servers and not test.clerks
         self._trace = trace
         self._mode = mode
-        self._warns_at_once = test.schedule_in(mode.schedule) > 1
+        schedule = test.schedule_in(mode.schedule)
+        self._warns_at_once = schedule > 1
         """Schedule 1 repeats traces that were recorded before there were remarks."""
         self._oracles = {
             name: make()
             for name, make in ORACLES.items()
             if mode.oracles is OracleSet.ALL
+            and make.first_schedule <= schedule
             and name not in test.not_judged_by
             and (test.voters is not None or name not in OF_MEMBERS)
             and (test.judged_by == "all" or make.judges_safety)
@@ -76,7 +78,7 @@ class OracleRunner:
         }
         self.step_remarks = Remarks()
         self.step_remarks.listener = self._note
-        self.record = Record(test.schedule_in(mode.schedule), quorum)
+        self.record = Record(schedule, quorum)
         self._subscribe(self.record)
         if test.voters is not None:
             self.record.configurations = Configurations(self.record, Configuration(test.voters))

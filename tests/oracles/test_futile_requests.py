@@ -4,9 +4,11 @@ import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.model import MS
-from raftkit.oracles import FutileRequests, Record, futile_requests
-from raftkit.trace import FaultBegan, FaultEnded, RpcFailed
+from raftkit.model import MS, Quorum, RunMode
+from raftkit.oracles import ORACLES, FutileRequests, Record, futile_requests
+from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.suite import Test as SuiteTest
+from raftkit.trace import FaultBegan, FaultEnded, RpcFailed, Trace
 
 ROUNDS = 3_000
 
@@ -31,9 +33,9 @@ class Rounds(History):
             exchange(self, number)
         return self
 
-    def failure(self, schedule=4):
+    def failure(self):
         oracle = FutileRequests()
-        oracle.record = Record(schedule)
+        oracle.record = Record()
         try:
             judge(oracle, self)
         except RunFailed as error:
@@ -117,7 +119,25 @@ def test_a_follower_may_refuse_while_its_service_stalls():
 
 
 def test_a_run_of_an_earlier_schedule_goes_on():
-    assert Rounds().repeat(is_refused).failure(schedule=3) is None
+    test = SuiteTest(
+        id="",
+        part="",
+        title="",
+        suite="",
+        line=0,
+        servers=3,
+        steps=(),
+        not_judged_by=tuple(ORACLES.keys() - {"futile_requests"}),
+    )
+
+    def run(schedule):
+        OracleRunner(test, trace := Trace(), RunMode(schedule=schedule), Quorum.of_size(3))
+        for event in Rounds().repeat(is_refused).events:
+            trace.announce(event)
+
+    run(schedule=3)
+    with pytest.raises(RunFailed):
+        run(schedule=4)
 
 
 def test_the_loops_with_several_followers_add_up(monkeypatch):

@@ -4,8 +4,9 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Container, Sequence
 from dataclasses import dataclass
 
+from raftkit.commands.gotest.timing import HUNT_SCHEDULE
 from raftkit.errors import RunFailed
-from raftkit.model import USUAL_MODE, Failure, NotJudged, Quorum
+from raftkit.model import SCHEDULE, Failure, NotJudged, Quorum, RunMode
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.suite import Test
@@ -46,6 +47,7 @@ class Judge:
         is_loose: bool = False,
         commands: Container[str] | None = None,
         indexes: Sequence[int] = (),
+        schedule: int = SCHEDULE,
     ) -> None:
         self._trace = trace
         self._judged = Trace()  # remarks of the oracles stay out of the run's trace
@@ -60,7 +62,9 @@ class Judge:
             judged_by="safety",
             steps=(),
         )
-        self._oracles = OracleRunner(test, self._judged, USUAL_MODE, Quorum.of_size(servers))
+        # Before there were hunts, no oracle could end a run of gotest, so no older run depends on them.
+        mode = RunMode(schedule=max(schedule, HUNT_SCHEDULE))
+        self._oracles = OracleRunner(test, self._judged, mode, Quorum.of_size(servers))
         self._applies = AppliedInOrder(checks_order=checks_order)
         self._wrong_message: Objection | None = None
         self.wrong_apply: Objection | None = None

@@ -200,6 +200,7 @@ class TappedRun:
             is_loose=view.is_loose and not is_blamed,
             commands=self._commands,
             indexes=self._command_indexes(group),
+            schedule=self._setting.schedule,
         )
 
     def _command_indexes(self, group: Group) -> list[int]:
