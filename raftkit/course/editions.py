@@ -37,6 +37,8 @@ class Edition:
         folders: The folders of its labs and its own packages, by names that all editions share.
         tester_files: Files in the folders of its labs that belong to its tester, as patterns.
         tester_declarations: What only these files declare. Students rename files, and seldom these.
+        renamed: Its own names for functions that ``tester_functions.py`` lists, by their usual names, as
+            ``{"Network.Enable": "Network.SetLink"}``. A new name must mean nothing else in any edition.
         part_names: Its name for each of raftkit's parts: ``{"2A": "3A", ...}``. The names are empty in 2016.
         service_names: The same for the lab on a key/value service.
         total_seconds: Its limit for all tests of a lab, where that is not Go's; by a folder that only this lab has.
@@ -53,6 +55,7 @@ class Edition:
     folders: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
     tester_files: tuple[str, ...] = field(default=(r"[a-z]+/(?:config|persister)\.go",), repr=False)
     tester_declarations: tuple[str, ...] = field(default=("make_config", "config.start1"), repr=False)
+    renamed: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
     part_names: Mapping[str, str] = field(default_factory=lambda: _parts(2))
     service_names: Mapping[str, str] = field(default_factory=lambda: {"3A": "3A", "3B": "3B"})
     total_seconds: Mapping[str, int] = field(default_factory=dict)

@@ -1,17 +1,24 @@
-"""An invented edition with renamed folders needs one row, and nothing else."""
+"""An invented edition with renamed folders or functions needs one row, and nothing else."""
 
 import os
 import shutil
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from packages import LAB, ROOT, needs_go
 
+from raftkit.commands.gotest.build import _options, daemons_of
 from raftkit.commands.gotest.labs import find_package, labs_beside, names_a_lab
+from raftkit.commands.grade.course_tests.handout import find_handout
 from raftkit.contract import edition_of, locate, service_naming
 from raftkit.course import editions
+from raftkit.model import RunMode
 from raftkit.support.paths import impls_dir
+from raftkit.worlds.go import put_taps
+from raftkit.worlds.go._inputs import BuildInputs
 
 ROW = """
 from dataclasses import replace
@@ -69,3 +76,44 @@ def test_its_labs_run(lab: Path, command: str) -> None:
         text=True,
     )
     assert (done.returncode, "1 passed" in done.stdout) == (0, True), done.stdout + done.stderr
+
+
+def copy_with(lab: Path, folder: Path, old: str, new: str) -> Path:
+    for file in shutil.copytree(lab, folder).rglob("*.go"):
+        file.write_text(file.read_text().replace(old, new))
+    return folder
+
+
+def add_row(monkeypatch: pytest.MonkeyPatch, renamed: dict[str, str]) -> None:
+    monkeypatch.setitem(editions.EDITIONS, 2099, replace(editions.EDITIONS[2026], renamed=renamed))
+
+
+@needs_go
+@pytest.mark.slow
+def test_its_servers_programs_are_built_watched_and_handed_out(tmp_path, monkeypatch) -> None:
+    lab = copy_with(ROOT / "tests/commands/gotest/process_lab", tmp_path / "lab", "InitDaemon", "RunServer")
+    package, program = find_package(str(lab), impls=impls_dir()), lab / "src/main/raft1d.go"
+    assert daemons_of(package, isolate=False) == []
+    add_row(monkeypatch, {"InitDaemon": "RunServer"})
+    assert daemons_of(package, isolate=False) == [program]
+    assert program in map(Path, package.source(isolate=False).inputs())
+    handout = find_handout("lab", tmp_path)
+    assert handout._is_for_tests(handout._reader.file(program))
+
+
+@needs_go
+@pytest.mark.slow
+def test_a_renamed_function_of_its_network_takes_time_and_is_tapped(tmp_path, monkeypatch) -> None:
+    lab = copy_with(LAB, tmp_path / "lab", "Enable(", "SetLink(")
+
+    def first_line() -> str:
+        package = find_package(str(lab), impls=impls_dir())
+        survey = package.source(isolate=False).survey(tmp_path, BuildInputs())
+        seen, _ = survey.overlay(tmp_path)
+        _options(RunMode(), package, survey, seen, lambda *build: put_taps(*build, locate(str(lab))))
+        return seen.read(lab / "src/labrpc/network.go").partition(") SetLink(")[2].splitlines()[0]
+
+    assert "raftkit" not in first_line()
+    add_row(monkeypatch, {"Network.Enable": "Network.SetLink"})
+    line = first_line()
+    assert ('raftkit_taps.Network("Enable"' in line, ".NetworkChanges()" in line) == (True, True)

@@ -23,12 +23,12 @@ the goroutines that are late, because it would blame a new server for what its p
 """
 
 import json
-import re
 from collections.abc import Iterable, Iterator
 from itertools import chain
 from pathlib import Path
 
 from raftkit.commands.gotest.one_process import SOURCE
+from raftkit.course import tester_functions
 from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import is_course_file
 from raftkit.course.go.syntax import GoDeclaration, GoFile
@@ -53,8 +53,6 @@ HUNT_SCHEDULE = 5
 """Every program can have slow places, also in the tests that measure. Traces show what killed Rafts still say."""
 _WRAPPED = ("time.Sleep", "time.Since", "runtime.ReadMemStats")
 """How a tester waits and measures."""
-_OF_CLERK = re.compile(r"Clerk\.[A-Z]\w*|RSM\.Submit|ShardCtrler\.(InitConfig|InitController|ChangeConfigTo)")
-"""The methods by which a tester calls a service."""
 
 
 def add_timing(
@@ -117,7 +115,7 @@ def _in_tester(file: GoFile, root: Path) -> Iterator[Insertion]:
 
 
 def _in_clerk(file: GoFile) -> Iterator[Insertion]:
-    for method in _methods(file, *filter(_OF_CLERK.fullmatch, file.declared)):
+    for method in _methods(file, tester_functions.CALLS_SERVICE):
         yield method.body, f"defer {TIMING}.CallEnds({TIMING}.CallBegins());"
 
 
@@ -128,11 +126,11 @@ def _in_raft(file: GoFile) -> Iterator[Insertion]:
 
 
 def _in_network(file: GoFile, has_daemons: bool) -> Iterator[Insertion]:
-    for method in _methods(file, "Network.Enable", "Network.AddServer", "Network.Serve"):
+    for method in _methods(file, tester_functions.CHANGES_LINKS):
         yield method.body, f"{TIMING}.NetworkChanges();"
-    for method in _methods(file, "Network.processReq", "Network.ProcessReq"):
+    for method in _methods(file, tester_functions.CARRIES_REQUEST):
         yield method.body, f"{TIMING}.Travel();"
-    for call in _methods(file, "ClientEnd.Call"):
+    for call in _methods(file, tester_functions.CALLS):
         match call.parameters:
             case [name, _, reply, *_] if (
                 name.type == "string" and name.name[:1].isalpha() and reply.name[:1].isalpha()
@@ -144,21 +142,22 @@ def _in_network(file: GoFile, has_daemons: bool) -> Iterator[Insertion]:
         if is_reply and each.operator == ":=" and _ends_line(file, each.end):
             yield each.end, f"; {TIMING}.Travel()"
     if not has_daemons:  # there, the tester's own calls come this way, too; see sockrpc.go
-        yield from ((method.body, f"{TIMING}.Serve();") for method in _methods(file, "Service.dispatch"))
+        yield from (
+            (method.body, f"{TIMING}.Serve();") for method in _methods(file, tester_functions.CALLS_HANDLER)
+        )
 
 
 def _as_on_real_machine(file: GoFile) -> Iterator[Insertion]:
-    for method in _methods(file, "Network.DeleteServer"):
+    for method in _methods(file, tester_functions.REMOVES_SERVER):
         yield method.body, f"defer {TIMING}.ServerLeaves();"
-    # The labrpc of impls/go and of `raftkit new --go` is built in another way than the course's.
-    for method in _methods(file, "server.dispatch"):
+    for method in _methods(file, tester_functions.CARRIES_INCLUDED_REQUEST):
         yield method.body, f"{TIMING}.Travel();"
-    for method in _methods(file, "ClientEnd.await"):
+    for method in _methods(file, tester_functions.AWAITS_INCLUDED_REPLY):
         yield method.body, f"defer {TIMING}.Travel();"
 
 
 def _in_persister(file: GoFile) -> Iterator[Insertion]:
-    for method in _methods(file, *(name for name in file.declared if name.startswith("Persister.Save"))):
+    for method in _methods(file, tester_functions.SAVES):
         for state in method.parameters[:1]:
             if state.name[:1].isalpha() and file.code.startswith(f"{state.name} []byte", state.start):
                 yield method.body, f"{TIMING}.Saved(len({state.name}));"
@@ -173,8 +172,8 @@ def _in_search(file: GoFile) -> Iterator[Insertion]:
             yield each.start, f"{TIMING}.SearchGaveUp(); "
 
 
-def _methods(file: GoFile, *names: str) -> Iterator[GoDeclaration]:
-    found = (file.declared[name] for name in names if name in file.declared)
+def _methods(file: GoFile, pattern: str) -> Iterator[GoDeclaration]:
+    found = (each for name, each in file.declared.items() if tester_functions.is_function(name, pattern))
     return (each for each in found if each.body and "\n" not in file.text[each.start : each.body])
 
 

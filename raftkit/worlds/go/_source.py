@@ -14,6 +14,7 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import Location, go_imports, go_module
 from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA, package_files, read_text, source_files
+from raftkit.course.tester_functions import may_be_daemon
 from raftkit.errors import RaftkitError
 from raftkit.worlds.go._cache import own_source
 from raftkit.worlds.go._go_command import build_settings, cache
@@ -124,7 +125,7 @@ class GoSource:
     def _daemons(self) -> list[Path]:
         """Return the programs that the tests may start as servers: ``raft1d.go``, if some file says ``raft1d"``."""
         programs = filter(self._may_read, source_files(self.root / DAEMONS) if self.with_tests else [])
-        daemons = [file for file in programs if "InitDaemon" in read_text(file)]
+        daemons = [file for file in programs if may_be_daemon(read_text(file))]
         code = "".join(map(read_text, go_imports(self._own_files(), self.root))) if daemons else ""
         return [file for file in daemons if f'{file.stem}"' in code or f"{file.stem}`" in code]
 

@@ -20,6 +20,7 @@ from raftkit.course.go.text import (
     package_files,
     source_files,
 )
+from raftkit.course.tester_functions import daemon_starters
 from raftkit.errors import ContractError
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.worlds.go import go_line, go_reader, godebug_lines, modules_at_hand
@@ -147,7 +148,7 @@ class Handout:
         file = read.path
         name = file.relative_to(self.root).as_posix()
         if file.parent.name == "main":  # only the servers of the 2026 tester; the rest is for MapReduce
-            return "InitDaemon(" in read.code
+            return any(f"{name}(" in read.code for name in daemon_starters())
         if self._is_in_lab(file.parent):
             return is_course_file(name) or is_for_tests(read)
         return name.partition("/")[0] in folders_of(*TESTER_PACKAGES) and not name.endswith("_test.go")

@@ -1,5 +1,5 @@
 // The tapper adds calls of ../taps to the files of a lab and its tester. It inserts text within lines, by Go's syntax
-// and by the few names that all editions of the course share:
+// and by the names in raftkit/course/tester_functions.py:
 //
 //	func (rf *Raft) GetState() (int, bool) {
 //	func (rf *Raft) GetState() (raftkit0 int, raftkit1 bool) { defer raftkit_taps.Raft("GetState", rf)(&raftkit0, &raftkit1);
@@ -18,22 +18,16 @@ import (
 	"strings"
 )
 
-// Which functions get which tap. The pattern is for PACKAGE:TYPE.NAME; the package is raft, labrpc or empty.
-var taps = []struct {
+// A tap is for the functions whose PACKAGE:TYPE.NAME or PACKAGE:NAME matches its pattern.
+type tap struct {
 	name    string
 	pattern *regexp.Regexp
-}{
-	{"Make", regexp.MustCompile(`^raft:\.Make$`)},
-	{"Raft", regexp.MustCompile(`^raft:\w+\.(Start|GetState|Snapshot|CondInstallSnapshot|Kill)$`)},
-	{"Persister", regexp.MustCompile(`:Persister\.(Save\w*|Copy|Checkpoint)$`)},
-	{"Clerk", regexp.MustCompile(
-		`^:(Clerk\.(Get|Put|Append|Join|Leave|Move|Query)|RSM\.Submit|ShardCtrler\.(InitConfig|InitController|ChangeConfigTo))$`)},
-	{"Call", regexp.MustCompile(`^labrpc:ClientEnd\.Call$`)},
-	{"Carry", regexp.MustCompile(`^labrpc:Network\.[pP]rocessReq$`)},
-	{"Service", regexp.MustCompile(`^labrpc:\.MakeService$`)},
-	{"Network", regexp.MustCompile(
-		`^labrpc:Network\.(MakeEnd|NewEnd|Connect|Enable|AddServer|Serve|DeleteServer|(SetUnr|R)eliable|\w+Reordering)$`)},
 }
+
+var taps []tap
+
+// The usual name of each function that an edition has renamed.
+var usualNames map[string]interface{}
 
 var testName = regexp.MustCompile(`^Test[^a-z]`)
 
@@ -57,6 +51,11 @@ func main() {
 	must(err)
 	request := (&unpacker{data}).value().(map[string]interface{})
 	ownNames = request["names"].(map[string]interface{})
+	usualNames = request["usual_names"].(map[string]interface{})
+	for _, each := range request["tapped"].([]interface{}) {
+		row := each.([]interface{})
+		taps = append(taps, tap{row[0].(string), regexp.MustCompile("^(" + row[1].(string) + ")$")})
+	}
 	rows := request["files"].([]interface{})
 	result := packer{}
 	result.array(len(rows))
@@ -117,9 +116,13 @@ func (f *file) isTest(function *ast.FuncDecl) bool {
 
 // tapFunction passes the receiver and the parameters to a tap, and at the function's end the addresses of the results.
 func (f *file) tapFunction(function *ast.FuncDecl) {
-	name := f.labsName(function.Name.Name)
+	fullName := strings.TrimPrefix(receiverOf(function)+"."+f.labsName(function.Name.Name), ".")
+	if usual, isRenamed := usualNames[fullName].(string); isRenamed {
+		fullName = usual
+	}
+	name := fullName[strings.LastIndex(fullName, ".")+1:]
 	for _, tap := range taps {
-		if tap.pattern.MatchString(f.pkg + ":" + receiverOf(function) + "." + name) {
+		if tap.pattern.MatchString(f.pkg + ":" + fullName) {
 			given := append(f.named(function.Recv, ""), f.named(function.Type.Params, "")...)
 			results := f.named(function.Type.Results, "&")
 			f.insert(function.Body.Lbrace+1, "defer raftkit_taps.%s(%q, %s)(%s); ",
