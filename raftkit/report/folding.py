@@ -17,8 +17,9 @@ LONGEST_LABEL = 20
 """After a longer label, a command that is too wide begins in a row of its own."""
 CONTINUED = " \\"
 
+_PROGRAM = rf"raftkit'? {SUBCOMMAND}|python[\d.]*'? -m|go'? (?:mod|install)|dask'? (?:worker|scheduler)"
 _COMMAND = re.compile(
-    rf"(?:^ *|  |: )(?=(?:(?:'[^']*/|\S*/)?(?:raftkit'? {SUBCOMMAND}|python[\d.]*'? -m)|docker run|uv pip install) )"
+    rf"(?:^ *|  |: )(?=(?:(?:'[^']*/|\S*/)?(?:{_PROGRAM})|docker run|uv pip install) )"
     r"|^ +(?=\(?cd )"
 )
 """What stands before a command: the line's indentation, a gap, or a colon."""
@@ -109,7 +110,10 @@ def _fold_command(label: str, command: str, width: int) -> list[str]:
     else:
         rows, indent = [*_fold_prose(label.rstrip(), width), "  "], 4
     first, *words = _with_their_values(_SHELL_WORD.findall(command), room - indent)
-    rows[-1] += first
+    if len(rows[-1] + first) <= room:
+        rows[-1] += first
+    else:  # such as the path of the Go that comes with raftkit
+        rows = [*filter(None, map(str.rstrip, rows)), *_split_shell_word(first, room)]
     for number, word in enumerate(words, 1):
         if len(f"{rows[-1]} {word}") <= (width if number == len(words) else room):
             rows[-1] += f" {word}"

@@ -98,3 +98,18 @@ def test_a_screen_folds_every_line(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "50")
     TerminalScreen(shown := io.StringIO()).line(f"results are in {LONG_PATH}")
     assert shown.getvalue() == fit(f"results are in {LONG_PATH}", 50) + "\n"
+
+
+@pytest.mark.parametrize("width", [40, 60, 80])
+@pytest.mark.parametrize("folder", ["", "/usr/local/bin/", f"{LONG_PATH}/", f"/my files{LONG_PATH}/"])
+@pytest.mark.parametrize(
+    "command",
+    ["go install github.com/go-delve/delve/cmd/dlv@latest", "dask worker tcp://scheduler.invalid:8786"],
+)
+def test_the_command_of_another_program_can_be_pasted(command: str, folder: str, width: int) -> None:
+    program, *arguments = command.split()
+    words = [folder + program, *arguments]
+    folded = fit(f"  try: {shlex.join(words)}", width)
+    assert max(map(len, folded.split("\n"))) <= width
+    pasted = folded.removeprefix("  try:").lstrip()
+    assert subprocess.check_output(["sh", "-c", f"printf '%s\\n' {pasted}"], text=True).splitlines() == words

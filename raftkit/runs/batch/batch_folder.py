@@ -41,8 +41,10 @@ def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
         advice = (
             f"to continue it: {resume_command(folder, earlier)}; or " if len(earlier.versions) == 1 else ""
         )
+        command = earlier.command if len(earlier.versions) == 1 else "bisect"
         raise BatchError(
-            f"{relative_path(str(folder))} already has a stress run\n  try: {advice}use another folder"
+            f"{relative_path(str(folder))} already has the results of `raftkit {command}`\n"
+            f"  try: {advice}use another folder"
         )
     try:
         if folder.parent == RUNS.resolve():

@@ -27,7 +27,7 @@ class Seeds(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, dict=
 
     @classmethod
     def drawn(cls, count: int | None) -> Self:
-        """Return seeds from a random start, so that two stress runs try different ones."""
+        """Return seeds from a random start, so that two batches try different ones."""
         return cls(first=draw_seed() % DRAWN_BOUND // ROUND_NUMBER * ROUND_NUMBER, count=count)
 
     @property

@@ -142,6 +142,6 @@ def load_spec(folder: Path) -> BatchSpec:
         stored = msgspec.json.decode((folder / STRESS_FILE).read_bytes())
         return msgspec.convert(with_stored_schedule(stored), BatchSpec)
     except OSError:
-        raise BatchError(f"{folder} is not the folder of a stress run") from None
+        raise BatchError(f"{folder} has no results of gotest, stress or chaos") from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BatchError(f"{folder / STRESS_FILE} is damaged: {error}") from None

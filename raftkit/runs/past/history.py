@@ -80,7 +80,7 @@ class FindingReport(TestReport):
 
 
 class RunReport(msgspec.Struct):
-    """What ``run.json`` says. A stress run counts all of its runs, and lists those that left a folder."""
+    """What ``run.json`` says. A batch counts all of its runs, and lists those that left a folder."""
 
     implementation: str = "?"
     verdict: str = "?"

@@ -309,3 +309,8 @@ def test_why_opens_the_batch_that_was_resumed_last(batch, flaky):
 )
 def test_wrong_options_are_refused_with_what_is_right(batch, options, says):
     assert says in batch.run(options, 4)
+
+
+def test_a_folder_that_is_taken_is_named_after_its_command(batch):
+    batch.run("-n 1 -o taken", 0)
+    assert f"taken already has the results of `raftkit {batch.command}`" in batch.run("-n 1 -o taken", 4)

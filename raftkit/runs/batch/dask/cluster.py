@@ -7,6 +7,7 @@ import time
 import warnings
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
+from concurrent.futures import CancelledError
 from dataclasses import dataclass
 from itertools import islice
 from typing import Any, Generic, TypeVar
@@ -55,7 +56,8 @@ class DaskCluster:
         self._bundles: dict[str, Any] = {}
         self._last_seen = time.monotonic()
         try:
-            self._check()
+            with self._connection():
+                self._check()
         except BaseException:
             self.close()
             raise
@@ -97,7 +99,8 @@ class DaskCluster:
                         [] if is_alone else list(islice(waiting, max(0, AHEAD * self.jobs - len(under_way))))
                     )
                 for bundle, task in begun:
-                    future = self._submit(work, bundle, task)
+                    with self._connection():
+                        future = self._submit(work, bundle, task)
                     under_way[future.key] = future, bundle, task
                     future.add_done_callback(ended.put)
                 self._keep({bundle.name for _, bundle, _ in under_way.values()})
@@ -108,7 +111,8 @@ class DaskCluster:
                         future.add_done_callback(ended.put)
                         continue
                     _, bundle, task = under_way.pop(future.key)
-                    data = self._data(future)
+                    with self._connection():
+                        data = self._data(future)
                     if data is None and not is_alone:
                         suspects.append((bundle, task))
                     else:
@@ -152,9 +156,27 @@ class DaskCluster:
             raise ClusterError(
                 f"a worker of {self.address} could not do its work: {type(error).__name__}: {error}"
             )
-        raise ClusterError(f"the scheduler {self.address} has lost or cancelled the work")
+        raise self._lost_scheduler()
 
     # --- the scheduler and its workers ---
+
+    @contextlib.contextmanager
+    def _connection(self) -> Iterator[None]:
+        """Report a lost scheduler in a sentence. What Dask raises depends on whether its client knows of the loss."""
+        try:
+            yield
+        except ClusterError:
+            raise
+        except Exception as error:
+            if isinstance(error, OSError | CancelledError) or self._client.status != "running":
+                raise self._lost_scheduler() from None
+            raise
+
+    def _lost_scheduler(self) -> ClusterError:
+        return ClusterError(
+            f"the scheduler {self.address} no longer answers, or has dropped the work; "
+            "check that it runs, and that this machine can reach it"
+        )
 
     def _check(self) -> None:
         self._wait_for_a_worker()
@@ -194,10 +216,8 @@ class DaskCluster:
         Raises:
             ClusterError: There is no worker any more.
         """
-        try:
+        with self._connection():
             found: dict[str, int] = dict(self._client.nthreads())
-        except Exception as error:
-            raise ClusterError(f"the scheduler {self.address} no longer answers: {error}") from None
         now = time.monotonic()
         if found:
             self._last_seen = now

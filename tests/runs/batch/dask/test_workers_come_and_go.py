@@ -129,3 +129,21 @@ def test_an_adaptive_cluster_at_rest_starts_a_worker_for_us(
         with closing(DaskCluster(local.scheduler_address)) as cluster:
             answers = list(cluster.answers(work, [(BUNDLE, "a")], lambda: False))
         assert [answer.data for answer in answers] == [b"a"]
+
+
+@pytest.mark.slow
+def test_a_lost_scheduler_is_told_without_the_words_of_dask() -> None:
+    options = {
+        "n_workers": 1,
+        "threads_per_worker": 1,
+        "processes": False,
+        "dashboard_address": "127.0.0.1:0",
+    }
+    with distributed.LocalCluster(protocol="tcp", host="127.0.0.1", **options) as local:
+        cluster = DaskCluster(local.scheduler_address)
+        under_way = cluster.answers(work, [(BUNDLE, "a")] * 100, lambda: False)
+        assert next(under_way).data == b"a"
+    with closing(cluster):
+        for answers in (under_way, cluster.answers(work, [(BUNDLE, "b")], lambda: False)):
+            with pytest.raises(ClusterError, match=r"no longer answers, .* can reach it$"):
+                list(answers)
