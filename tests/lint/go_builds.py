@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from unittest.mock import patch
 
 from raftkit.commands.gotest.build import _options
 from raftkit.commands.gotest.labs import find_package
@@ -107,8 +108,11 @@ def _vet_in(
     lay_out: Callable[[Path], Build], files: list[Path], known: dict[Path, Path]
 ) -> tuple[list[str], list[Path]]:
     """Return the findings in the files that a build has, and the other files."""
-    with TemporaryDirectory() as folder:
-        build = lay_out(Path(folder).resolve())
+    with TemporaryDirectory() as name:
+        folder = Path(name).resolve()
+        # vet needs the driver's folder on the disk. In the cache, that folder would break isolated builds.
+        with patch("raftkit.worlds.go._driver.cache", return_value=folder):
+            build = lay_out(folder)
         places = known or _places(build, files)
         findings = [line for file, place in places.items() for line in _findings(build, file, place)]
     return findings, [file for file in files if file not in places]

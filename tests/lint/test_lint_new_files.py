@@ -7,7 +7,7 @@ from go_builds import vet
 from lint_new_files import deno_lint, gofmt, new_files
 from packages import needs_go
 
-from raftkit.worlds.go import _helpers
+from raftkit.worlds.go import _driver, _helpers
 
 CORRECT = 'package main\n\nimport "fmt"\n\nvar greeting = fmt.Sprintf("%s!", "hello")\n'
 WRONG = CORRECT.replace("%s", "%d").replace("greeting", "wrong")
@@ -48,6 +48,7 @@ def test_vet_objects_only_to_the_files_that_it_is_given(tmp_path, monkeypatch, i
     assert finding.startswith(f"{wrong[0]}:5: fmt.Sprintf format %d")
     (finding,) = vet(written(folder / "b.go", "package main\n\nvar wrong = missing\n"))
     assert "undefined: missing" in finding
+    assert not _driver.driver_module().folder.exists()
 
 
 @needs_go
