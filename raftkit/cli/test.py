@@ -172,7 +172,7 @@ def run_tests(
 ) -> int:
     """Run tests on an implementation of Raft.
 
-    Time is virtual, so the lab's tests take seconds instead of six minutes. The same seed repeats a run exactly.
+    Time is virtual, so the lab's tests take seconds instead of minutes. The same seed repeats a run exactly.
     Each failure is saved in .raftkit/runs/last, with a command that repeats the failure.
     """
     from raftkit.pytest_plugin.session import Options, run_session

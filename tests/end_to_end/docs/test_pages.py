@@ -14,7 +14,7 @@ from raftkit.trace._events_table import events_table
 
 ROOT = Path(__file__).parents[3]
 PAGES = sorted([
-    *ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"), *(ROOT / "impls").glob("*/*.md"), *(ROOT / "tests").glob("**/README.md")
+    *ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"), *(ROOT / "impls").glob("**/*.md"), *(ROOT / "tests").glob("**/README.md")
 ])  # fmt: skip
 AFTER_A_FAILURE = ("logs", "timeline", "export", "runs", "replay", "debug", "why")
 
