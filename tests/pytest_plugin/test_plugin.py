@@ -198,3 +198,12 @@ def test_a_run_whose_only_trouble_is_ours_is_inconclusive(pytester: pytest.Pytes
 
     assert result.ret == 3
     assert "no verdict, because raftkit failed" in result.stdout.str()
+
+
+def test_suites_are_the_included_ones_unless_the_folder_has_its_own(pytester: pytest.Pytester) -> None:
+    command = ("suites/2A.yaml", "--collect-only", "-q")
+    assert pytester.runpytest(*command).ret == pytest.ExitCode.USAGE_ERROR
+    assert "::TestReElection2A" in pytester.runpytest(*command, "--impl=reference").stdout.str()
+    own = "part: own\ntitle: own\ntests:\n  TestOwn:\n    title: own\n    servers: 1\n    steps:\n      - sleep: 1s\n"
+    (pytester.mkdir("suites") / "2A.yaml").write_text(own)
+    assert "::TestOwn" in pytester.runpytest(*command, "--impl=reference").stdout.str()
