@@ -1,7 +1,7 @@
 """How one run of a test has ended."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from raftkit.model._failure import TOTAL_LIMIT, Failure, Remark
@@ -50,6 +50,8 @@ class NotJudged:
         oracles: The oracles that would have needed it.
         missing: The paper's names for what was looked for in it, and not found.
         methods: The methods that ``instead`` lists because they are none of Raft's; untrusted.
+        likely_names: Pairs of a paper's name and the name that it probably has here; untrusted.
+        wrong_types: A sentence for each field that has the right name, and a value of another type.
     """
 
     what: str
@@ -58,6 +60,9 @@ class NotJudged:
     missing: tuple[str, ...] = ()
     language: str = "Python"
     methods: tuple[str, ...] = ()
+    # A grading compares a stored result with that of a new run, and earlier releases have stored no hints.
+    likely_names: tuple[tuple[str, str], ...] = field(default=(), compare=False)
+    wrong_types: tuple[str, ...] = field(default=(), compare=False)
 
 
 def unknown_methods_text(methods: Iterable[str]) -> str:

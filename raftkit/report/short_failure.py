@@ -37,6 +37,7 @@ from raftkit.report.service_rows import call_rows, has_telling_blame, is_symptom
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.report.wait_rows import wait_lines
 from raftkit.support.paths import is_library_file, relative_path
+from raftkit.support.processes.crash_output import last_output_in
 from raftkit.support.text import sanitize_line, shorten
 
 LONGEST_HEAD = 2
@@ -140,12 +141,25 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
         *_row(*cause_of(failure), room, detail.prose),
         *_row("pause", _pause_text(failure), room, detail.prose),
         *_place(record, width, detail),
+        *_output_rows(record, room, detail),
         *fact_lines(_facts(failure, detail), f"  {'fields':<{LABEL_WIDTH}} ", room),
         *_row("blame", blame_text(record) if has_telling_blame(failure) else "", room, detail.prose),
         *_row("note", with_argument(_note(failure), record.argument), room, LONGEST_HEAD),
         *_row("try", with_argument(failure.advice, record.argument), room, detail.advice),
         *_row("test", _line_of_test(failure), room),
     ]
+
+
+def _output_rows(record: ReportedResult, room: int, detail: Detail) -> list[str]:
+    """The last lines of a process that has crashed, unless the report has the line of the crash."""
+    if record.result.verdict is not Verdict.CRASHED or record.failure.code:
+        return []
+    lines = [line for line in last_output_in(record.failure.details) if line.strip()]
+    if len(lines) > detail.prose:
+        # Node and Java indent the frames of a stack, which would push the error above them out of view.
+        lines = [line for line in lines if not line[0].isspace()] or lines
+    shown = enumerate(lines[-detail.prose :])
+    return [row for number, line in shown for row in _row("" if number else "output", line.strip(), room)]
 
 
 def _call_rows(failure: Failure, detail: Detail) -> list[tuple[str, str]]:

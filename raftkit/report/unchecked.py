@@ -20,23 +20,41 @@ class _Blind:
     wanted: dict[str, None] = field(default_factory=dict)
     oracles: dict[str, None] = field(default_factory=dict)
     missing: dict[str, None] = field(default_factory=dict)
+    likely_names: dict[tuple[str, str], None] = field(default_factory=dict)
+    wrong_types: dict[str, None] = field(default_factory=dict)
     methods: tuple[str, ...] = ()
     language: str = ""
     runs: int = 0
+
+    @property
+    def own_names(self) -> dict[str, str]:
+        """The implementation's likely name for each of the paper's that is missing."""
+        return {papers: own for papers, own in self.likely_names if papers in self.missing}
+
+    @property
+    def type_advice(self) -> str:
+        """What to convert. protobuf's ``MessageToDict``, for example, turns each int64 into a text."""
+        return (
+            f"convert these values in your messages: {'; '.join(self.wrong_types)}"
+            if self.wrong_types
+            else ""
+        )
 
     @property
     def advice(self) -> str:
         """What its author can write, and where; empty when no name would help."""
         if not self.missing:
             return ""
-        names = [*self.missing][:MOST_SHOWN]
-        more = "…" if len(self.missing) > MOST_SHOWN else ""
+        own = self.own_names
+        unknown = [name for name in self.missing if name not in own]
+        names = [*own, *unknown[:MOST_SHOWN]]
+        more = "…" if unknown[MOST_SHOWN:] else ""
         if self.language == "Go":
-            pairs = [f"YourName={name.title().replace('_', '')}" for name in names]
+            pairs = [f"{own.get(name, 'YourName')}={name.title().replace('_', '')}" for name in names]
             return (
                 f"add this line above `type Raft struct`: //raftkit:names {' '.join(pairs)} {more}".rstrip()
             )
-        pairs = [f'"your_name": "{name}"' for name in names]
+        pairs = [f'"{own.get(name, "your_name")}": "{name}"' for name in names]
         if self.language == "program":
             line = f'{{"type": "names", "names": {{{", ".join([*pairs, *more])}}}}}'
             return f"when the program gets `init`, write this line to stdout: {line}"
@@ -45,7 +63,8 @@ class _Blind:
     @property
     def enum_advice(self) -> str:
         """How to name a value, where a reply's flag is missing."""
-        name = next((name for name in self.missing if name in ("success", "vote_granted")), "")
+        flags = {"success", "vote_granted"}.difference(self.own_names)
+        name = next((name for name in self.missing if name in flags), "")
         if not name:
             return ""
         go = f"YourField:1={name.title().replace('_', '')}"
@@ -75,6 +94,8 @@ class UncheckedSummary:
                 blind.wanted[one.what] = None
                 blind.oracles.update(dict.fromkeys(one.oracles))
                 blind.missing.update(dict.fromkeys(one.missing))
+                blind.likely_names.update(dict.fromkeys(one.likely_names))
+                blind.wrong_types.update(dict.fromkeys(one.wrong_types))
                 blind.methods, blind.language = one.methods, one.language
 
     def lines(self) -> list[str]:
@@ -86,13 +107,20 @@ class UncheckedSummary:
             whole.wanted |= blind.wanted
             whole.oracles |= blind.oracles
             whole.missing |= blind.missing
+            whole.likely_names |= blind.likely_names
+            whole.wrong_types |= blind.wrong_types
             whole.language = blind.language
+        naming = ("if these names are guessed right, " if whole.own_names else "") + whole.advice
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
             f"{pluralize(len(whole.oracles), 'check')} skipped messages that raftkit cannot read{runs}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),
-            *(f"  try     {advice}" for advice in (whole.advice, whole.enum_advice) if advice),
+            *(
+                f"  try     {sanitize_line(advice)}"
+                for advice in (whole.type_advice, naming, whole.enum_advice)
+                if advice
+            ),
         ]
 
     def as_json(self) -> list[dict[str, Any]]:

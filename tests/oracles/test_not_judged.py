@@ -6,9 +6,11 @@ from pathlib import Path
 import pytest
 from history import History
 
+from raftkit.cluster.network._name_translation import NameTranslator
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
+from raftkit.oracles.shared.name_hints import likely_keys, likely_method
 from raftkit.report.unchecked import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
@@ -236,3 +238,48 @@ def test_readable_entries_are_not_blamed_for_a_request_without_its_index() -> No
         "append_entries has term, logs",
         ("prev_log_index", "prev_log_term"),
     )
+
+
+def test_the_advised_line_makes_two_replies_with_one_key_readable(tmp_path: Path) -> None:
+    text = re.sub(r"\b(vote_granted|success)\b", "result", REFERENCE)
+    advice = UncheckedSummary([run(tmp_path, text, "TestBasicAgree2B").not_judged]).lines()[-1]
+    line = advice.partition("to the class: ")[2]
+    assert line == 'rpc_names = {"vote.result:true": "vote_granted", "append.result:true": "success"}'
+    result = run(tmp_path, text.replace("class Raft:", f"class Raft:\n    {line}\n"), "TestRejoin2B")
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
+
+
+@pytest.mark.parametrize("is_rejected", [False, True])
+def test_a_declared_flag_may_say_the_opposite(is_rejected: bool) -> None:
+    names = NameTranslator()
+    names.tell({"append.reject:false": "success"})
+    assert names.reply("append_entries", {"term": 1, "reject": is_rejected})["success"] is not is_rejected
+
+
+@pytest.mark.parametrize(
+    ("message", "name", "key"),
+    [
+        ({"term": 1, "batch": []}, "entries", "batch"),
+        ({"term": 1, "rejected": False}, "success", "append.rejected:false"),
+        ({"term": 1, "leader": 0, "prv_log_idx": 0}, "prev_log_index", "prv_log_idx"),
+        ({"term": 1, "leader_id": 0}, "leader_commit", None),
+        ({"term": 1, "one": True, "other": True}, "success", None),
+        ({"term": 1, '"; evil()': True}, "success", None),
+    ],
+)
+def test_a_hint_has_the_real_key_if_only_one_fits(message: dict, name: str, key: str | None) -> None:
+    assert likely_keys(message, ("term", name)).get(name) == key
+
+
+def test_a_hint_has_the_real_method_if_only_one_fits() -> None:
+    methods = ["vote_req", "vote_resp", "pre_vote", "replicate", "push_entries"]
+    assert likely_method(methods, "request_vote") == {"request_vote": "vote_req"}
+    assert likely_method(methods, "append_entries") == {}
+
+
+@pytest.mark.parametrize(("term", "words"), [("1", "term is a text"), (1.0, "term is a float"), (1, "")])
+def test_a_number_of_another_type_is_named(term: object, words: str) -> None:
+    sight = UnreadableMessages(NEEDS)
+    sight(RpcSent(0, 1, 0, 1, "request_vote", 9, {"term": term}))
+    text = "\n".join(UncheckedSummary([sight.not_judged]).lines())
+    assert words in text if words else "convert" not in text

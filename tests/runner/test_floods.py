@@ -58,10 +58,14 @@ def test_an_entry_that_fits_no_request_ends_the_test(tmp_path, monkeypatch):
     ("every_ns", "is_same", "is_flood"),
     [(MS // 2, True, True), (10 * MS, True, False), (MS // 2, False, False)],
 )
-def test_the_trace_of_a_stopped_run_shows_its_requests_and_a_flood(tmp_path, every_ns, is_same, is_flood):
+@pytest.mark.parametrize("has_adapter", [False, True])
+def test_the_trace_of_a_stopped_run_shows_its_requests_and_a_flood(
+    tmp_path, has_adapter, every_ns, is_same, is_flood
+):
     trace = Trace(file := tmp_path / "trace.jsonl")
     for call in range(300):
-        trace.emit(RpcSent(call * every_ns, call, 2, 1, "ask", 9, {"index": 0 if is_same else call}))
+        labels = {"kind": "ask", "stamp": (1, call), "sender": 2} if has_adapter else {}
+        trace.emit(RpcSent(call * every_ns, call, 2, 1, "ask", 9, {"index": 0 if is_same else call} | labels))
     trace.close()
     assert count_rpcs(str(file)) == 300
     assert ("server 2 sent server 1 the same ask 300 times" in LastEvents(str(file)).flood(1)) == is_flood

@@ -16,7 +16,7 @@ from raftkit.support.explaining_limits import (
 )
 from raftkit.support.machine_faults import FREE_MEMORY
 from raftkit.support.processes.abnormal_exit import advice_for_death, killed, limit_failure
-from raftkit.support.processes.crash_output import titled_sections
+from raftkit.support.processes.crash_output import LAST_OUTPUT, titled_sections
 from raftkit.support.processes.stacks import python_stacks
 from raftkit.support.text import describe_exit_code
 
@@ -177,6 +177,6 @@ class AbnormalResult:
         process.end()
         return titled_sections(
             ("stack when the process ended", python_stacks(process.fault_text, self.request.implementation)),
-            ("last output", process.last_output.strip()),
+            (LAST_OUTPUT, process.last_output.strip()),
             ("last events of the trace", LastEvents(self.request.trace_file).text()),
         )

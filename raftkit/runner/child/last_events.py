@@ -11,6 +11,7 @@ from typing import Any
 
 from raftkit.model import SECOND, seconds
 from raftkit.support.text import sanitize_line
+from raftkit.trace.calls import ADAPTER_LABELS
 
 READ_BYTES = 1024 * 1024
 """How much of the end of a trace is looked at; a step may have begun long before the last event."""
@@ -49,7 +50,7 @@ class LastEvents:
         for event in self._backwards():
             match event:
                 case {"event": "rpc_sent", "at_ns": int(at_ns), "source": int(source), "target": int(target)}:
-                    request = source, target, str(event.get("method")), str(event.get("args"))
+                    request = source, target, str(event.get("method")), _content(event.get("args"))
                     times.setdefault(request, []).append(at_ns)
         for (source, target, method, _), sent in times.items():
             lasted_ns = self.at_ns - sent[-1]
@@ -91,6 +92,13 @@ def _last_lines(path: str) -> list[bytes]:
             return file.read().splitlines()
     except OSError:
         return []
+
+
+def _content(args: Any) -> str:
+    """Return what a request says. An adapter stamps each with a new number, which says nothing."""
+    if isinstance(args, dict) and args.keys() >= ADAPTER_LABELS:
+        args = {key: value for key, value in args.items() if key not in ADAPTER_LABELS}
+    return str(args)
 
 
 def _is_time(value: Any) -> bool:

@@ -7,6 +7,7 @@ only of the implementation's own files: a forged stack must not make the judge r
 import linecache
 import re
 from dataclasses import dataclass
+from itertools import takewhile
 from pathlib import Path
 from typing import IO
 
@@ -16,6 +17,7 @@ from raftkit.support.processes.stacks import DumpedFrame, dumped_stacks, from_im
 READ_BYTES = 64 * 1024
 SHOWN_BYTES = 8 * 1024
 MOST_FRAMES = 40
+LAST_OUTPUT = "last output"
 _FATAL = re.compile(r"^Fatal Python error: (?P<what>.{1,100})$", re.MULTILINE)
 
 
@@ -36,7 +38,7 @@ class CrashOutput:
     @property
     def details(self) -> str:
         """The stack and the output, for display."""
-        return titled_sections(("stack when the process ended", self.stack), ("last output", self.output))
+        return titled_sections(("stack when the process ended", self.stack), (LAST_OUTPUT, self.output))
 
 
 def titled_sections(*sections: tuple[str, str]) -> str:
@@ -46,6 +48,12 @@ def titled_sections(*sections: tuple[str, str]) -> str:
         for title, text in sections
         if text
     )
+
+
+def last_output_in(details: str) -> list[str]:
+    """Return the lines of the section ``LAST_OUTPUT`` in a text that ``titled_sections`` has written."""
+    below = f"\n{details}".partition(f"\n{LAST_OUTPUT}:\n")[2].splitlines()
+    return [line[2:] for line in takewhile(lambda line: line.startswith("  "), below)]
 
 
 def read_crash_output(faults: IO[bytes], output: IO[bytes], roots: list[str]) -> CrashOutput:

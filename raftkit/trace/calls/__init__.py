@@ -10,9 +10,10 @@ from raftkit.trace.calls._call import Call, Handling, SentEntry
 from raftkit.trace.calls._outline import outline_of
 from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
 from raftkit.trace.calls._reader import MOST_CALLS, CallReader
-from raftkit.trace.calls._request import read_request
+from raftkit.trace.calls._request import ADAPTER_LABELS, read_request
 
 __all__ = [
+    "ADAPTER_LABELS",
     "MOST_CALLS",
     "Call",
     "CallReader",

@@ -141,7 +141,7 @@ def ended(code: int | None, words: CrashOutput) -> RunFailed:
         f"the program {what} during the test: {how}",
         expected="the program reads events until its stdin ends",
         observed=how,
-        advice="see the program's last output on stderr, below"
+        advice="read what the program last wrote on stderr; `raftkit why` shows more of it"
         if words.output
         else "the program wrote nothing on stderr; let it print what goes wrong",
         details=words.details,

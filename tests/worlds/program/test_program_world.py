@@ -9,8 +9,11 @@ import msgspec
 import pytest
 
 from raftkit.errors import RunFailed
-from raftkit.model import ChangeRule, InForce, Limits, OptionalParts, Verdict
+from raftkit.model import ChangeRule, InForce, Limits, OptionalParts, Result, Verdict
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import in_short
 from raftkit.runner.child.watchdog import Watchdog
+from raftkit.support.processes.crash_output import CrashOutput
 from raftkit.worlds import (
     Answer,
     ApplyMessage,
@@ -34,6 +37,7 @@ from raftkit.worlds import (
     ThawServer,
 )
 from raftkit.worlds.program import ProgramProcess, ProgramWorld
+from raftkit.worlds.program._process import ended
 
 MS = 1_000_000
 FAR_NS = 1 << 50
@@ -333,3 +337,17 @@ def test_a_program_that_is_never_done_is_busy(begin: Begin) -> None:
 def test_output_without_end_is_cut_off(begin: Begin, text: str, kind: str) -> None:
     (raised,) = said(begin(text=f"#!/bin/sh\nread -r event\n{text}\n"))
     assert raised.kind == kind
+
+
+@pytest.mark.parametrize(
+    ("output", "rows"),
+    [
+        ("", []),
+        ("out of paper", ["  output  out of paper"]),
+        ("Error: no\n" + "    at f\n" * 20 + "\nNode.js", ["  output  Error: no", "          Node.js"]),
+    ],
+)
+def test_the_short_report_has_the_last_words(output: str, rows: list[str]) -> None:
+    error = ended(1, CrashOutput("", "", output))
+    result = Result(id="T", part="", title="", verdict=error.verdict, seed=1, failure=error.failure)
+    assert in_short(ReportedResult(result=result, repeat=""), None)[2:-1] == rows
