@@ -126,6 +126,11 @@ PACE = PaperRule(
     "A leader sends at most ten heartbeats a second. It sends each entry only once to a follower that "
     "answers. Each loop waits between its rounds.",
 )
+COROUTINES = PaperRule(
+    "Python's asyncio",
+    "A coroutine runs only if it is awaited, or made a task. An event loop runs one task at a time, and can go "
+    "on to another only at an await.",
+)
 CODE = PaperRule(
     "Python",
     "An exception that is not caught ends its thread. After that, no other thread does its work.",

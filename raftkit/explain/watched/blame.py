@@ -7,11 +7,13 @@ from itertools import chain, islice
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.explain.history import RunHistory
+from raftkit.explain.watched.blocked_loop import find_block_behind, find_longest_block
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.caught_errors import find_error_behind
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Place, TraceMark, Write
+from raftkit.explain.watched.missing_await import find_await_behind, missing_awaits
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules import (
     NOT_BELOW_A_SERVICE,
@@ -93,9 +95,12 @@ def wrong_steps(
         (finding for finding in forbidden if _is_at_traces_cause(finding, failure)),
     )
     step = next(causes, None)
-    cause = step and (find_error_behind(history, step, errors) or step)
+    cause = step and (find_error_behind(history, step, errors) or find_await_behind(history, step) or step)
+    if cause is step:
+        cause = find_block_behind(history, failure, step, since_ns) or step
+    of_asyncio = filter(None, (*missing_awaits(history), find_longest_block(history)))
     told = {each.breach for each in (step, cause) if each}
-    others = [finding for finding in (*forbidden, *errors) if finding.breach not in told]
+    others = [finding for finding in (*forbidden, *errors, *of_asyncio) if finding.breach not in told]
     return cause, sorted(others, key=lambda finding: finding.at.position)
 
 

@@ -140,6 +140,8 @@ class Breach(Enum):
         "copy what this line needs, and release the lock before it. Once the lock is taken again, check that term "
         "and role are still the same")
     SWALLOWED_ERROR = DELAY, paper.CODE, (), "caught and hid an exception", ""
+    NEVER_AWAITED = DELAY, paper.COROUTINES, (), "never awaited a coroutine", ""
+    EVENT_LOOP_BLOCKED = DELAY, paper.COROUTINES, (), "blocked its event loop", ""
     OUT_OF_RANGE = APPLYING | LOGS, paper.STATE, (), "has an index outside its log", ""
     NEVER_MADE = APPLYING | LOGS, paper.STATE, (), "uses a list that it has never made", (
         "make the list, with an element for each server, before it is used")

@@ -15,12 +15,13 @@ from raftkit.explain import remedies
 from raftkit.explain.cause import Cause
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
-from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Inputs
+from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Breach, Inputs
 from raftkit.explain.watched.finding import Finding, Omitted, StepAttempt, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.lines import Origin, origin_of
+from raftkit.explain.watched.missing_await import find_leading_to, missing_awaits
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
 from raftkit.explain.watched.rules.applying import refused_snapshot
 from raftkit.explain.watched.rules.elections import builds_request_when_deposed
@@ -45,7 +46,7 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     finding, others = wrong_steps(history, failure, crash_inputs)
     if unwritten := _unwritten(failure, history, finding, crash_inputs):
-        return unwritten
+        return _unless_never_run(failure, history, unwritten, finding)
     uses = (shown,) if shown and crash_inputs else ()
     cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, others, shown, uses)
     others = _not_told_yet(others, cause, failure)
@@ -54,6 +55,17 @@ def wrong_step(failure: Failure, history: History) -> Cause:
         also_seen=[each.text for each in others[:MOST_OTHERS]],
         unrelated=_unrelated_step(failure, history, cause, others),
     )
+
+
+def _unless_never_run(failure: Failure, history: History, unwritten: Cause, finding: Finding | None) -> Cause:
+    """A function also seems unwritten if its call lacks an ``await``, or if the event loop is blocked."""
+    calls, program = list(missing_awaits(history)), history.program
+    if finding is None or finding.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
+        statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
+        finding = find_leading_to(program, calls, statements)
+    if finding:
+        return _of_finding(failure, history, finding, ())
+    return replace(unwritten, also_seen=[each.text for each in calls[:1]])
 
 
 def _not_told_yet(findings: list[Finding], cause: Cause, failure: Failure) -> list[Finding]:

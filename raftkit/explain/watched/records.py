@@ -253,6 +253,30 @@ class PathRead(_Record, frozen=True, tag=12, gc=False):
     path: Text
 
 
+class DroppedCoroutine(_Record, frozen=True, tag=13, gc=False):
+    """The statement ``stack`` has thrown away a coroutine of the function ``name``, which had not begun to run."""
+
+    name: Text
+    stack: tuple[int, ...]
+
+
+class BlockingKind(IntEnum):
+    """Which call has blocked an event loop."""
+
+    OTHER = 0
+    CALL = 1
+    APPLY = 2
+    SLEEP = 3
+
+
+class Blocked(_Record, frozen=True, tag=14, gc=False):
+    """The thread of an event loop has waited in the statement ``stack``, from ``since_ns`` until now."""
+
+    kind: BlockingKind
+    since_ns: int
+    stack: tuple[int, ...]
+
+
 ABSENT = "absent"
 """The value of a service's field whose key or element does not exist."""
 
@@ -270,6 +294,8 @@ Record = (
     | Cancelled
     | Took
     | PathRead
+    | DroppedCoroutine
+    | Blocked
 )
 
 

@@ -15,6 +15,7 @@ from raftkit.explain.watched.fields import FieldReading, may_be_watched
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries
 from raftkit.explain.watched.records import (
+    Blocked,
     Changed,
     Emitted,
     EntriesChanged,
@@ -322,7 +323,9 @@ def _read_record(
 def _recorded_until_ns(recording: Recording, events: Sequence[Event]) -> int:
     """Return the time at which the run ends, or at which a recording that grew too large stops."""
     # The reports on the threads at the end of the run follow even a recording that has stopped.
-    records = dropwhile(lambda each: type(each) in (Turn, HeldLock, Waiting), reversed(recording.records))
+    records = dropwhile(
+        lambda each: type(each) in (Turn, HeldLock, Waiting, Blocked), reversed(recording.records)
+    )
     last_turn = next((record for record in records if type(record) is Turn), None)
     return events[-1].at_ns if recording.is_complete or last_turn is None else last_turn.at_ns
 

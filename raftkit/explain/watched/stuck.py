@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.waits import Blocking, FileLine, Source, Thread, WaitGraph
+from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, Place
 from raftkit.explain.watched.lines.execution import Execution
@@ -37,6 +38,8 @@ def stuck_threads(history: History, failure: Failure) -> tuple[ThreadPlace, ...]
     """Return the waits that may bear on a failure: first those of the server that it is about."""
     if has_trait(failure.kind, Trait.SAFETY | Trait.RAISED | Trait.TRAFFIC):
         return ()
+    if failure.explanation and failure.explanation.cause == Breach.EVENT_LOOP_BLOCKED.name.lower():
+        return ()  # the tasks wait for their loop, and not for one another
     source = Source(history.recording.sources, history.recording.outlines)
     waiters, ended = _final_threads(history, source)
     graph = WaitGraph([*(each.thread for each in waiters), *ended], source)

@@ -13,9 +13,11 @@ from raftkit.course.syntax_tree import DEEPEST_TREE, FileOutline, decode_outline
 from raftkit.errors import RaftkitError
 from raftkit.explain.watched.records import (
     NO_SITE,
+    Blocked,
     Cancelled,
     Caught,
     Changed,
+    DroppedCoroutine,
     Emitted,
     EntriesChanged,
     HeldLock,
@@ -105,7 +107,11 @@ class RecordingParts:
             outlines = {each.file: _read_outline(each, len(sources[each.file])) for each in self._sources}
             records = [each for part in self._parts for each in _read(part, clock_factor)]
             for part in self._lock_parts:  # with servers apart, the others have run on meanwhile
-                held = [each for each in _read(part, clock_factor) if type(each) in (Turn, HeldLock, Waiting)]
+                held = [
+                    each
+                    for each in _read(part, clock_factor)
+                    if type(each) in (Turn, HeldLock, Waiting, Blocked)
+                ]
                 records += held if any(type(each) is not Turn for each in held) else []
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
             raise InvalidRecording(f"the recording cannot be read: {error}") from None
@@ -165,6 +171,8 @@ def _read(part: RecordedPart, clock_factor: int) -> Iterator[Record]:
             yield Emitted(each.stack, part.emitted_line if each is records[-1] else 0)
         elif type(each) is Received and part.received_line is not None:
             yield from [Received(part.received_line)] if part.received_line else []
+        elif type(each) is Blocked:
+            yield structs.replace(each, since_ns=each.since_ns // clock_factor)
         elif type(each) is HeldLock:
             yield structs.replace(each, taken_ns=-(-each.taken_ns // clock_factor))
         elif type(each) is Changed and type(time := each.value) is TimeValue:
@@ -185,7 +193,7 @@ def _check_record(record: Record, sites: int, servers: int) -> None:
             )
         case Turn():
             _require(0 <= record.server < servers and record.incarnation > 0, "a turn of no server")
-        case Emitted() | Waiting() | Cancelled() | Changed() | Caught():
+        case Emitted() | Waiting() | Cancelled() | Changed() | Caught() | DroppedCoroutine() | Blocked():
             stack = record.stack
         case EntriesChanged():
             stack = record.stack

@@ -15,7 +15,7 @@ from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._server import Server
-from raftkit.worlds.inline._tracebacks import describe_error, stack_of
+from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, stack_of
 from raftkit.worlds.inline._world import InlineWorld
 from raftkit.worlds.messages import ServerRaised
 
@@ -118,7 +118,7 @@ def _never_imported(location: Location, task: Task, stack: str) -> ContractError
 
 
 def _cannot_load(location: Location, error: BaseException) -> ContractError:
-    summary, details, _ = describe_error(error)
+    summary, details, _ = describe_error(first_in_group(error))
     if isinstance(error, SyntaxError):
         place = f"{error.filename}:{error.lineno}"
         return ContractError(

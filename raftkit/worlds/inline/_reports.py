@@ -1,5 +1,6 @@
 """Tells the harness what a server has done wrong: an exception, a breach of the contract, a loop or a data race."""
 
+import re
 from typing import TYPE_CHECKING
 
 from raftkit.contract import ADAPTER
@@ -12,6 +13,7 @@ from raftkit.worlds.inline._race_report import describe_race
 from raftkit.worlds.inline._stores_in_c import store_in_c
 from raftkit.worlds.inline._tracebacks import (
     describe_error,
+    first_in_group,
     is_missing_compact,
     presentable,
     stack_of,
@@ -25,6 +27,9 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline._server import Server
 
 ENDS_THE_PROCESS = ("os._exit", "os.abort")
+_USES_COROUTINE = re.compile(r"'coroutine'|non-iterable coroutine|never awaited")
+"""Python says so when code takes a coroutine for its result, as in ``'coroutine' object has no attribute 'term'``."""
+_FORGOTTEN_AWAIT = "write `await` before the call that has returned this coroutine"
 
 
 def report_raised(server: "Server", place: str, error: BaseException) -> None:
@@ -57,6 +62,7 @@ def report_error(server: "Server", place: str, error: BaseException) -> None:
         what = f"uses {presentable(store, 80)}, which handles files in C, where raftkit cannot follow, in {place}"
         _report_outside(server, what, place, f"{details}{summary}\n", error=error)
         return
+    first = first_in_group(error)
     server.world.emit(
         ServerRaised(
             server.number,
@@ -67,6 +73,8 @@ def report_error(server: "Server", place: str, error: BaseException) -> None:
             place,
             details,
             expected="no uncaught exception in the implementation's code",
+            observed="" if first is error else f"{type_name(first)} in {place}, or in a task of its group",
+            advice=_FORGOTTEN_AWAIT if _USES_COROUTINE.search(exception.message) else "",
             by_disk=is_from_disk(server, error),
             lacks_snapshots=is_missing_compact(error),
             exception=exception,

@@ -25,6 +25,8 @@ ROOM = 4
 MAX_FRAMES = 30
 MAX_VALUES = 6
 _NAMES = re.compile(r"(?<![\w.])[A-Za-z_]\w*(?:\.\w+)*")
+_MEMBERS = vars(BaseExceptionGroup)["exceptions"]
+"""Reads the exceptions of a group without running code of its subclass."""
 _LARGEST = 1 << 64
 _SIZED = (list, dict, set, tuple, deque)
 
@@ -44,11 +46,19 @@ def clip(text: str, limit: int = MAX_TEXT) -> str:
     return text if len(text) <= limit else text[:limit] + f"… ({len(text) - limit} more characters)"
 
 
+def first_in_group(error: BaseException) -> BaseException:
+    """Return the first exception in a group, such as a ``TaskGroup`` raises; any other exception as it is."""
+    while isinstance(error, BaseExceptionGroup):
+        error = _MEMBERS.__get__(error)[0]
+    return error
+
+
 def causes(error: BaseException | None) -> Iterator[BaseException]:
-    """Yield an exception, and then its causes or contexts."""
+    """Yield an exception, and then its causes or contexts. A group stands for its first exception."""
     for _ in range(MAX_FRAMES):
         if error is None:
             return
+        error = first_in_group(error)
         yield error
         error = error.__cause__ or error.__context__
 
@@ -96,6 +106,10 @@ def describe_error(error: BaseException) -> tuple[str, str, RaisedException]:
     """One line that says what was raised, the traceback through the implementation's own code, and both as data."""
     kind, hint = type_name(error), _hidden_module(error)
     text = safe_str(error, 400).replace("\n", " ")
+    if (first := first_in_group(error)) is not error:
+        # The line goes into the trace, which must stay the same. All else is about the error that matters.
+        summary, details, exception = describe_error(first)
+        return f"{kind}: {text}", details, RaisedException(summary, exception.values)
     values = _values_of_code(error.__traceback__)
     exception = RaisedException(
         message=text and text + hint,
@@ -108,7 +122,7 @@ def describe_error(error: BaseException) -> tuple[str, str, RaisedException]:
 
 def is_missing_compact(error: BaseException) -> bool:
     """Whether ``compact`` of an adapter's base class raised this, because the adapter has no such method."""
-    codes = [frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__)]
+    codes = [frame.f_code for frame, _ in traceback.walk_tb(first_in_group(error).__traceback__)]
     return bool(codes) and codes[-1].co_name == "compact" and is_harness_frame(codes[-1].co_filename)
 
 

@@ -207,7 +207,11 @@ QUICK = {
 
 
 def test_every_breach_has_a_bug() -> None:
-    assert set(BUGS) == set(Breach)
+    of_asyncio = {
+        Breach.NEVER_AWAITED,
+        Breach.EVENT_LOOP_BLOCKED,
+    }  # their bugs are in test_asyncio_mistakes.py
+    assert set(BUGS) == set(Breach) - of_asyncio
 
 
 @pytest.mark.parametrize(

@@ -42,7 +42,9 @@ class WatchedRun:
         return explain(self.result, self.events, self.recording)[0].failure
 
 
-def watch(implementation: Path, test: str, folder: Path, seed: int = 1, **mode: int) -> WatchedRun:
+def watch(
+    implementation: Path, test: str, folder: Path, seed: int = 1, limits: Limits | None = None, **mode: int
+) -> WatchedRun:
     """Run a test of short.yaml, or one that is named with its suite, as in ``storm::TestCrashStorm``."""
     suite, _, name = test.rpartition("::")
     trace_file = folder / "trace.jsonl"
@@ -51,7 +53,7 @@ def watch(implementation: Path, test: str, folder: Path, seed: int = 1, **mode: 
         test=name,
         implementation=locate(str(implementation)).spec,
         seed=seed,
-        limits=Limits(),
+        limits=limits or Limits(),
         mode=RunMode(**{"schedule": 3, **mode}),
         trace_file=str(trace_file),
     )

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.watched.lines.execution import Statement
+from raftkit.explain.watched.lines.flow import ValueUse
 from raftkit.explain.watched.program import Program, is_lock_block, mentions
 from raftkit.explain.watched.records import Site
 from raftkit.explain.watched.stale._search import CALLERS, StaleRead
@@ -20,6 +21,8 @@ class Opening(NamedTuple):
     site: Site
     at_ns: int
     has_released: bool = True
+    wait: Statement | None = None
+    """The statement in which the thread has waited, if it has given up no lock."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,14 +45,16 @@ def gap_of(stale: StaleRead) -> Gap:
     """Return the gap in which the first field of a stale read has changed."""
     before, after = _around_change(stale)
     relock = _find_relock(stale, after)
-    step = _step_in_function_of_check(stale, relock)
+    opening = _opening(stale, before, after)
+    step = _step_in_function_of_check(stale, opening, relock)
+    step = _find_step_behind_wait(stale, opening, step, after) or step
     # A check that was made before the gap belongs above all work under the new lock. A value only has to be read anew.
     is_check = stale.fields[0].read.is_check
     work = [
         each for each in after if relock and is_check and _follows(stale.origin.flow.program, each, relock)
     ]
     unchecked = min([step, *work], key=lambda each: each.site.line)
-    return Gap(_opening(stale, before, after), relock, unchecked, step)
+    return Gap(opening, relock, unchecked, step)
 
 
 def _around_change(stale: StaleRead) -> tuple[list[Statement], list[Statement]]:
@@ -68,7 +73,9 @@ def _opening(stale: StaleRead, before: list[Statement], after: list[Statement]) 
         _find_unlock(stale, before, held_up)
         or _find_end_of_section(stale, before)
         or _find_new_thread(stale)
-        or Opening("let other threads run at", held_up.site, before[-1].at_ns, has_released=False)
+        or Opening(
+            "let other threads run at", held_up.site, before[-1].at_ns, has_released=False, wait=held_up
+        )
     )
 
 
@@ -79,16 +86,37 @@ def _find_relock(stale: StaleRead, after: list[Statement]) -> Statement | None:
     return locks[-1] if locks else None
 
 
-def _step_in_function_of_check(stale: StaleRead, relock: Statement | None) -> Statement:
+def _step_in_function_of_check(stale: StaleRead, opening: Opening, relock: Statement | None) -> Statement:
     """Return the step, or the call that leads to it from the function in which a new check belongs.
 
-    That function has taken the lock again. If none has, it is the innermost one that both the read and the step are in.
+    That function has taken the lock again. If none has, it is the innermost one that the step shares with the read or
+    with the gap: a check before ``await self.stand()`` cures nothing if ``stand`` waits, and then takes the step.
     """
-    act, under_way = stale.acts[0].statement, {each.site.function for each in stale.acts}
-    readers = (each.site.function for each in stale.origin.flow.callers(stale.fields[0].read.use, CALLERS))
-    function = relock.site.function if relock else next((each for each in readers if each in under_way), "")
+    flow, act = stale.origin.flow, stale.acts[0].statement
+    under_way = {each.site.function for each in stale.acts}
+
+    def innermost_around(use: ValueUse) -> str:
+        callers = (each.site.function for each in flow.callers(use, CALLERS))
+        return next((each for each in callers if each in under_way), "")
+
+    of_gap = innermost_around(flow.use(opening.wait, 0)) if opening.wait else opening.site.function
+    begun = (innermost_around(stale.fields[0].read.use), of_gap)
+    shared = (each.site.function for each in stale.acts if each.site.function in begun)
+    function = relock.site.function if relock else next(shared, "")
     of_own_thread = (each.statement for each in stale.acts if each.statement.thread == act.thread)
     return next((each for each in of_own_thread if each.site.function == function), act)
+
+
+def _find_step_behind_wait(
+    stale: StaleRead, opening: Opening, step: Statement, after: list[Statement]
+) -> Statement | None:
+    """Return where a callee goes on after its wait, if the step itself has called it: ``return await self.take()``."""
+    flow = stale.origin.flow
+    waiting = [each.site for each in flow.callers(flow.use(opening.wait, 0), CALLERS)] if opening.wait else []
+    if step.site not in waiting:
+        return None
+    callees = {site.function for site in waiting[: waiting.index(step.site)]}
+    return next((each for each in after if each.site.function in callees and each.site not in waiting), None)
 
 
 def _follows(program: Program, statement: Statement, lock: Statement) -> bool:

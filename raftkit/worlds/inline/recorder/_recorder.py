@@ -13,8 +13,10 @@ import msgspec
 
 from raftkit.explain.watched.records import (
     NO_SITE,
+    Blocked,
     Cancelled,
     Caught,
+    DroppedCoroutine,
     Emitted,
     HeldLock,
     Ran,
@@ -25,7 +27,8 @@ from raftkit.explain.watched.records import (
     Waiting,
 )
 from raftkit.simulator import BaseLock, Task
-from raftkit.worlds.inline._tracebacks import presentable, type_name
+from raftkit.worlds.inline._tracebacks import first_in_group, presentable, type_name
+from raftkit.worlds.inline.recorder._blocking import find_blocking_call
 from raftkit.worlds.inline.recorder._fields import UNRECORDED, ClassLayout, FieldScanner, scalar
 from raftkit.worlds.inline.recorder._hooks import ENTER
 from raftkit.worlds.inline.recorder._own_classes import layout_of
@@ -147,6 +150,7 @@ class RecordedCall:
         error, sources = sys.exception(), self._recorder.sources
         if not isinstance(error, Exception):  # a thread is being ended, or a task cancelled
             return None
+        error = first_in_group(error)
         # str() might run the implementation's code.
         text = ", ".join(str(each) for each in error.args if type(each) in (str, int))
         stack = (*_raised_at(error, sources), *sources.stack(caller))
@@ -189,6 +193,8 @@ class Recorder:
         self.last_taking: _Taking | None = None
         self._kernel = world.kernel
         self._watched: set[int] = set()
+        self._servers: dict[int, Server] = {}
+        """The latest incarnation of each server whose statements are recorded."""
         self._records: list[Record] = []
         self._room = MOST_RECORDED_BYTES
         self._takings: WeakKeyDictionary[Any, _Taking] = WeakKeyDictionary()
@@ -212,6 +218,8 @@ class Recorder:
         space = server.space
         space.on_spawn = partial(self._on_spawn, server)
         space.on_cancel = partial(self._on_cancel, server)
+        space.on_never_awaited = partial(self._on_never_awaited, server)
+        self._servers[server.number] = server
         space.on_async_lock = self._note_taking
         space.builtins[ENTER] = partial(RecordedCall, self, _WatchedServer(server, FieldScanner(layout_of)))
 
@@ -232,7 +240,7 @@ class Recorder:
         """Return the outputs that go before an output of the running server."""
         if server is not None and isinstance(output, RECORDED_OUTPUTS):
             thread, last = self.running_thread(), self.outermost
-            stack = self._stack() if error is None else _raised_at(error, self.sources)
+            stack = self._stack() if error is None else _raised_at(first_in_group(error), self.sources)
             has_returned = isinstance(output, RpcReply | Answer | ServerRaised) and not stack
             if has_returned and last is not None and last.thread == thread and last.last_site != NO_SITE:
                 stack = (last.last_site,)
@@ -270,6 +278,9 @@ class Recorder:
                     Turn(server.number, server.incarnation, thread, self._kernel.now_ns),
                     Waiting(stack, taking.stack[0] if taking and taking.stack else NO_SITE),
                 ]
+        for task in self._kernel.tasks(server.group):
+            if blocked := self._find_block(server, task):
+                records += [Turn(server.number, server.incarnation, task.id, self._kernel.now_ns), blocked]
         return Recorded(_encode(records))
 
     # -- for calls -----------------------------------------------------------
@@ -314,6 +325,19 @@ class Recorder:
 
     def _begin_step(self, task: Task) -> None:
         self.thread = NO_THREAD
+        if task.on_park is None:  # it runs no event loop
+            return
+        for server in self._servers.values():
+            if server.group == task.group and (blocked := self._find_block(server, task)):
+                self.add(server, task.id, blocked)
+
+    def _find_block(self, server: "Server", task: Task) -> Blocked | None:
+        kind = find_blocking_call(task)
+        return None if kind is None else Blocked(kind, task.since_ns, self._stack_of(server, task))
+
+    def _on_never_awaited(self, server: "Server", name: str) -> None:
+        if self._kernel.current is not None and (stack := self._stack()):
+            self.add(server, self.running_thread(), DroppedCoroutine(presentable(name, LONGEST_ERROR), stack))
 
     def _append(self, record: Record) -> None:
         if self.statements:
