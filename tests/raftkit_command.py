@@ -22,6 +22,7 @@ from pathlib import Path
 
 import raftkit
 from raftkit.cli import FORKING_COMMANDS
+from raftkit.suite import load_suite, suites_dir
 
 LIBRARIES = (
     "_pytest.helpconfig",
@@ -158,7 +159,7 @@ def _serve(link: socket.socket) -> None:
 
 
 def _import_everything() -> None:
-    """Import what any command may need, and keep the collector of each fork from visiting it."""
+    """Import and read what any command may need, and keep the collector of each fork from visiting it."""
     gc.disable()
     package = Path(raftkit.__file__).parent
     files = [file.relative_to(package.parent).with_suffix("") for file in sorted(package.rglob("*.py"))]
@@ -167,6 +168,8 @@ def _import_everything() -> None:
         # A library's private module may be missing from its lowest allowed release.
         if not any(part in module for part in NOT_IMPORTED) and importlib.util.find_spec(module):
             importlib.import_module(module)
+    for suite in suites_dir().rglob("*.yaml"):  # the search for a test by its name may read them all
+        load_suite(suite)
     gc.freeze()
     gc.enable()
 

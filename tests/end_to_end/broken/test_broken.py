@@ -7,7 +7,6 @@ child, as far as they let it live, so that the last tests see what all of them h
 
 import os
 import subprocess
-import sys
 import time
 from collections.abc import Iterator
 from dataclasses import replace
@@ -26,6 +25,7 @@ from expectations import (
     run,
     story_of,
 )
+from raftkit_command import run_raftkit
 from table import PAGE, missing_from
 
 from raftkit.model import Limits, Verdict
@@ -144,8 +144,7 @@ def _command_line(pid: int) -> str:
 @pytest.mark.parametrize("name", ["spins_at_import", "raises_at_import"])
 def test_what_cannot_be_imported_ends_the_command_before_any_test(tmp_path: Path, name: str) -> None:
     """With exit code 4, and a message that names the place."""
-    command = [sys.executable, "-m", "raftkit", "test", "2A", "--impl", str(HERE / f"{name}.py"), "-j1"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=False)
+    done = run_raftkit("test", "2A", "--impl", HERE / f"{name}.py", "-j1", cwd=tmp_path, timeout=60)
     assert done.returncode == 4, done.stdout + done.stderr
     assert "ContractError: " in done.stdout + done.stderr
     assert f"{name}.py" in done.stdout + done.stderr

@@ -2,7 +2,7 @@
 
 import os
 import sysconfig
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 
@@ -28,9 +28,18 @@ def release() -> str:
 
 
 @pytest.fixture
-def lab(release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def same_path(tmp_path: Path) -> Iterator[Path]:
+    """An empty folder at the same path in each test. Builds are kept by a lab's path, so each Go lab is built once."""
+    folder = tmp_path.with_name("stored")
+    folder.mkdir()
+    yield folder
+    folder.rename(tmp_path / "stored")
+
+
+@pytest.fixture
+def lab(release: str, same_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Lay out the data of a release, and go there."""
-    folder = tmp_path / "lab"
+    folder = same_path / "lab"
     lay_out(STORED / release / "lab", folder)
     for name in PROGRAMS_OF_V5 if release in ("v6", "v7") else ():
         lay_out(STORED / "v5/lab" / name, folder / name)

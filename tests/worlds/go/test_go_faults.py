@@ -2,12 +2,12 @@
 
 import json
 import subprocess
-import sys
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
+from raftkit_command import run_raftkit
 from variants import ELECTION, LAB, LIMITS, RAFT, ROOT, edited, needs_go
 
 from raftkit.contract import locate
@@ -191,8 +191,7 @@ def test_in_real_time_such_a_test_is_not_applicable(test: str, tmp_path: Path) -
 
 
 def chaos(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-P", "-m", "raftkit", "chaos", "-j1", "--impl", str(LAB), *words]
-    return subprocess.run(command, capture_output=True, text=True, cwd=folder, timeout=120, check=False)
+    return run_raftkit("chaos", "-j1", "--impl", LAB, *words, cwd=folder)
 
 
 @pytest.mark.parametrize("without", [[], ["clock", "freeze"]])

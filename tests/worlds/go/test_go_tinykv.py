@@ -1,12 +1,11 @@
 """A checkout in TinyKV's layout, with a small Raft of ours: it is found, run through the adapter, and explained."""
 
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 from go_runs import Run
+from raftkit_command import run_raftkit
 from variants import needs_go
 
 from raftkit.cli.naming import answer_as_asked
@@ -115,8 +114,7 @@ def test_a_failure_in_the_checkout_names_the_students_line(tmp_path: Path) -> No
         ("rand.Intn(r.config.ElectionTick)", "rand.Intn(2)"),
     )
     line = (checkout / "raft/raft.go").read_text().splitlines().index("\t\tr.Vote = 0") + 1
-    command = [sys.executable, "-m", "raftkit", "test", "TestManyElections2A", "--seed", "1", "-j", "1"]
-    done = subprocess.run(command, cwd=checkout, capture_output=True, text=True, timeout=300)
+    done = run_raftkit("test", "TestManyElections2A", "--seed", "1", "-j", "1", cwd=checkout, timeout=300)
     assert done.returncode == 1, done.stdout + done.stderr
     assert "2D its 2C" in done.stdout
     assert f"raft/raft.go:{line} in handleRequestVote (the wrong step happened here)" in done.stdout
