@@ -11,7 +11,7 @@ SEEDS  ?= 1..50
 .PHONY: help lab test test-slow test-all check bench bench-go isolation repeats stress zoo schema clean
 
 help:
-	@sed -n 's/^# \{0,1\}//p' Makefile | head -4
+	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
 	@echo "make test-slow  the other tests, which are marked slow"
 	@echo "make test-all   both: all tests, as CI runs them"
 	@echo "make check   style, types and architecture"
@@ -36,8 +36,9 @@ lab: $(VENV)/.ready
 test: $(VENV)/.ready
 	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow"
 
+# Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
 test-slow: $(VENV)/.ready
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m slow
+	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 -m slow
 
 test-all: test test-slow
 
