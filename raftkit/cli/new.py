@@ -18,7 +18,9 @@ _SERVICE_ON_ADAPTER = "run `raftkit new --adapter DIR` first, and then `raftkit 
 
 
 def new(
-    folder: Annotated[Path, typer.Argument(metavar="DIR", help="The new folder.")],
+    folder: Annotated[
+        Path, typer.Argument(metavar="DIR", help="The new folder; with --adapter, it may be your project.")
+    ],
     go: Annotated[
         bool, typer.Option("--go", help="Instead of a Python file, make a Go module with the lab's packages.")
     ] = False,
@@ -26,8 +28,8 @@ def new(
         bool,
         typer.Option(
             "--adapter",
-            help="Make an adapter, which connects a Raft that you already have to raftkit. It comes with a small "
-            "example Raft, so you can run it before you change anything.",
+            help="Make an adapter, which connects a Raft that you already have to raftkit. In a Python project with "
+            "gRPC or HTTP, that is one file. A new folder gets a small example Raft, too.",
         ),
     ] = False,
     kv: Annotated[
@@ -50,6 +52,9 @@ def new(
         raise typer.BadParameter(_GO_SERVICE if go else _SERVICE_ON_ADAPTER, param_hint="--kv")
     if tutorial and (kv or adapter):
         raise typer.BadParameter("it cannot be combined with --kv or --adapter", param_hint="--tutorial")
+    if adapter and not go and folder.is_dir() and any(folder.iterdir()):
+        _add_adapter(folder)
+        return
     target = folder / "kv.py" if kv else folder
     if os.path.lexists(target) and (not target.is_dir() or any(target.iterdir())):
         raise typer.BadParameter(
@@ -75,6 +80,37 @@ def new(
         print_text("  raftkit docs tutorial")
     else:
         _print_next_steps(folder, target, go=go, adapter=adapter, kv=kv)
+
+
+def _add_adapter(project: Path) -> None:
+    """Write one file into a project that exists."""
+    from raftkit.commands.new_app_adapter import adapter_for
+    from raftkit.contract import APP_ADAPTER_FILE
+    from raftkit.support.installing import install_command
+
+    file, made = project / APP_ADAPTER_FILE, adapter_for(project.resolve())
+    if made is None:
+        raise typer.BadParameter(
+            f"{project} already exists, and has no Python that serves gRPC or HTTP. "
+            "For another network, name a new folder, and see `raftkit docs library`",
+            param_hint="DIR",
+        )
+    try:
+        with file.open("x", encoding="utf-8") as opened:
+            opened.write(made.text)
+    except FileExistsError:
+        raise typer.BadParameter(
+            f"{file} already exists, and raftkit does not overwrite it", param_hint="DIR"
+        ) from None
+    except OSError as error:
+        raise typer.BadParameter(f"{file} cannot be made: {error.strerror}", param_hint="DIR") from None
+    print_text(f"made {file}, for a Raft with {' and '.join(made.transports)}")
+    if made.missing:
+        print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
+        print_text(f"  {install_command(made.missing)}")
+    print_text("next, correct the guesses in its two methods, and run:")
+    named = "" if project.samefile(".") else f" --impl {shlex.quote(str(project))}"
+    print_text(f"  raftkit test 2A 2B --profile library{named}")
 
 
 def _print_next_steps(folder: Path, target: Path, *, go: bool, adapter: bool, kv: bool) -> None:

@@ -9,8 +9,9 @@ import re
 import shlex
 from pathlib import Path
 
+from raftkit.contract._app_source import is_app_adapter
 from raftkit.contract._go_lab import go_labs, go_service, refuse_go_without_raft, usual_go_labs
-from raftkit.contract._other_raft import refuse_other_raft
+from raftkit.contract._other_raft import app_without_adapter, refuse_other_raft
 from raftkit.contract._program import program_in
 from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by
 from raftkit.contract._walk import walk
@@ -51,10 +52,16 @@ def services_in(folder: Path) -> list[Path]:
 
 def python_rafts_in(folder: Path) -> list[Path]:
     """Find the Python implementations in a folder itself."""
+    if adapters := _app_adapters(folder):
+        return adapters  # all else is the app, even a raft.py
     own = folder / OWN_FILE
     if os.path.isfile(own) and (not usual_go_labs(folder) or defines_raft(own)):
         return [own]
     return _python_files(folder)
+
+
+def _app_adapters(folder: Path) -> list[Path]:
+    return [file for file in sorted(folder.glob("*.py")) if not is_test(file) and is_app_adapter(file)]
 
 
 def _python_files(folder: Path) -> list[Path]:
@@ -86,7 +93,7 @@ def default_implementation(cwd: Path | None = None, *, service: bool = False) ->
 
 def _rafts_near(here: Path) -> list[Path]:
     found = python_rafts_in(here)
-    if here / OWN_FILE not in found:
+    if here / OWN_FILE not in found and not any(map(is_app_adapter, found)):
         found += [file for file in sorted(here.glob(f"[!.]*/{OWN_FILE}")) if defines_raft(file)]
     found = found or _python_below(here / "src")
     return [*found, *usual_go_labs(here)] if found else implementations_in(here)
@@ -114,6 +121,8 @@ def shown_name(named: str) -> str:
 
 def several_implementations(folder: Path, found: list[Path], cwd: Path) -> ContractError:
     """Refuse to choose between those that were found in a folder."""
+    if all(path.suffix == ".py" for path in found) and (refusal := app_without_adapter(folder)):
+        return refusal
     names = [_name(path, cwd) for path in found]
     more = [f"and {len(names) - _SHOWN} others"] if len(names) > _SHOWN else []
     return ContractError(
@@ -137,7 +146,8 @@ def _python_below(top: Path) -> list[Path]:
     for folder, _ in walk(top):
         is_hidden = any(folder.is_relative_to(file.parent) for file in found)
         if not is_hidden and _TESTS.isdisjoint(folder.relative_to(top).parts):
-            found += [folder / OWN_FILE] if defines_raft(folder / OWN_FILE) else _python_files(folder)
+            own = [folder / OWN_FILE] if defines_raft(folder / OWN_FILE) else []
+            found += _app_adapters(folder) or own or _python_files(folder)
     return found
 
 

@@ -2,8 +2,9 @@
 
 from dataclasses import replace
 
+from raftkit.contract._app_source import declared_cluster_size
 from raftkit.contract._locate import Location
-from raftkit.contract._missing_parts import SAVING, missing_parts
+from raftkit.contract._missing_parts import SAVING, SNAPSHOTS, missing_parts
 from raftkit.course.editions import Edition, edition_of_lab
 from raftkit.course.go.reader import WITHOUT_GO, GoReader
 
@@ -17,6 +18,9 @@ def edition_of(location: Location, reader: GoReader = WITHOUT_GO) -> Edition:
     location = location.raft
     edition = edition_of_lab(location.path.parent, reader) if location.is_go else Edition()
     missing = missing_parts(location)
+    if location.is_app:
+        edition = replace(edition, is_app=True, cluster_size=declared_cluster_size(location.path))
+        missing |= {SNAPSHOTS}  # an app's snapshots hold its own state machine, which raftkit cannot read
     return replace(
         edition,
         has_persister=edition.has_persister and SAVING not in missing,

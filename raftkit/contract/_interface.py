@@ -5,19 +5,24 @@ import dis
 import inspect
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+from raftkit.contract._app_source import declared_cluster_size, is_app_adapter
 from raftkit.contract._mismatches import all_mismatches
 from raftkit.contract._optional_parts import has_method, optional_parts
 from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import Clerk, KVServer, SnapshottingRaft
+from raftkit.contract.app_adapter import AppAdapter
 from raftkit.errors import ContractError
+from raftkit.support.text import shorten
 
 PAGE = "`raftkit docs contract`"
 _SERVICE_ADVICE = "see `raftkit docs kv`; `raftkit new --kv DIR` makes a skeleton"
-_PROTOCOLS = (SnapshottingRaft, KVServer, Clerk)
+_LONGEST_LIST = 200
+_PROTOCOLS = (SnapshottingRaft, KVServer, Clerk, AppAdapter)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +73,17 @@ _ADAPTER_PARTS = {
 """Its optional methods. Each counts only with exactly these parameters."""
 _CURRENT_MEMBERS = _MethodSpec((), "def current_members(self) -> Members   # since it has begin_change")
 _NEVER_ASYNC = ("state", "current_members")
+
+APP_METHODS = {
+    "argv": _MethodSpec((), "def argv(self) -> list[str]"),
+    "submit": _MethodSpec(("word",), "def submit(self, word) -> None"),
+    "address": _MethodSpec(("server",), "def address(self, server) -> str", needed=False),
+    **{
+        name: _MethodSpec((), f"def {name}(self)", needed=False)
+        for name in ("env", "files", "term", "is_leader", "log", "commit_index")
+    },
+}
+"""What raftkit calls of an ``AppAdapter``."""
 
 SERVICE_METHODS = {
     "KVServer": {
@@ -150,6 +166,9 @@ def check_interface(cls: type, *, file: str) -> None:
         ContractError: Methods are missing, misnamed, or take other parameters. It names all of them, with the
             implementer's own signatures beside the wanted ones.
     """
+    if issubclass(cls, AppAdapter):
+        _check_app_adapter(cls, file)
+        return
     is_adapter = hasattr(cls, "_raftkit_handlers")
     errors = [*_contract_mismatches(cls, file), *(_adapter_mismatches(cls, file) if is_adapter else ())]
     advice = (
@@ -165,6 +184,22 @@ def check_interface(cls: type, *, file: str) -> None:
         errors.append(error)
     if errors:
         raise all_mismatches(cls.__name__, errors, where=f"{file}:{_line(cls)}", advice=advice)
+
+
+def _check_app_adapter(cls: type[AppAdapter], file: str) -> None:
+    where = f"{file}:{_line(cls)}"
+    errors = [*_mismatches(cls, APP_METHODS, file)]
+    if not is_app_adapter(Path(file)):
+        wanted = "from raftkit.contract.app_adapter import AppAdapter"
+        errors.append(
+            ContractError("the adapter's own file must import its base class", where=where, wanted=wanted)
+        )
+    if cls.cluster_size != declared_cluster_size(Path(file)):
+        message = "cluster_size must be a plain number in the adapter's file: raftkit reads it before it runs any code"
+        errors.append(ContractError(message, where=where, wanted="cluster_size = 5"))
+    if errors:
+        raise all_mismatches(cls.__name__, errors, where=where, advice="see `raftkit docs apps`")
+    check_names(cls, file=file)
 
 
 def service_classes(module: ModuleType) -> tuple[type, type]:
@@ -319,7 +354,7 @@ def _missing(cls: type, name: str, wanted: _MethodSpec, file: str) -> ContractEr
     return ContractError(
         message,
         where=f"{file}:{_line(cls)}",
-        found="methods: " + (", ".join(public) or "none"),
+        found="methods: " + (shorten(", ".join(public), _LONGEST_LIST) or "none"),
         wanted=wanted.text,
     )
 
@@ -339,7 +374,11 @@ def _classes(module: ModuleType, *, imported: bool = False) -> list[type]:
 
 def _fitting(classes: list[type]) -> list[type]:
     """Those that look like an implementation, and are not merely what another is made from."""
-    fitting = [cls for cls in classes if hasattr(cls, "start") and hasattr(cls, "get_state")]
+    fitting = [
+        cls
+        for cls in classes
+        if (hasattr(cls, "start") and hasattr(cls, "get_state")) or issubclass(cls, AppAdapter)
+    ]
     return [cls for cls in fitting if not any(cls in other.__mro__[1:] for other in fitting)]
 
 

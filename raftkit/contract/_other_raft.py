@@ -1,15 +1,18 @@
 """Recognises a Raft that does not have raftkit's interface, and says how to plug it in."""
 
 import re
+import shlex
 from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
+from raftkit.contract._app_source import app_files, imported_names, transports_of
 from raftkit.contract._program import could_be_program
-from raftkit.contract._raft_class import is_test
+from raftkit.contract._raft_class import is_generated, is_test
 from raftkit.contract._walk import walk
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
+from raftkit.support.paths import relative_path
 
 MOST_READ = 2_000
 """Files of source code that the search reads."""
@@ -35,7 +38,22 @@ def refuse_other_raft(folder: Path) -> None:
     """
     found = list(islice(filter(_looks_like_raft, islice(_sources(folder), MOST_READ)), _SHOWN))
     if found:
-        raise other_raft(folder, found)
+        raise app_without_adapter(folder) or other_raft(folder, found)
+
+
+def app_without_adapter(project: Path) -> ContractError | None:
+    """Return the refusal of a project with gRPC or HTTP whose Raft knows nothing of raftkit; None for any other."""
+    rafts = [file for file in app_files(project) if not is_generated(file) and _looks_like_raft(file)]
+    if not rafts or any("raftkit" in imported_names(read_text(file)) for file in rafts):
+        return None
+    if not (transports := transports_of(project)):
+        return None
+    return ContractError(
+        f"{project.name}/ seems to have a Raft with {' and '.join(transports)}, which needs an adapter",
+        where=str(project),
+        found=", ".join(file.relative_to(project).as_posix() for file in rafts[:_SHOWN]),
+        advice=f"raftkit new --adapter {shlex.quote(relative_path(str(project)))}",
+    )
 
 
 def other_raft(folder: Path, files: list[Path]) -> ContractError:
@@ -63,7 +81,7 @@ def other_raft(folder: Path, files: list[Path]) -> ContractError:
 def _sources(top: Path) -> Iterator[Path]:
     for folder, names in walk(top):
         files = (folder / name for name in names)
-        yield from (file for file in files if _language(file) and not is_test(file))
+        yield from (file for file in files if _language(file) and not (is_test(file) or is_generated(file)))
 
 
 def _language(file: Path) -> str:

@@ -20,7 +20,7 @@ def defines_raft(file: Path) -> bool:
     A file that does not parse counts when it says ``class Raft``: its author wants to see the syntax error.
     """
     text = _read(file)
-    if not _WORTH_PARSING.search(text):
+    if is_generated(file) or not _WORTH_PARSING.search(text):
         return False
     tree = _parse(text)
     if tree is None:
@@ -37,6 +37,11 @@ def defines_service(file: Path) -> bool:
 def is_test(file: Path) -> bool:
     """Whether a file is named as pytest or Go names tests."""
     return file.name == "conftest.py" or file.stem.startswith("test_") or file.stem.endswith("_test")
+
+
+def is_generated(file: Path) -> bool:
+    """Whether protoc has written a file. It makes a class of each service, which is often called Raft."""
+    return file.stem.endswith(("_pb2", "_pb2_grpc"))
 
 
 def modules_imported_by(file: Path) -> set[str]:

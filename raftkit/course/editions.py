@@ -48,6 +48,8 @@ class Edition:
         hint: A line for the user, if the course's names for parts mean something else in raftkit.
         missing: The parts that the implementation itself declares to be missing. ``has_persister`` and
             ``has_snapshots`` take them into account.
+        is_app: Whether it is a program that was written for no tester.
+        cluster_size: The only number of servers with which it runs.
     """
 
     year: int = 2022
@@ -65,6 +67,8 @@ class Edition:
     allows_loops_after_kill: bool = field(default=False, compare=False)
     hint: str = ""
     missing: frozenset[str] = frozenset()
+    is_app: bool = False
+    cluster_size: int | None = None
 
     @property
     def counts_bytes(self) -> bool:
@@ -74,7 +78,7 @@ class Edition:
     @property
     def allows_term_zero(self) -> bool:
         """Whether its tests accept a first leader in term 0."""
-        return self.year < 2020
+        return self.year < 2020 or self.is_app
 
     @property
     def always_retries(self) -> bool:

@@ -10,7 +10,9 @@ NO_SAVING = "NoSaving"
 """The same for an implementation that declares that it saves nothing."""
 NOT_OFFERED = "NotOffered"
 """The same for a Raft without an optional part that a test needs."""
-MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots"}
+OTHER_SIZE = "OtherSize"
+"""The same for an app that cannot run with the test's number of servers."""
+MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots", OTHER_SIZE: "other cluster sizes"}
 """The part of Raft that each of these kinds is about."""
 
 

@@ -244,6 +244,7 @@ KINDS = {
     "OrderAssumed": _EXCEPTION,
     "NoSnapshots": _EXCEPTION,
     "NoSaving": _EXCEPTION,
+    "OtherSize": _EXCEPTION,
     "NotOffered": _EXCEPTION,
     "NotInEdition": _EXCEPTION,
     "NotForGo": _EXCEPTION,

@@ -14,6 +14,7 @@ from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report import lab_output
 from raftkit.report.advised_commands import more_text, with_argument
+from raftkit.report.app_notes import COVERED, variable_lines
 from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.lab_output import LEGEND, heading
 from raftkit.report.remarks import RemarksTold
@@ -159,6 +160,7 @@ class Console:
         self._headed = ""
         self._seed_shown: int | None = None
         self._warned: set[str] = set()
+        self._is_app = False
 
     def first_line(self, seeds_text: str, why: str) -> None:
         """Say what is tested and with which seed, before anything else."""
@@ -184,6 +186,10 @@ class Console:
         ``is_explained_later`` gets its report from :meth:`explained`.
         """
         result = record.result
+        if result.app_variables and not self._is_app:
+            self._is_app = True
+            for line in () if self.is_quiet else variable_lines(result.app_variables):
+                self._screen.line(line)
         for warning in result.warnings:
             self.warn(with_argument(warning, record.argument))
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
@@ -285,7 +291,7 @@ class Console:
             self._print_defects(results, ending.counts, defects, [*next_step.splitlines(), last])
         else:
             self._print_notes(results)
-        for line in next_step.splitlines():
+        for line in [*(COVERED if self._is_app and ending.has_passed else ()), *next_step.splitlines()]:
             self._screen.line(line)
         self._screen.line(last, ending.style)
 

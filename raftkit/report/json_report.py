@@ -86,6 +86,8 @@ def json_test(record: ReportedResult) -> dict[str, Any]:
         fields["slow_seconds"] = result.slow_ns / SECOND
     if result.drawn:
         fields["drawn"] = result.drawn
+    if result.app_variables:
+        fields["app_variables"] = result.app_variables
     if result.not_judged:
         fields["not_judged"] = msgspec.to_builtins(result.not_judged)
     if result.remarks:

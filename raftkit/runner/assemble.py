@@ -47,6 +47,7 @@ def assemble_test(
         disk=request.mode.disk,
         repair=request.repair,
         calls_killed=may_be_slow(request, test),
+        is_app=request.location.is_app,
     )
     if test.clerks and (service := request.location.service) is not None:
         # One more clerk makes the calls of the checks.
@@ -72,7 +73,9 @@ def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) 
     # It must end as it did beside the first run, so it has neither a debugger's probes nor a recorder.
     plain = replace(request, probed_program="", is_watched=False)
     simulation = Simulation(make_world(plain, test, seed, None), seed)
-    options = ClusterOptions(servers=test.servers, voters=test.voters, disk=request.mode.disk)
+    options = ClusterOptions(
+        servers=test.servers, voters=test.voters, disk=request.mode.disk, is_app=request.location.is_app
+    )
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
 
 

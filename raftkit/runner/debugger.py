@@ -213,9 +213,12 @@ class TimeDebugger:
         assert self._world is not None
         self.visits.append(Visit(self._world.now_ns, self._running_server))
         if self._breaks.line is not None and len(self.visits) == self._breaks.line.visit and self._may_stop:
-            session = self._session(f"S{self._running_server} is about to run this line")
-            session.set_trace(frame)
-            session.trace_dispatch(frame, "line", None)  # by itself, pdb would wait for the next line
+            self._stop_at_line(frame, f"S{self._running_server} is about to run this line")
+
+    def _stop_at_line(self, frame: FrameType, why: str) -> None:
+        session = self._session(why)
+        session.set_trace(frame)
+        session.trace_dispatch(frame, "line", None)  # by itself, pdb would wait for the next line
 
     def on_log(self, server: int, topic: str, fields: dict[str, Any]) -> None:
         """Stop at a log line."""
@@ -234,6 +237,25 @@ class TimeDebugger:
             session = self._session(f"S{server} handles {method}")
             return session.runcall(handler, args)
         return handler(args)
+
+    def before_handler(self, server: int, method: str, call: int) -> None:
+        """Stop at the first line of an app's handler: the next of its functions that a package calls."""
+        assert self._group is not None
+        shown = (each.shown for each, _ in self._group.cluster.network.in_flight() if each.wire == call)
+        values = _fields(next(shown, {})) if self._breaks.on else {}
+        fits = any(condition.fits(method, server, values) for condition in self._breaks.on)
+
+        def on_call(frame: FrameType, *_: object) -> Any:
+            is_new = frame.f_lineno == frame.f_code.co_firstlineno  # a coroutine that goes on is called, too
+            is_entry = self._own_frame(frame) is frame and self._own_frame(frame.f_back) is not frame.f_back
+            return on_line if is_new and is_entry and self._running_server == server else None
+
+        def on_line(frame: FrameType, *_: object) -> Any:
+            self._stop_at_line(frame, f"S{server} handles {method}")
+            return frame.f_trace
+
+        if self._reaches_moment() or (fits and self._may_stop):
+            sys.settrace(on_call)
 
     # -- inside --------------------------------------------------------------
 

@@ -11,6 +11,7 @@ from raftkit.model import (
     NO_SAVING,
     NO_SNAPSHOTS,
     NOT_OFFERED,
+    OTHER_SIZE,
     SCHEDULE,
     Clock,
     OptionalParts,
@@ -28,6 +29,8 @@ def lacking(edition: Edition, test: Test) -> str:
     """Return what a test needs and an edition lacks; empty if the test can run."""
     if part := declared_missing(edition, test):
         return f"no {part}"
+    if edition.cluster_size not in (None, test.servers) and not test.drawn:  # else the seed decides
+        return f"exactly {edition.cluster_size} servers"
     is_before_persisters = not edition.has_persister and SAVING not in edition.missing
     if is_before_persisters and (test.needs_persister or test.part in _PARTS_WITH_SAVING):
         return "no persister"
@@ -75,6 +78,14 @@ def refuse_lacking(edition: Edition, test: Test, schedule: int) -> None:
     Raises:
         RunFailed: The test is not applicable.
     """
+    if edition.is_app and test.takes_snapshots:
+        summary = "this test needs snapshots, which raftkit cannot ask an app to take"
+        raise RunFailed.of(NO_SNAPSHOTS, summary, verdict=Verdict.NOT_APPLICABLE)
+    if edition.cluster_size not in (None, test.servers):
+        summary = (
+            f"this test has {test.servers} servers, but the adapter's cluster_size is {edition.cluster_size}"
+        )
+        raise RunFailed.of(OTHER_SIZE, summary, verdict=Verdict.NOT_APPLICABLE)
     if part := declared_missing(edition, test, schedule):
         raise RunFailed.of(
             NO_SNAPSHOTS if part == SNAPSHOTS else NO_SAVING,

@@ -20,7 +20,7 @@ from raftkit.runner.secret_seeds import seed_for_servers
 from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
 from raftkit.worlds.faster_clocks import FasterClocks
-from raftkit.worlds.inline import InlineWorld, check_implementation
+from raftkit.worlds.inline import InlineWorld, check_implementation, inline_world
 from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for, startup_progress
 
 if TYPE_CHECKING:
@@ -119,7 +119,7 @@ def _python_worlds(
     location, instrument = request.location, request.mode.instrumentation
     if debugger is not None or not request.mode.isolate:
         return partial(
-            InlineWorld,
+            inline_world,
             location,
             instrument=instrument,
             debugger=debugger,
@@ -130,7 +130,9 @@ def _python_worlds(
     order = partial(
         spawn_request_for, location, instrument=instrument, deviations=deviations, schedule=schedule
     )
-    return lambda seed: SandboxWorld(SandboxProcess(order(seed, limits, hidden_from(request)), limits, watch))
+    return lambda seed: SandboxWorld(
+        SandboxProcess(order(seed, limits, hidden_from(request)), limits, watch), is_app=location.is_app
+    )
 
 
 def _program_worlds(request: RunRequest) -> _MakeWorld:

@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from raftkit.contract import Location, go_module, locate
+from raftkit.contract import Location, app_files, go_module, locate
 from raftkit.contract.languages import Ability
 from raftkit.course.go.text import source_files
 from raftkit.errors import ContractError
@@ -32,6 +32,8 @@ class SourceScope:
 
 
 TRUSTED = SourceScope()
+APP_SETTINGS = (".cfg", ".conf", ".ini", ".toml", ".yaml", ".yml", "config.json", "config.txt")
+"""How the names of an app's config files usually end. Any other JSON or text may be a report of this very run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,7 +168,11 @@ def _python_inputs(location: Location, *, isolate: bool) -> list[Path]:
     def may_read(path: Path) -> bool:
         return not isolate or any(map(path.is_relative_to, roots))
 
-    return imported_files([each.path for each in own], [*roots, *library_folders()], may_read)
+    files, settings = [each.path for each in own], list[Path]()
+    if location.is_app:
+        files += app_files(location.path.parent)
+        settings += app_files(location.path.parent, APP_SETTINGS)
+    return [*imported_files(files, [*roots, *library_folders()], may_read), *settings]
 
 
 def _go_source(location: Location, scope: SourceScope | None) -> SourceOnDisk:

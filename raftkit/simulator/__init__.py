@@ -9,15 +9,19 @@ from raftkit.simulator._audit_hook import (
     RefusedOperation,
     guard,
     install_guard,
+    is_importing,
     refuse,
     unguard,
 )
 from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
+from raftkit.simulator._installed_packages import NETWORK_PACKAGES
 from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
-from raftkit.simulator._pauses import PausedTurn, Pauses
+from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses
+from raftkit.simulator._preemption import INTERRUPTED
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
+from raftkit.simulator._sys_modules import current_space
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
 from raftkit.simulator.stdlib._fakes import EPOCH_SECONDS, Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
@@ -25,6 +29,9 @@ from raftkit.simulator.stdlib._locks import BaseLock, make_locks
 __all__ = [
     "EPOCH_SECONDS",
     "FIRST_DRAW_NS",
+    "HELD_UP",
+    "INTERRUPTED",
+    "NETWORK_PACKAGES",
     "NEVER",
     "TIMED_OUT",
     "TRUE_RATE",
@@ -44,10 +51,12 @@ __all__ = [
     "TaskKilled",
     "changeable_chance",
     "compile_source",
+    "current_space",
     "forget_code",
     "guard",
     "install_guard",
     "instrumented",
+    "is_importing",
     "leaked_task_count",
     "make_locks",
     "random_stream",

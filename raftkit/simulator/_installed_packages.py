@@ -21,6 +21,13 @@ _TOUCHES = re.compile(rf"^[ \t]*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})
 
 _CLIENTS = frozenset({"requests", "urllib3"})
 """Packages that many implementations import but none can use here; a copy for each server would be slow."""
+NETWORK_PACKAGES = frozenset({
+    "aiohttp", "annotated_types", "anyio", "attr", "attrs", "blinker", "click", "fastapi", "flask", "grpc", "httpcore",
+    "httpx", "itsdangerous", "jinja2", "pydantic", "sniffio", "starlette", "typing_extensions", "typing_inspection",
+    "uvicorn", "werkzeug", *_CLIENTS,
+})  # fmt: skip
+"""Packages of gRPC and HTTP, and what they import. From schedule 5 on, all servers share them: a copy of Flask for each
+makes a test four times as slow, and one of FastAPI does not load. Where an app uses one, raftkit connects it."""
 
 
 @cache

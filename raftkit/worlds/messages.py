@@ -52,7 +52,8 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     which repeat; that thread's next lock is as late.
     ``voters`` are those of the first configuration; None means all servers. ``folder`` has the files of a
     server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
-    With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command.
+    With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
+    the run's first ``AppStarted``.
     """
 
     call: int
@@ -74,6 +75,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     folder: FolderImage | None = None
     flushed: tuple[str, int] | None = None
     is_called_after_kill: bool = False
+    commit_offset: int | None = None
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -250,6 +252,50 @@ class Declared(_Message, frozen=True, tag="Declared", gc=False):
     incarnation: int
     parts: OptionalParts
     assumes_order: bool = False
+
+
+class AppStarted(_Message, frozen=True, tag="AppStarted", gc=False):
+    """An app is up. It comes before the answer to CreateServer.
+
+    ``variables`` says what is read as its state. Its commit index plus ``commit_offset`` is the number of committed
+    entries in its list; only a first start shows that.
+    """
+
+    server: int
+    incarnation: int
+    variables: str
+    commit_offset: int
+    seeks_saved_state: bool
+
+
+class AppCompacted(_Message, frozen=True, tag="AppCompacted", gc=False):
+    """An app has dropped the beginning of its log, so its commands can no longer be followed."""
+
+    server: int
+    incarnation: int
+
+
+class AppWarning(_Message, frozen=True, tag="AppWarning", gc=False):
+    """Something that an app survives, but that its author should know, such as an exception in a handler."""
+
+    server: int
+    incarnation: int
+    text: str
+
+
+class SetUpMistake(_Message, frozen=True, tag="SetUpMistake", gc=False):
+    """An app is not set up rightly; the texts are those of a ``ContractError``.
+
+    Unless it ``is_certain``, the run goes on, and it counts only if no command is ever accepted.
+    """
+
+    server: int
+    incarnation: int
+    is_certain: bool
+    message: str
+    where: str
+    found: str
+    advice: str
 
 
 class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):
@@ -517,6 +563,10 @@ ToWorld = (
 ToHarness = (
     NamesGiven
     | Declared
+    | AppStarted
+    | AppCompacted
+    | AppWarning
+    | SetUpMistake
     | RpcRequest
     | RpcReply
     | ApplyMessage

@@ -24,6 +24,8 @@ LATENCY_US = (50, 500)
 STEADY_NS = 275_000
 """The same on a steady network, nanoseconds."""
 UNRELIABLE_WAIT_MS = (0, 26)
+REFUSAL_MS = (1, 10)
+"""How soon an app learns that nothing listens at a port."""
 LOSS = 0.1
 """Share of requests, and of replies, that an unreliable network loses."""
 REORDER = 2 / 3

@@ -160,6 +160,12 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
         if chaos.service not in ("", "plain"):
             raise typer.BadParameter("this implementation has no snapshots", param_hint="--service")
         chaos = replace(chaos, service="plain")
+    if edition.cluster_size is not None:
+        if chaos.servers and chaos.servers != edition.cluster_size:
+            raise typer.BadParameter(
+                f"the adapter's cluster_size is {edition.cluster_size}", param_hint="--servers"
+            )
+        chaos = replace(chaos, servers=edition.cluster_size)
     if edition.missing:
         print_text(f"not applicable: {' and '.join(sorted(edition.missing))}")
     if SAVING in edition.missing and (named := sorted(NEED_A_PERSISTER.intersection(chaos.nemeses))):

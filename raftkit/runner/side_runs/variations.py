@@ -42,7 +42,7 @@ class RunVariations:
     def adapter(self) -> str:
         """The file of the Raft, if it is a Python adapter."""
         path = self.request.location.raft.path
-        return str(path) if FileUse.of(path).is_adapter else ""
+        return str(path) if FileUse.of(path).is_adapter and not self.request.location.is_app else ""
 
     def adapter_error(self) -> tuple[str, Code] | None:
         """Repeat the run, unless it is in another process, and return the first error that leaves the adapter."""

@@ -37,6 +37,8 @@ def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
         location = locate(implementation, impls=impls_dir())
         if (read_parts := location.language.read_parts) is not None:
             return read_parts(location.path)
+        if location.is_app:
+            return OptionalParts()
         is_inline = Ability.INLINE in location.language.can
         words = _METHODS if is_inline else _DECLARATION
         version = load_implementation(implementation, scope_for(mode))
@@ -53,10 +55,12 @@ def tests_of_parts(parts: OptionalParts) -> list[Test]:
 
 
 def tests_of_files(implementation: str) -> list[Test]:
-    """Return the tests of the suite ``disk`` for an adapter that names its folder; for any other Raft, none."""
+    """Return the tests of the suite ``disk`` for an app, or an adapter that names its folder; else none."""
     with suppress(ContractError, OSError):
         location = locate(implementation, impls=impls_dir()).raft
-        if Ability.INLINE in location.language.can and _FOLDER.search(location.path.read_bytes()):
+        if location.is_app or (
+            Ability.INLINE in location.language.can and _FOLDER.search(location.path.read_bytes())
+        ):
             return find_tests([DISK], suites_dir=suites_dir())
     return []
 

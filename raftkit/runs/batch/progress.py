@@ -50,6 +50,7 @@ class RunProgress:
         self.troubles: list[str] = []
         """What has ended the run early, in lines for people. Such a run has not passed."""
         self.refusal = ""
+        self.app_variables = ""
         self.is_under_way = False
         self.reports = ReportFiles(lambda: self.ending)
         self.warnings: list[str] = []
@@ -166,6 +167,7 @@ class RunProgress:
             self.neighbours.add(entry, self.seconds)
             return True
         self.update(entry)
+        self.app_variables = self.app_variables or entry.app_variables
         self.findings.add(entry)
         if entry.is_excused and entry.result and (failure := entry.result.failure):
             self.excused_complaints.setdefault(entry.test, failure.variant or failure.summary)

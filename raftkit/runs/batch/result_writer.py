@@ -63,6 +63,7 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         not_judged=result.not_judged,
         remarks=result.remarks,
         is_excused=result.is_excused,
+        app_variables=result.app_variables,
         checks=outcome.checks,
         result=result if spec.is_gotest else None,
     )

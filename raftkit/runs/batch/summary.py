@@ -11,6 +11,7 @@ import msgspec
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
 from raftkit.report.advised_commands import advised_commands, more_text
+from raftkit.report.app_notes import COVERED, variable_lines
 from raftkit.report.console import in_one_row
 from raftkit.report.defects import Defect, defect_key
 from raftkit.report.ending import count_texts
@@ -227,6 +228,8 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
         yield f"{sanitize_line(tests[0])}{others} did not run", "yellow"
         if progress.spec.in_turn and progress.planner.size is None:
             yield "with --sequential, the first test runs until the end unless you add -n", "yellow"
+    if progress.app_variables and progress.ending.has_passed:
+        yield from ((line, "") for line in (*variable_lines(progress.app_variables), *COVERED))
     yield from left_lines(progress)
     if progress.is_kept:
         yield f"results are in {relative_path(str(progress.folder))}", ""

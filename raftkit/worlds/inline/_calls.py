@@ -102,7 +102,7 @@ def ask(server: Server, call: int, method: str, *args: Any) -> None:
             plain = _plain_result(server, method, value)
             server.world.emit(Answer(call, server.number, _encode(plain)))
 
-    invoke(server, f"{method}()", lambda: server.method(method)(*args), answer)
+    invoke(server, f"{method}()", lambda: server.method(method)(*args), answer, in_thread=server.world.is_app)
 
 
 def ask_for_snapshot(server: Server, message: Snapshot) -> None:

@@ -4,6 +4,8 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
+from raftkit.contract import is_app_adapter
+
 _ADAPTER = re.compile(rb"raftkit\.contract\.(?:async_)?adapter\b")
 _WITHOUT_FILES = re.compile(rb"\.persister\b|^[ \t]*#[ \t]*raftkit:missing.*saving", re.MULTILINE)
 
@@ -27,6 +29,8 @@ class FileUse(NamedTuple):
             text = path.read_bytes()
         except OSError:  # loading it says why
             text = b""
+        if is_app_adapter(path):
+            return cls(is_adapter=True, is_without_files=False)
         return cls(
             bool(_ADAPTER.search(text)), b"self.folder" not in text and bool(_WITHOUT_FILES.search(text))
         )

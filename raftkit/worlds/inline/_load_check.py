@@ -8,11 +8,22 @@ from importlib.util import decode_source
 from pathlib import Path
 from types import ModuleType
 
-from raftkit.contract import ADAPTER, Location, check_interface, check_service, find_class, locate
+from raftkit.contract import (
+    ADAPTER,
+    Location,
+    app_without_adapter,
+    check_interface,
+    check_service,
+    find_class,
+    imported_names,
+    locate,
+)
 from raftkit.contract.languages import Ability
+from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
-from raftkit.model import SECOND, Verdict, seconds
+from raftkit.model import SCHEDULE, SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
+from raftkit.support.installing import install_command
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, stack_of
@@ -42,11 +53,22 @@ def check_implementation(spec: str, *, impls: Path | None = None) -> str:
 def check_location(location: Location) -> None:
     """Like ``check_implementation``, for one that has been found."""
     _check_text(location.raft)
-    _Trial(location.raft, _check_raft).run()
+    try:
+        _Trial(location.raft, _check_raft).run()
+    except ContractError as error:
+        raise _as_app(location.raft) or error from None
     if location.service is not None:
         code = location.service.code
         _check_text(code)
         _Trial(replace(code, roots=location.all_roots), lambda module, _: check_service(module)).run()
+
+
+def _as_app(location: Location) -> ContractError | None:
+    """A program's ``raft.py`` lacks raftkit's methods, or reads ``sys.argv`` at its top. Neither is what to mend."""
+    project = location.roots[-1]
+    if "raftkit" in imported_names(read_text(location.path)):
+        return None
+    return app_without_adapter(project.parent if project.name in ("raft", "src") else project)
 
 
 def _check_raft(module: ModuleType, location: Location) -> None:
@@ -54,6 +76,7 @@ def _check_raft(module: ModuleType, location: Location) -> None:
 
 
 _OWN_NETWORK = f"If your Raft has its own network or storage, {ADAPTER}"
+_AS_PROGRAM = f"raftkit imports this file, and gives it no command line. {_OWN_NETWORK}"
 _FOR_MAIN = (
     'remove this call, or put it below `if __name__ == "__main__":`; what you log is in the trace anyway'
 )
@@ -63,7 +86,7 @@ class _Trial(InlineWorld):
     """A world in which one server is loaded and never constructed."""
 
     def __init__(self, location: Location, check: Callable[[ModuleType, Location], None]) -> None:
-        super().__init__(location, "check")
+        super().__init__(location, "check", schedule=SCHEDULE)
         self._check = check
         self.error: BaseException | None = None
 
@@ -138,7 +161,9 @@ def _cannot_load(location: Location, error: BaseException) -> ContractError:
         f"{location.path.name} raises while it is imported: {summary}",
         where=str(location.path),
         found=details.rstrip(),
-        advice=_after_raising(error, summary),
+        advice=_AS_PROGRAM
+        if "sys.argv" in details or "parse_args" in details
+        else _after_raising(error, summary),
     )
 
 
@@ -177,7 +202,7 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     return (
         f"{name} is not in the file's folder, and not in raftkit's own environment. If it is a package, install it in "
         "that environment:\n"
-        f"pip install {name}"
+        f"{install_command([name])}"
     )
 
 

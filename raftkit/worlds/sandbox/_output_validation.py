@@ -16,8 +16,11 @@ from raftkit.model import MOST_DRIFT_PPM, Verdict
 from raftkit.model.slow_places import LONGEST_PAUSE_NS
 from raftkit.worlds.messages import (
     Answer,
+    AppCompacted,
     ApplyMessage,
     ApplySeen,
+    AppStarted,
+    AppWarning,
     CreateServer,
     Declared,
     DeliverReply,
@@ -39,6 +42,7 @@ from raftkit.worlds.messages import (
     SaveDone,
     SaveRefused,
     ServerRaised,
+    SetUpMistake,
     SnapshotSeen,
     SourceLoaded,
     StartSeen,
@@ -90,7 +94,8 @@ class InvalidOutput(Exception):
 class OutputValidator:
     """Remembers what was sent, and checks what comes back."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_app: bool = False) -> None:
+        self._is_app = is_app
         self._servers = 0
         self._incarnations: dict[int, int] = {}
         self._roles: dict[int, Role] = {}
@@ -103,6 +108,7 @@ class OutputValidator:
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
             Declared: self._declared,
+            **dict.fromkeys((AppStarted, AppCompacted, AppWarning, SetUpMistake), self._of_app),
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
@@ -179,6 +185,12 @@ class OutputValidator:
         self._from(output, output.server, output.incarnation)
         if not 0 <= (output.parts.lease_drift_ppm or 0) <= MOST_DRIFT_PPM:
             raise InvalidOutput(f"a lease for clocks that drift by {output.parts.lease_drift_ppm} ppm")
+
+    def _of_app(self, output: AppStarted | AppCompacted | AppWarning | SetUpMistake) -> None:
+        if not self._is_app:
+            raise InvalidOutput(f"{type(output).__name__}, although it is no app")
+        self._from(output, output.server, output.incarnation)
+        self._text(*(each for each in msgspec.structs.astuple(output) if type(each) is str))
 
     def _request(self, output: RpcRequest) -> None:
         self._from(output, output.source, output.incarnation)

@@ -7,11 +7,12 @@ import os
 import resource
 import time
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 from itertools import product
 from pathlib import Path
 from stat import S_ISREG
 
-from raftkit.contract import Location
+from raftkit.contract import Location, app_files, is_app_adapter
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source, forget_code
 from raftkit.worlds.inline import InlineWorld
@@ -57,6 +58,19 @@ def warm_up() -> None:
     world.threads()
     world.deadlock(certain=True)
     world.close()
+
+
+@lru_cache(maxsize=1)
+def warm_up_app(adapter: str) -> tuple[str, ...]:
+    """Import the packages of an app, and return its files; nothing for any other implementation."""
+    if not is_app_adapter(Path(adapter)):
+        return ()
+    from raftkit.worlds.inline.app import import_packages_of
+
+    project = Path(adapter).parent
+    import_packages_of(project)
+    # A link may lead to a file that the app must not see, and a fork would find that in its memory.
+    return tuple(str(file) for file in app_files(project) if file.resolve() == file)
 
 
 class Compiler:

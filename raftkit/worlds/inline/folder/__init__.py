@@ -5,5 +5,6 @@ world sends each change and each sync to the harness, which decides what a crash
 """
 
 from raftkit.worlds.inline.folder._hooks import ServerFolder
+from raftkit.worlds.inline.folder._project import ProjectFiles
 
-__all__ = ["ServerFolder"]
+__all__ = ["ProjectFiles", "ServerFolder"]

@@ -38,6 +38,7 @@ from raftkit.worlds.messages import FolderChanged
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline._server import Server
+    from raftkit.worlds.inline.folder._project import ProjectFiles
 
 SHORT_WRITES = 0.5
 """The share of failing calls of ``os.write`` that write a part and raise nothing, as write(2) allows."""
@@ -79,6 +80,7 @@ class FileSystem:
         after_write: Called with each change of a file's bytes.
         has_failed: Whether a write or a sync has failed.
         changes: How often the bytes of a file have changed.
+        project: What an app sees below its own files.
     """
 
     def __init__(self, server: "Server", image: FolderImage) -> None:
@@ -94,6 +96,7 @@ class FileSystem:
         self.is_used = image.last_node > ROOT
         self.is_closed = self.has_failed = self.is_trial = False
         self.changes = 0
+        self.project: ProjectFiles | None = None
         self._filled_at_ns = self._refusals_left = 0
         self._bytes = image.size
         self._names = 0

@@ -74,6 +74,8 @@ class _OsCalls:
             flags &= ONLY_PATH | os.O_DIRECTORY
         files, is_writing = self._files, bool(flags & (os.O_ACCMODE | os.O_CREAT | os.O_TRUNC))
         found = self._find(path, dir_fd, is_writing)
+        if files.project is not None and flags & os.O_RDWR and not flags & (os.O_TRUNC | os.O_EXCL):
+            files.project.note_store()
         node = found.node
         if flags & _TMPFILE == _TMPFILE:
             fail(errno.EOPNOTSUPP, path)  # tempfile then makes a file with a name
@@ -325,6 +327,8 @@ class _OsCalls:
     def scandir(self, path: Any = None) -> "_Listing":
         if not is_folder(folder := self._node("." if path is None else path, None)):
             fail(errno.ENOTDIR, path)
+        if self._files.project is not None:
+            self._files.project.note_store()
         above = "." if path is None else "" if isinstance(path, int) else os.fspath(path)
         # As in ext4, the order is that of a hash: no code can rely on sorted names.
         names = sorted(self._files.names_in(folder).items(), key=lambda each: zlib.crc32(each[0].encode()))
@@ -352,6 +356,8 @@ class _OsCalls:
     # -- inside ------------------------------------------------------------------
 
     def _find(self, path: Any, dir_fd: int | None, is_writing: bool) -> PathEnd:
+        if self._files.project is not None and dir_fd is None:
+            return self._files.project.find(path, is_writing)
         if os.path.isabs(path):
             return self._files.find(path)
         if dir_fd is None and self._reads_cwd and not is_writing and not self._files.is_used:

@@ -224,6 +224,8 @@ def _x_shm_unmap(address: int, deletes: int) -> int:
 def _find(name: bytes) -> tuple[int, str, int]:
     files, path = _running(), os.fsdecode(name)
     try:
+        if files.project is not None:
+            return files.project.find_database(path)[:3]
         return files.find(path)[:3]
     except Elsewhere:
         files.refuse(f"sqlite3, for {path!r}", "a file to write to")

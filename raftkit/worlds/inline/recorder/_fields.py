@@ -89,6 +89,7 @@ class ClassLayout:
     Attributes:
         container: The builtin container that the class is, or is derived from; None for a named tuple.
         has_fields: Whether the objects' fields are recorded.
+        protobuf_names: The fields of a message of protobuf, which many apps keep as the entries of their log.
     """
 
     def __init__(self, kind: type, *, is_own: bool, unwatched: Collection[str] = ()) -> None:
@@ -96,6 +97,8 @@ class ClassLayout:
         attributes = {name: each for base in reversed(kind.__mro__) for name, each in vars(base).items()}
         self.has_fields = (is_own or kind is SimpleNamespace) and not issubclass(kind, Enum | type)
         self.name = kind.__name__
+        is_protobuf = any(base.__module__ == "google.protobuf.message" for base in kind.__mro__[1:])
+        self.protobuf_names = list(attributes["DESCRIPTOR"].fields_by_name) if is_protobuf else []
         self._attributes = attributes
         self._names = attributes.get("_fields", ()) if issubclass(kind, tuple) else ()
         self._has_dict = kind.__dictoffset__ != 0
@@ -357,6 +360,8 @@ class FieldScanner:
             return {key: each for key, each in dict.items(element) if type(key) is str}
         if layout.container in (tuple, list):
             return dict(zip(range(TUPLE_COLUMNS), layout.container.__iter__(element), strict=False))
+        if layout.protobuf_names:
+            return {name: getattr(element, name) for name in layout.protobuf_names}
         return layout.fields(element) if layout.has_fields else {}
 
     def _column(self, entries: Sequence[Any], key: Any) -> list[int] | None:

@@ -17,7 +17,7 @@ The calls are added after those for ``--race`` and ``--preempt``, so they are no
 """
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from copy import deepcopy
 from functools import lru_cache
 from types import CodeType
@@ -57,7 +57,8 @@ _OPERANDS = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.BinOp)
 def compile_watched(source: bytes, filename: str, instrument: Instrumentation, first_site: int) -> CodeType:
     """Compile a module, whose sites are numbered from ``first_site``."""
     tree = ast.parse(source, filename)
-    hooks = Hooks(find_statements(tree, first_site), first_site)
+    in_module = {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
+    hooks = Hooks(find_statements(tree, first_site), first_site, in_module)
     tree = hooks.visit(instrumented(tree, source, filename, instrument))
     return compile(ast.fix_missing_locations(tree), filename, "exec", dont_inherit=True)
 
@@ -65,7 +66,9 @@ def compile_watched(source: bytes, filename: str, instrument: Instrumentation, f
 class Hooks(ast.NodeTransformer):
     """Reads the statements as they are written, and later adds the calls to the instrumented tree."""
 
-    def __init__(self, statements: list[SourceStatement], first_site: int) -> None:
+    def __init__(
+        self, statements: list[SourceStatement], first_site: int, in_module: Container[str] = ()
+    ) -> None:
         self._sites = {each.node: site for site, each in enumerate(statements, first_site)}
         self._operands = {
             operand: text
@@ -74,7 +77,7 @@ class Hooks(ast.NodeTransformer):
             for operand in _operands(part)
             if len(text := ast.unparse(operand)) <= LONGEST_OPERAND
         }
-        self._writes = {each.node: _written_containers(each) for each in statements}
+        self._writes = {each.node: _written_containers(each, in_module) for each in statements}
         self._takes_lock = {each.node for each in statements if "acquire" in map(last_name, each.parts())}
         self._is_inside = False
 
@@ -195,7 +198,7 @@ def _operands(node: ast.AST) -> Iterator[ast.expr]:
         yield from _operands(part)
 
 
-def _written_containers(statement: SourceStatement) -> tuple[str, ...] | None:
+def _written_containers(statement: SourceStatement, in_module: Container[str]) -> tuple[str, ...] | None:
     """Return the names of the fields that a statement may change; None if it may also change any log's entries."""
     changed: list[ast.expr] = []
     for part in statement.parts():
@@ -205,6 +208,8 @@ def _written_containers(statement: SourceStatement) -> tuple[str, ...] | None:
             changed.append(part.value)
         elif isinstance(part, ast.Attribute) and not isinstance(part.ctx, ast.Load):
             changed.append(part)
+        elif isinstance(part, ast.Name) and part.id in in_module and not isinstance(part.ctx, ast.Load):
+            changed.append(part)  # an app may keep its state in global variables
     if isinstance(statement.node, ast.AugAssign) and isinstance(statement.node.target, ast.Name):
         changed.append(statement.node.target)  # the variable may be another name for a list
     if all(isinstance(each, ast.Attribute) and not is_entry_field(each.attr) for each in changed):

@@ -195,6 +195,7 @@ class Recorder:
         self._watched: set[int] = set()
         self._servers: dict[int, Server] = {}
         """The latest incarnation of each server whose statements are recorded."""
+        self._servers: dict[int, _WatchedServer] = {}
         self._records: list[Record] = []
         self._room = MOST_RECORDED_BYTES
         self._takings: WeakKeyDictionary[Any, _Taking] = WeakKeyDictionary()
@@ -221,7 +222,20 @@ class Recorder:
         space.on_never_awaited = partial(self._on_never_awaited, server)
         self._servers[server.number] = server
         space.on_async_lock = self._note_taking
-        space.builtins[ENTER] = partial(RecordedCall, self, _WatchedServer(server, FieldScanner(layout_of)))
+        watched = self._servers[server.number] = _WatchedServer(server, FieldScanner(layout_of))
+        space.builtins[ENTER] = partial(RecordedCall, self, watched)
+
+    def begin_at(self, server: "Server", node: Any) -> None:
+        """Record the fields of an app's node from now on. No statement is known to have given them their values."""
+        if node is not None:
+            watched = self._servers[server.number]
+            watched.instance = node
+            for kind, *fields in watched.fields.scan(node, None):
+                self.add(server, self.running_thread(), kind(*fields, ()))
+
+    def continues_in(self, task: int) -> None:
+        """Count what another task does as done by the running thread, which only waits for it."""
+        self._proxies[task] = self.running_thread(), self._stack()
 
     def received(self, server: "Server", line: int) -> None:
         """The running thread gets the message that this line of the trace shows."""
@@ -287,7 +301,10 @@ class Recorder:
 
     def is_recording(self, server: "Server") -> bool:
         """Whether it is a server and no clerk, has not crashed, and there is room for records."""
-        return server.number in self._watched and not server.cut and self._room > 0
+        is_getter = (
+            server.world.is_app and self._kernel.current is None
+        )  # raftkit reads a property of the app
+        return server.number in self._watched and not server.cut and self._room > 0 and not is_getter
 
     def begin_turn(self, server: "Server", thread: int) -> bool:
         """Let the next records be of this thread; return False if nothing is recorded of it."""
@@ -365,6 +382,8 @@ class Recorder:
         code, thread = getattr(coroutine, "cr_code", None), self.running_thread()
         if code is not None and code.co_qualname in _PROXIES and (stack := self._stack()):
             self._proxies[task] = thread, stack
+        elif code is not None and server.world.is_app and code.co_filename not in self.sources:
+            self.continues_in(task)  # a package has tasks of its own for a request
         else:
             self.add(server, thread, Spawned(task))
 

@@ -6,11 +6,12 @@ from bisect import bisect_right
 from collections.abc import Iterable
 from importlib.util import decode_source
 from itertools import islice
+from pathlib import Path
 from types import CodeType, FrameType
 
 import msgspec
 
-from raftkit.contract import Location
+from raftkit.contract import Location, is_generated
 from raftkit.course.python_tree import outline_of
 from raftkit.explain.watched.records import NO_SITE
 from raftkit.model import Instrumentation
@@ -43,6 +44,9 @@ class SourceCompiler:
         self._folder = watched.path.parent
         self._roots = tuple(map(str, watched.roots))
         self._unwatched_file = str(other.path) if other.path != watched.path else ""
+        self._is_app = location.is_app
+        if self._is_app:
+            self._unwatched_file = str(location.path)
         self._files: dict[str, _File] = {}
         self._definitions = Definitions()
         self._sites: dict[tuple[int, int], int] = {}
@@ -58,6 +62,7 @@ class SourceCompiler:
         """Compile a module like ``compile_source``; with the recorder's calls, if it is watched."""
         if (
             filename == self._unwatched_file
+            or is_generated(Path(filename))
             or is_library_file(filename)
             or not is_implementation_file(filename, self._roots)
         ):
@@ -89,6 +94,8 @@ class SourceCompiler:
             code = frame.f_code
             if code.co_filename in files and code.co_name not in _NO_FUNCTIONS:
                 frames.append(frame)
+            elif self._is_app and code.co_name == "_run_once":
+                break  # the function that has started the event loop is no caller of a task
             frame = frame.f_back
         return frames
 

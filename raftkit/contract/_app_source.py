@@ -1,0 +1,55 @@
+"""What the text of an app and of its adapter says. raftkit needs that before any of it may run."""
+
+import re
+from collections.abc import Iterator
+from itertools import islice
+from pathlib import Path
+
+from raftkit.contract._raft_class import is_test
+from raftkit.contract._walk import walk
+from raftkit.course.go.text import read_text
+
+APP_ADAPTER_FILE = "raftkit_adapter.py"
+"""The name of a new adapter. It must not hide a project's ``raft.py``, or its package ``raft``."""
+MOST_APP_FILES = 2_000
+TRANSPORTS = {
+    "grpc": "gRPC",
+    **dict.fromkeys(("flask", "fastapi", "starlette", "uvicorn", "aiohttp", "http.server"), "HTTP"),
+}
+"""What an app speaks that imports one of these."""
+_BASE_CLASS = re.compile(
+    r"^[ \t]*(?:from|import) raftkit\.contract(?:\.| import )app_adapter\b", re.MULTILINE
+)
+_CLUSTER_SIZE = re.compile(r"^[ \t]+cluster_size(?: *: *int)? *= *(\d{1,3})\b", re.MULTILINE)
+_IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b|import[ \t]+([\w., \t]+))", re.MULTILINE)
+
+
+def is_app_adapter(file: Path) -> bool:
+    """Whether a file imports ``AppAdapter``."""
+    return file.suffix == ".py" and _BASE_CLASS.search(read_text(file).lstrip("\ufeff")) is not None
+
+
+def declared_cluster_size(adapter: Path) -> int | None:
+    """Return the number in an adapter's line ``cluster_size = 5``."""
+    line = _CLUSTER_SIZE.search(read_text(adapter))
+    return None if line is None else int(line[1])
+
+
+def app_files(project: Path, suffixes: tuple[str, ...] = (".py",)) -> Iterator[Path]:
+    """Yield a project's files, without its tests. Only a running adapter can tell which of them the app uses."""
+    files = (folder / name for folder, names in walk(project) for name in names if name.endswith(suffixes))
+    return islice((file for file in files if not is_test(file)), MOST_APP_FILES)
+
+
+def imported_names(text: str) -> set[str]:
+    """Return the modules that a text imports, and their packages: ``http.server`` and ``http``."""
+    names = {
+        name for line in _IMPORT.findall(text) for name in re.findall(r"(?:^|,)\s*([\w.]+)", "".join(line))
+    }
+    return names | {name.partition(".")[0] for name in names}
+
+
+def transports_of(project: Path) -> list[str]:
+    """Return which of gRPC and HTTP a project serves, by its imports."""
+    imported = {name for file in app_files(project) for name in imported_names(read_text(file))}
+    return list(dict.fromkeys(transport for name, transport in TRANSPORTS.items() if name in imported))

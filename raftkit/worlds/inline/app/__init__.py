@@ -1,0 +1,18 @@
+"""Runs an *app*: an unchanged Raft program that speaks gRPC or HTTP, as an ``AppAdapter`` describes it.
+
+::
+
+    the harness ──▶ _server ──▶ _process    starts the app, with its arguments and environment
+                       ├──────▶ _state      reads its term, role, log and commit index, which _variables finds
+                       ├──────▶ _client     gives it commands, as the marked words of _words
+                       └──────▶ _network    carries its real bytes; _views says what the oracles see of them
+                                   ▲
+    the app ──▶ grpc, flask, ... ──┴── packages/ has one file for each, which replaces its use of sockets
+
+Only a world with an app imports this package.
+"""
+
+from raftkit.worlds.inline.app._world import AppWorld
+from raftkit.worlds.inline.app.packages import import_packages_of
+
+__all__ = ["AppWorld", "import_packages_of"]

@@ -1,0 +1,113 @@
+"""Reads an app's state, by the adapter's getters or from the variables that raftkit has found."""
+
+from collections.abc import Callable
+from itertools import islice
+from typing import Any, NamedTuple
+
+from raftkit.contract.app_adapter import AppAdapter
+from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
+
+TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
+_SUREST_FIRST = ("commit_index", "term", "is_leader", "log")
+"""Many things are called ``log`` or ``state``. Those of the Raft lie near its commit index."""
+
+
+class StateReading(NamedTuple):
+    """The state at one moment. ``log`` is the app's own object, so ``length`` and ``last_entry`` tell what it was."""
+
+    term: int
+    is_leader: bool
+    log: Any
+    commit_index: int
+    length: int
+    last_entry: Any
+    snapshot_index: Any
+
+    def differs_from(self, other: "StateReading") -> bool:
+        """Whether something has changed. No entries are compared: that would run the app's code."""
+        return (
+            self.term != other.term
+            or self.is_leader != other.is_leader
+            or self.commit_index != other.commit_index
+            or self.length != other.length
+            or self.last_entry is not other.last_entry
+            or self.snapshot_index != other.snapshot_index
+        )
+
+    def is_compacted_since(self, before: "StateReading") -> bool:
+        """Whether the log has lost its beginning. A follower that cuts off a conflict loses its end instead."""
+        if self.snapshot_index != before.snapshot_index:
+            return True
+        has_same_end = self.last_entry is before.last_entry and not isinstance(self.last_entry, str)
+        has_dropped_committed = self.is_leader and before.is_leader and self.length < before.commit_index
+        return self.length < before.length and (has_same_end or has_dropped_committed)
+
+    def entries(self, start: int, end: int) -> list[Any]:
+        """Return the entries between two positions, as far as the log has them."""
+        if end <= start:
+            return []
+        return self.log[start:end] if type(self.log) is list else list(islice(self.log, start, end))
+
+
+class Getters:
+    """How each part of the state is read.
+
+    Attributes:
+        missing: The getters that the adapter would have to have.
+        places: The variables that raftkit has found, by getter.
+        error: The getter that failed last, and why.
+    """
+
+    error: tuple[str, Exception]
+
+    def __init__(self, adapter: AppAdapter, variables: AppVariables) -> None:
+        self.places: dict[str, AppVariable] = {}
+        self._read: dict[str, Callable[[], Any]] = {}
+        for name in _SUREST_FIRST:
+            if callable(getattr(adapter, name, None)):
+                self._read[name] = getattr(adapter, name)
+            elif (place := variables.find(name, next(iter(self.places.values()), None))) is not None:
+                self.places[name], self._read[name] = place, place.reader()
+        self.missing = [name for name in TITLES if name not in self._read]
+        role, snapshot = self.places.get("is_leader"), variables.find_snapshot_index()
+        self._is_leader = variables.leader_test(role) if role else lambda value: _checked(value, bool)
+        self._read_snapshot_index = snapshot.reader() if snapshot else int
+
+    @property
+    def text(self) -> str:
+        """What raftkit takes for each part, for the user to check."""
+        return ", ".join(f"{title} = {self.source_of(name)}" for name, title in TITLES.items())
+
+    @property
+    def node(self) -> Any:
+        """The innermost object that holds all variables that were found, or else the one with the surest."""
+        ways = [place.way[:-1] for place in self.places.values()]
+        if not ways:
+            return None
+        shared = [place for place in ways[0] if all(place in way for way in ways)] or ways[0]
+        objects = [place for place in shared if not isinstance(place.value, dict)]
+        return objects[-1].value if objects else None
+
+    def source_of(self, name: str) -> str:
+        """Name the variable or the method from which a part is read."""
+        return self.places[name].text if name in self.places else f"the adapter's {name}()"
+
+    def try_read(self) -> StateReading | None:
+        """Return the state; None if it cannot be read, as may happen in the middle of a change."""
+        read = self._read
+        try:
+            term = _checked(read[name := "term"](), int)
+            is_leader = self._is_leader(read[name := "is_leader"]())
+            commit_index = _checked(read[name := "commit_index"](), int)
+            log = read[name := "log"]()
+            last = log[length - 1] if (length := len(log)) else None
+            return StateReading(term, is_leader, log, commit_index, length, last, self._read_snapshot_index())
+        except Exception as error:
+            self.error = name, error
+            return None
+
+
+def _checked(value: Any, kind: type) -> Any:
+    if type(value) is not kind:
+        raise TypeError(f"its type is {type(value).__name__}, and not {kind.__name__}")
+    return value

@@ -1,0 +1,219 @@
+"""What raftkit says if an app is not set up rightly. None of these is a verdict on its Raft."""
+
+import shlex
+import traceback
+from collections.abc import Sequence
+from types import FrameType, ModuleType
+
+from raftkit.errors import ContractError
+from raftkit.simulator import Refused
+from raftkit.support.installing import install_command
+from raftkit.support.paths import is_harness_frame, is_library_file
+from raftkit.worlds.inline._tracebacks import causes, describe_error, safe_str
+from raftkit.worlds.inline.app._getters import TITLES, StateReading
+from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
+
+SHOWN = 12
+_PAGE = "`raftkit docs apps`"
+_OTHER_NETWORKS = (
+    f"raftkit runs unary gRPC and plain HTTP, with the packages that {_PAGE} lists. "
+    "For any other network, write an Adapter: `raftkit docs library`"
+)
+
+
+def cannot_start(error: BaseException, argv: Sequence[str], output: str) -> ContractError:
+    """The app has raised or exited during its first start, or lacks a module."""
+    summary, details, _ = describe_error(error)
+    for cause in causes(error):
+        if isinstance(cause, Refused):
+            return unsupported(str(cause.name))
+        if isinstance(cause, ModuleNotFoundError) and cause.name:
+            return _missing_module(cause.name, details)
+    if "_pb2" in details and type(error).__name__ in ("VersionError", "RuntimeError", "TypeError"):
+        advice = f"generate the _pb2 files again, or upgrade:\n{_upgrade('grpc', 'google')}"
+        return ContractError(
+            "the generated code does not fit the installed packages", found=summary, advice=advice
+        )
+    return ContractError(
+        f"the app ends at its first start, with {summary}",
+        where=shlex.join(argv),
+        found=(output.strip() if isinstance(error, SystemExit) else "") or details.rstrip(),
+        advice=f"check the adapter's argv(), env() and files(); {_PAGE} explains them",
+    )
+
+
+def _missing_module(name: str, details: str) -> ContractError:
+    if "_pb2" in name:
+        advice = "generate it: python -m grpc_tools.protoc -I. --python_out=. --grpc_python_out=. FILE.proto"
+    else:
+        advice = f"install it where raftkit is:\n{install_command([name.partition('.')[0]])}"
+    advice += '\nIf it is in a folder of the project, add {"PYTHONPATH": "FOLDER"} to the adapter\'s env()'
+    return ContractError(f"the app imports {name}, which is not found", found=details.rstrip(), advice=advice)
+
+
+def unfit_package(name: str, version: str, oldest: str, lack: str) -> ContractError:
+    """A package is older than raftkit allows, or lacks something that raftkit replaces."""
+    wanted = f"{name}=={oldest}.*" if lack else f"{name}>={oldest}"
+    return ContractError(
+        f"raftkit cannot simulate {name} {version}",
+        found=lack or f"it is older than {oldest}",
+        advice=f"install a version that fits:\n{install_command([wanted])}",
+    )
+
+
+def _upgrade(*modules: str) -> str:
+    return install_command(modules, options="--upgrade")
+
+
+def no_such_program(argv: Sequence[str]) -> ContractError:
+    """``argv`` names nothing that raftkit can start."""
+    return ContractError(
+        "the adapter's argv() names no program in the adapter's folder",
+        found=shlex.join(argv) or "an empty list",
+        advice='begin it with a file, such as "node.py", with "-m" and a module, or with "uvicorn"',
+    )
+
+
+def never_listens(port: int, ports: list[int], argv: Sequence[str], stack: str, output: str) -> ContractError:
+    """The app has no server at the port of its address."""
+    if ports:
+        return ContractError(
+            f"the app listens at port {', '.join(map(str, ports))}, but its address has the port {port}",
+            where=shlex.join(argv),
+            advice="give it that port in argv(), or write its own addresses into the adapter:\n"
+            f'def address(self, i): return f"127.0.0.1:{{{ports[0]} + i}}"',
+        )
+    return ContractError(
+        "the app never listens for gRPC or HTTP",
+        where=shlex.join(argv),
+        found=f"its main thread waits at\n{stack.rstrip()}"
+        if stack
+        else f"its main thread ends\n{output}".rstrip(),
+        advice='let argv() start one server. If uvicorn starts it, write ["uvicorn", "main:app", "--port", ...]',
+    )
+
+
+def unusable_addresses(addresses: Sequence[str]) -> ContractError:
+    """``address`` does not tell the servers apart."""
+    return ContractError(
+        'the adapter\'s address() must give each server a "host:port" of its own', found=", ".join(addresses)
+    )
+
+
+def unknown_address(address: str, addresses: Sequence[str]) -> ContractError:
+    """The app calls something that is no server of this test."""
+    return ContractError(
+        f"the app calls {address}, which is the address of no server",
+        found=f"this test's servers have {', '.join(addresses)}",
+        advice="add one of these to the adapter:\n"
+        "def address(self, i): ...  # if the app has its own addresses\n"
+        "cluster_size = N  # if it always has N servers\n"
+        f"unreachable = [{address!r}]  # if it needs no answer",
+    )
+
+
+def unsupported(what: str) -> ContractError:
+    """The app uses a kind of network that raftkit does not simulate."""
+    return ContractError(f"the app uses {what}, which raftkit does not simulate", advice=_OTHER_NETWORKS)
+
+
+def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
+    """The guard has refused a call. It is named by the package that the app has called, such as ``xmlrpc``."""
+    package = ""
+    for each, _ in traceback.walk_stack(frame):
+        if not is_harness_frame(file := each.f_code.co_filename):
+            if not is_library_file(file):
+                break
+            package = str(each.f_globals.get("__name__")).partition(".")[0]
+    if what == "a socket" or "asyncio" in call or "loop." in call:
+        return unsupported(f"raw sockets ({call})" if package in ("", "socket") else f"a socket of {package}")
+    return ContractError(
+        f"the app asks for {what}, by {call}, which raftkit does not simulate",
+        advice="let argv() start one server, in one process, and turn this feature off if the app has an option",
+    )
+
+
+def not_found(getters: Sequence[str], variables: AppVariables) -> ContractError:
+    """Parts of the state have names that raftkit does not know."""
+    candidates = variables.candidates(getters[0])
+    return ContractError(
+        f"raftkit does not find the app's {' and '.join(TITLES[name] for name in getters)}",
+        found=", ".join(list(dict.fromkeys(place.text for place in candidates))[:SHOWN]),
+        advice=_write_getters(getters, _owner(candidates[-1]) if candidates else "Node"),
+    )
+
+
+def wrong_variable(getter: str, source: str) -> ContractError:
+    """A variable that raftkit has guessed does not follow the app's messages."""
+    return ContractError(
+        f"raftkit took {source} for the {TITLES[getter]}, but it stays as it was while the app's requests change",
+        advice=_write_getters([getter], "Node"),
+    )
+
+
+def unreadable(getter: str, error: Exception) -> ContractError:
+    """A getter raises, or gives a value of the wrong type."""
+    summary, details, _ = describe_error(error)
+    return ContractError(
+        f"raftkit cannot read the app's {TITLES[getter]}",
+        found=f"{details}{summary}",
+        advice=f"{_write_getters([getter], 'Node')}\nA getter only reads variables, and takes no lock",
+    )
+
+
+def _owner(place: AppVariable) -> str:
+    holders = [each.value for each in place.way[:-1] if not isinstance(each.value, dict | type)]
+    if holders and isinstance(holders[-1], ModuleType):
+        return str(holders[-1].__file__).rpartition("/")[2]
+    return type(holders[-1]).__name__ if holders else "Node"
+
+
+def _write_getters(getters: Sequence[str], owner: str) -> str:
+    lines = (
+        f'def {name}(self): return self.find("{owner}").NAME{" == LEADER" * (name == "is_leader")}'
+        for name in getters
+    )
+    return "\n".join(["add to the adapter, with the app's own names:", *lines])
+
+
+def old_state(first: StateReading, files: Sequence[str]) -> ContractError:
+    """A new server has read what a real run has left in the project."""
+    return ContractError(
+        f"a new server begins in term {first.term}, with a log of length {first.length}",
+        found=f"it has read {', '.join(files[:SHOWN])}",
+        advice="remove what earlier runs have saved, or hide that file or its folder in the adapter:\n"
+        f"def files(self): return {{{files[-1]!r}: None}}",
+    )
+
+
+def adapter_raised(error: Exception) -> ContractError:
+    """A method of the adapter has raised."""
+    summary, details, _ = describe_error(error)
+    return ContractError(f"the adapter raises {summary}", found=details.rstrip(), advice=f"see {_PAGE}")
+
+
+def unknown_method(method: str, paths: Sequence[str]) -> ContractError:
+    """``submit`` names no method of the app, or several."""
+    return ContractError(
+        f"submit() calls {method!r}, which is not the name of exactly one gRPC method",
+        found=", ".join(path.lstrip("/") for path in paths[:SHOWN]) or "the app has no gRPC server",
+        advice="name the method by which a client adds a command",
+    )
+
+
+def wrong_fields(method: str, error: Exception, fields: Sequence[str]) -> ContractError:
+    """``submit`` cannot make its request."""
+    return ContractError(
+        f"submit() cannot make a request for {method}: {safe_str(error, 200)}",
+        advice=f"the request has the fields {', '.join(fields)}",
+    )
+
+
+def word_not_in_log(answer: str) -> ContractError:
+    """A leader has got a command, and has not added it."""
+    return ContractError(
+        "no word that submit() gave to a leader has appeared in its log",
+        found=f"the app answered {answer}",
+        advice="let submit() send what a client would, with the word unchanged in the command. "
+        "If raftkit reads the wrong log, add a getter log() to the adapter",
+    )

@@ -1,0 +1,277 @@
+"""An app's end of the simulated network: its ports, the calls that it makes, and those that it gets."""
+
+import asyncio
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from raftkit.contract.app_adapter import AppAdapter
+from raftkit.model import SECOND
+from raftkit.simulator.race import SyncPoint
+from raftkit.worlds.inline._calls import spawn
+from raftkit.worlds.inline._lock_over_call import report_lock_over_call
+from raftkit.worlds.inline._waits import Wait, loop_future
+from raftkit.worlds.inline.app import _mistakes
+from raftkit.worlds.inline.app._views import request_view, title_of
+from raftkit.worlds.messages import DeliverRequest, RpcReply, RpcRequest
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline.app._server import AppServer
+
+GRPC = "gRPC"
+"""The verb of a request that is not HTTP's."""
+REFUSED, DROPPED = -1, -2
+"""The status of a reply if nothing listens at the port, and if the server closes the connection without an answer."""
+LOOPBACK_NS = 100_000
+"""The time of a call that does not leave its machine."""
+_THIS_MACHINE = frozenset({"", "localhost", "0.0.0.0", "127.0.0.1", "[::]", "[::1]", "::", "::1"})
+_ADDRESS = re.compile(r"(?:\w+:/{2,3}|dns:|ipv[46]:)?(.*):(\d{1,5})/?")
+
+
+class AppRequest(msgspec.Struct, array_like=True, gc=False):
+    """A request of gRPC or HTTP. Only gRPC tells the server its ``timeout``."""
+
+    verb: str
+    path: str
+    headers: list[tuple[str, Any]]
+    body: bytes
+    timeout: float | None = None
+
+
+class AppReply(msgspec.Struct, array_like=True, gc=False):
+    """A reply, with a status of HTTP or a code of gRPC."""
+
+    status: int
+    headers: list[tuple[str, Any]] = []
+    body: bytes = b""
+
+
+Served = tuple[AppReply, Any]
+"""A reply, and its fields for the trace."""
+_encode = msgspec.msgpack.Encoder().encode
+_decode_request = msgspec.msgpack.Decoder(tuple[int, AppRequest]).decode
+_decode_reply = msgspec.msgpack.Decoder(AppReply).decode
+
+
+@dataclass(frozen=True, slots=True)
+class Listener:
+    """A server of one of the packages.
+
+    Attributes:
+        serve: Takes a ``AppRequest``, and returns a ``Served``. With a ``loop``, it is a coroutine function.
+        holdings: Objects in which the app's state may be, such as a servicer.
+        grpc_methods: The handlers by their paths; None for HTTP.
+    """
+
+    serve: Callable[[AppRequest], Any]
+    loop: Any = None
+    holdings: tuple[Any, ...] = ()
+    grpc_methods: dict[str, Any] | None = None
+
+
+@lru_cache(maxsize=1024)
+def host_and_port(address: str) -> tuple[str, int] | None:
+    """Split an address such as ``dns:///node1:5001``. All names for the machine itself become one."""
+    match = _ADDRESS.fullmatch(address.strip().lower())
+    return match and ("localhost" if match[1] in _THIS_MACHINE else match[1], int(match[2]))
+
+
+class AppCall:
+    """A request that is under way.
+
+    Waiting for it returns the reply, or raises what a socket would: ``TimeoutError``, ``ConnectionRefusedError`` or
+    ``ConnectionResetError``.
+    """
+
+    def __init__(self, server: "AppServer", wait: str) -> None:
+        self._server, self._wait = server, wait
+        self._reply: AppReply | None = None
+        self._on_end: Callable[[], object] = lambda: None
+        self._is_given_up = False
+        self.number = 0
+
+    def end(self, data: bytes | None) -> None:
+        """Take the reply, or None if the network has lost the call."""
+        self._reply = AppReply(REFUSED) if data is None else _decode_reply(data)
+        if not self._is_given_up:
+            self._on_end()
+        elif data is not None:
+            self._server.say("WARN", f"{self._wait} comes after the caller has given up, and is not read", {})
+
+    def wait(self, timeout: float | None) -> AppReply:
+        """Block the running thread until the call has ended."""
+        kernel = self._server.world.kernel
+        task, since_ns = kernel.current, kernel.now_ns
+        assert task is not None
+        if self._reply is None:
+            self._on_end = lambda: kernel.wake(task)
+            kernel.park(Wait(self._wait), None if timeout is None else max(0, round(timeout * SECOND)))
+            self._is_given_up = True
+        if self._server.world.locks.contended:
+            report_lock_over_call(self._server, self._wait, since_ns)
+        return self._outcome()
+
+    async def wait_async(self, timeout: float | None) -> AppReply:
+        """Like ``wait``, while other coroutines run."""
+        if self._reply is None:
+            ended, self._on_end = loop_future()
+            timer = None if timeout is None else asyncio.get_running_loop().call_later(timeout, self._on_end)
+            try:
+                await ended
+            finally:
+                self._is_given_up = True
+                if timer is not None:
+                    timer.cancel()
+        return self._outcome()
+
+    def _outcome(self) -> AppReply:
+        if self._reply is None:
+            raise TimeoutError("timed out")
+        if (recorder := self._server.world.recorder) is not None:
+            recorder.call_ended(self._server, self.number)
+        if self._reply.status == REFUSED:
+            raise ConnectionRefusedError(111, "Connection refused")  # Linux's numbers, so that traces agree
+        if self._reply.status == DROPPED:
+            raise ConnectionResetError(104, "Connection reset by peer")
+        return self._reply
+
+
+class AppNetwork:
+    """The network as one server of an app has it.
+
+    Attributes:
+        listeners: By their ports.
+        port: The one at which the other servers call it.
+    """
+
+    def __init__(self, server: "AppServer", adapter: AppAdapter) -> None:
+        self._server = server
+        self._addresses = [str(adapter.address(each)) for each in adapter.servers]
+        self._ends = [end for address in self._addresses if (end := host_and_port(address))]
+        if len(set(self._ends)) != len(self._addresses):
+            server.refuse(_mistakes.unusable_addresses(self._addresses))
+        self._unreachable = {host_and_port(address) for address in adapter.unreachable}
+        self._listening = SyncPoint()
+        self.listeners: dict[int, Listener] = {}
+        self.port = self._ends[server.number][1]
+
+    def listen(self, port: int, listener: Listener) -> None:
+        """Give the requests for a port to a listener."""
+        self.listeners[port] = listener
+        self._server.world.hand_over(self._listening)
+        self._server.on_listening(listener)
+
+    # -- calls that it makes -------------------------------------------------------
+
+    def call(self, address: str, request: AppRequest, fields: Any) -> AppCall:
+        """Send a request, whose ``fields`` the trace shows."""
+        server, world = self._server, self._server.world
+        target, port = self._find(address)
+        if target in (None, server.number):
+            return self.call_itself(port, request)
+        assert target is not None
+        title, view = title_of(request.path), request_view(fields, server.number)
+        call = AppCall(server, f"the reply of S{target} to {title}")
+        if not server.cut:
+            call.number = world.begin_call(call.end)
+            data = _encode((port, request))
+            world.emit(
+                RpcRequest(call.number, server.number, server.incarnation, target, title, data, _packed(view))
+            )
+            server.state.on_sent(title, view)
+        return call
+
+    def call_itself(self, port: int, request: AppRequest) -> AppCall:
+        """Send a request to this very server. No fault strikes it, and the trace does not show it."""
+        server, title = self._server, title_of(request.path)
+        call, kernel = AppCall(server, f"its own reply to {title}"), server.world.kernel
+
+        def answer(reply: AppReply, _: Any) -> None:
+            kernel.call_at(kernel.now_ns + LOOPBACK_NS, call.end, _encode(reply))
+
+        self._serve(port, request, f"{title} from a client", None, answer)
+        return call
+
+    def _find(self, address: str) -> tuple[int | None, int]:
+        """Return the server at an address, and the port. A server may have more ports, as one for its clients."""
+        end = host_and_port(address)
+        if end is not None:
+            host, port = end
+            if end in self._ends:
+                return self._ends.index(end), port
+            if end in self._unreachable:
+                return None, -1
+            hosts = [each for each, _ in self._ends]
+            if hosts.count(host) == 1 and host != "localhost":
+                return hosts.index(host), port
+            if host == "localhost" and port in self.listeners:
+                return self._server.number, port
+        return self._server.refuse(_mistakes.unknown_address(address, self._addresses))
+
+    # -- calls that it gets --------------------------------------------------------
+
+    def deliver(self, message: DeliverRequest) -> None:
+        """Run the handler of another server's request."""
+        server = self._server
+
+        def answer(reply: AppReply, view: Any) -> None:
+            if not server.cut:
+                data = _encode(reply)
+                server.world.emit(
+                    RpcReply(message.call, server.number, server.incarnation, data, _packed(view))
+                )
+
+        name = f"{message.method} from S{message.source}"
+        self._serve(*_decode_request(message.args), name, message, answer)
+
+    def _serve(
+        self,
+        port: int,
+        request: AppRequest,
+        name: str,
+        message: DeliverRequest | None,
+        answer: Callable[[AppReply, Any], None],
+    ) -> None:
+        server, world, listener = self._server, self._server.world, self.listeners.get(port)
+        if listener is None or not _takes(listener, request):
+            spawn(server, name, answer, AppReply(REFUSED), {"error": "connection refused"})
+            return
+
+        def handle() -> Any:
+            world.take_over(self._listening)
+            if message is not None and world.recorder is not None:
+                world.recorder.received(server, message.line)
+            if message is not None and world.debugger is not None:
+                world.debugger.before_handler(server.number, message.method, message.call)
+            return listener.serve(request)
+
+        async def handle_in_loop() -> None:
+            answer(*await handle())
+
+        if listener.loop is not None:
+            listener.loop.begin(handle_in_loop(), name)
+        else:
+            task = world.kernel.spawn(
+                lambda: answer(*handle()), name=name, group=server.group, may_be_late=True
+            )
+            task.served = message is not None
+
+
+def _takes(listener: Listener, request: AppRequest) -> bool:
+    is_running = listener.loop is None or not listener.loop.is_closed()
+    return is_running and (request.verb == GRPC) == (listener.grpc_methods is not None)
+
+
+def _packed(view: Any) -> bytes:
+    try:
+        return _encode(view)
+    except (
+        OverflowError,
+        UnicodeError,
+        RecursionError,
+    ):  # JSON has numbers and texts that MessagePack has not
+        return _encode("(cannot be shown)")

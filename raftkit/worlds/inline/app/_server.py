@@ -1,0 +1,265 @@
+"""One server of an app: starts it, waits until it is up, and says what its errors mean."""
+
+import sys
+import traceback
+from collections.abc import Iterator
+from types import FrameType, TracebackType
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from raftkit.contract.app_adapter import AppAdapter
+from raftkit.errors import ContractError
+from raftkit.model import MS, SECOND
+from raftkit.simulator import Refused, Task, TaskKilled
+from raftkit.support.paths import is_library_file
+from raftkit.worlds.inline._calls import spawn
+from raftkit.worlds.inline._reports import is_from_disk, report_raised
+from raftkit.worlds.inline._server import Server
+from raftkit.worlds.inline._tracebacks import causes, describe_error, presentable, stack_of
+from raftkit.worlds.inline._waits import Wait
+from raftkit.worlds.inline.app import _mistakes
+from raftkit.worlds.inline.app._client import AppClient
+from raftkit.worlds.inline.app._getters import Getters, StateReading
+from raftkit.worlds.inline.app._network import AppNetwork, Listener
+from raftkit.worlds.inline.app._process import AppProcess
+from raftkit.worlds.inline.app._state import AppState, is_in_motion
+from raftkit.worlds.inline.app._variables import AppVariables
+from raftkit.worlds.inline.app.packages import connect_imported, is_failed_call
+from raftkit.worlds.inline.folder import ProjectFiles
+from raftkit.worlds.messages import AppStarted, AppWarning, CreateServer, SetUpMistake
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline._world import InlineWorld
+
+START_NS = 30 * SECOND
+"""Some apps sleep for ten seconds before they listen, so that a person can start the other servers."""
+LOOKS_NS = (MS // 10, 100 * MS)
+"""The shortest and the longest time between two looks at an app that is starting."""
+_RUN_ENDS = Wait("the end of the run")
+
+
+class AppServer(Server):
+    """An incarnation of a server that runs an app."""
+
+    adapter: AppAdapter
+    network: AppNetwork
+
+    def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
+        super().__init__(world, number, incarnation, servers)
+        self.state = AppState(self)
+        self._client = AppClient(self)
+        self._process: AppProcess | None = None
+        self._holdings: list[tuple[str, Any]] = []
+        self._objects: dict[str, Any] = {}
+        self._warned: set[str] = set()
+        self.space.app = self
+        self.space.on_shared_import = lambda: connect_imported(self)
+
+    # -- for the world -------------------------------------------------------------
+
+    @property
+    def is_async(self) -> bool:
+        """An app starts its event loops itself."""
+        return False
+
+    def construct(self, message: CreateServer) -> None:
+        """Start the app, and return when it listens and its state is known."""
+        assert self.cls is not None
+        try:
+            self.adapter = self.cls(self._client, self.number, message.servers)
+            self.network = AppNetwork(self, self.adapter)
+            files = ProjectFiles(
+                self.open_folder().files, self.world.location.path.parent, self.adapter.files()
+            )
+            self._process = AppProcess(self, self.adapter)
+        except Exception as error:
+            self.refuse(_mistakes.adapter_raised(error))
+        self.open_folder().files.project = files
+        self.space.real_folder = files.real_path
+        main = spawn(self, "MainThread", self._run_main, self._process)
+        main.served = False
+        getters, first = self._wait_until_up(main)
+        offset = message.commit_offset
+        if offset is None:
+            if files.read and (first.term > 1 or first.length > 1):
+                self.refuse(_mistakes.old_state(first, files.read))
+            # All of a new log counts as committed, whether it is empty or has a placeholder, from 0 or from 1.
+            offset = first.length - first.commit_index
+        self.instance = self.adapter
+        self.world.emit(
+            AppStarted(self.number, self.incarnation, presentable(getters.text), offset, files.was_searched)
+        )
+        if self.world.recorder is not None:
+            self.world.recorder.begin_at(self, next(iter(self._objects.values()), getters.node))
+        self.state.begin(getters, first, offset)
+
+    def method(self, name: str) -> Any:
+        """Return a method of the contract."""
+        return {"start": self._client.start, "get_state": self.state.get_state}[name]
+
+    def call_kill(self) -> None:
+        """Do nothing: a crash ends an app without telling it."""
+
+    def before_step(self) -> None:
+        """One of its threads is about to run."""
+        if self._process is not None:
+            self._process.enter()
+
+    def after_step(self, task: Task) -> None:
+        """That thread has stopped."""
+        if self._process is not None:
+            self._process.leave()
+        if not self.cut:
+            self.state.after_step(task)
+
+    def on_refused(self, what: str, call: str) -> None:
+        """The running thread has reached past the simulation."""
+        self.report(_mistakes.not_simulated(what, call, sys._getframe(1)))
+
+    def on_polling(self, task: Task) -> None:
+        """A thread loops without waiting. A real program may do that, as in ``while True: pass``."""
+        self._warn(
+            f"a loop never waits, which makes runs slow: {_last_place(stack_of(self.world.kernel, task))}"
+        )
+
+    # -- for its parts, and for the packages -----------------------------------------
+
+    def report(self, mistake: ContractError, *, is_certain: bool = True) -> None:
+        """Tell the harness that the app is not set up rightly."""
+        task = self.world.kernel.current
+        where = mistake.where or (_last_place(stack_of(self.world.kernel, task)) if task else "")
+        texts = map(presentable, (mistake.message, where, mistake.found, mistake.advice))
+        if not self.cut:
+            self.world.emit(SetUpMistake(self.number, self.incarnation, is_certain, *texts))
+
+    def refuse(self, mistake: ContractError) -> NoReturn:
+        """Report a mistake, and stop the running thread. The app would catch an exception, and go on."""
+        self.report(mistake)
+        self._stop_thread()
+
+    def exit(self, status: int) -> NoReturn:
+        """End the process, as ``os._exit`` does. After an error of the disk, that is a crash like any other."""
+        frame, error = sys._getframe(1), SystemExit(status)
+        error.__context__ = sys.exception()
+        error.__traceback__ = TracebackType(None, frame, frame.f_lasti, frame.f_lineno)
+        self._on_crash("os._exit()", error)
+        self._stop_thread()
+
+    def on_listening(self, listener: Listener) -> None:
+        """Remember where the state may be: the function that starts a server often has the node in a variable."""
+        self.loop = self.loop or listener.loop
+        self._holdings += [*(("app", each) for each in listener.holdings), *_variables_of(sys._getframe(1))]
+
+    def on_handler_error(self, error: BaseException) -> None:
+        """Note an exception that a package turns into a reply. The server goes on, as it really would."""
+        summary, details, _ = describe_error(error)
+        self.say("ERRO", f"a handler raised {summary}", {})
+        if isinstance(error, ModuleNotFoundError | Refused):
+            self.report(_mistakes.cannot_start(error, [], ""))
+        elif not is_failed_call(error) and not is_from_disk(self, error):
+            self._warn(
+                f"a handler raised {type(error).__name__} at {_last_place(details)}, so its call failed"
+            )
+
+    def find_object(self, name: str) -> Any:
+        """Return the app's object of a class, or the module of a file."""
+        if name not in self._objects:
+            if (found := self._variables().find_object(name)) is None:
+                raise LookupError(f"the app has no object of a class {name!r}, and has loaded no such file")
+            self._objects[name] = found
+        return self._objects[name]
+
+    # -- inside --------------------------------------------------------------------
+
+    def _stop_thread(self) -> NoReturn:
+        while True:
+            self.world.kernel.park(_RUN_ENDS)
+
+    def _run_main(self, process: AppProcess) -> None:
+        try:
+            process.run()
+        except TaskKilled:
+            raise
+        except SystemExit as error:
+            if error.code:
+                self._on_crash("its main thread", error)
+        except Exception as error:
+            self._on_crash("its main thread", error)
+
+    def _wait_until_up(self, main: Task) -> tuple[Getters, StateReading]:
+        """While a thread is in motion, it may still be loading the saved state, and term 0 would be a false alarm."""
+        kernel, process = self.world.kernel, self._process
+        assert process is not None
+        began_ns = kernel.now_ns
+        while True:
+            kernel.sleep(min(max(LOOKS_NS[0], (kernel.now_ns - began_ns) // 4), LOOKS_NS[1]))
+            threads = [task for task in kernel.tasks(self.group) if task is not kernel.current]
+            is_late = kernel.now_ns - began_ns > START_NS
+            if self.network.port not in self.network.listeners:
+                if is_late or not threads:
+                    self._on_not_listening(process, stack_of(kernel, main))
+            elif is_late or not any(map(is_in_motion, threads)):
+                getters = Getters(self.adapter, variables := self._variables())
+                if not getters.missing and (first := getters.try_read()) is not None:
+                    return getters, first
+                if is_late and getters.missing:
+                    self.refuse(_mistakes.not_found(getters.missing, variables))
+                if is_late:
+                    self.refuse(_mistakes.unreadable(*getters.error))
+
+    def _on_not_listening(self, process: AppProcess, stack: str) -> NoReturn:
+        if self.incarnation == 1:
+            ports = list(self.network.listeners)
+            self.refuse(
+                _mistakes.never_listens(self.network.port, ports, process.argv, stack, process.output.text)
+            )
+        raise RuntimeError("after its restart, the app does not listen again")
+
+    def _variables(self) -> AppVariables:
+        frames = [task.glet.gr_frame for task in self.world.kernel.tasks(self.group) if task.glet]
+        for task in self.loop.live_tasks() if self.loop else ():
+            frames += self.loop.standing(task).frames
+        running = (variable for frame in frames if frame for variable in _variables_of(frame))
+        return AppVariables(self.space, [*self._holdings, *running])
+
+    def _on_print(self, text: str, is_error: bool) -> None:
+        if self.instance is None and self._process is not None:
+            self._process.output.write(text)
+        super()._on_print(text, is_error)
+
+    def _on_thread_error(self, name: str, error: BaseException) -> None:
+        self._on_task_error(f"thread {name}", error)
+
+    def _on_task_error(self, place: str, error: BaseException) -> None:
+        """Many apps start a thread for each call, and let it end with the call's exception. That alone does no harm."""
+        if is_failed_call(error):
+            self.say("WARN", f"{place} ends with {type(error).__name__}", {})
+            self.ended[:] = [*self.ended[-2:], self._describe_end(place.removeprefix("thread "), error)]
+        else:
+            self._on_crash(place, error)
+
+    def _on_crash(self, place: str, error: BaseException) -> None:
+        """An app that cannot start for the first time has the wrong arguments. Later, its saved state is to blame."""
+        is_first_start = self.instance is None and self.incarnation == 1
+        lacks_module = any(isinstance(each, ModuleNotFoundError | Refused) for each in causes(error))
+        if (is_first_start or lacks_module) and self._process is not None:
+            self.report(_mistakes.cannot_start(error, self._process.argv, self._process.output.text))
+        else:
+            report_raised(self, place, error)
+
+    def _warn(self, text: str) -> None:
+        if text not in self._warned and not self.cut:
+            self._warned.add(text)
+            self.world.emit(AppWarning(self.number, self.incarnation, presentable(text)))
+
+
+def _variables_of(innermost: FrameType) -> Iterator[tuple[str, Any]]:
+    """Yield the local variables of the app's functions in a stack."""
+    for frame, _ in traceback.walk_stack(innermost):
+        if frame.f_code.co_name != "<module>" and not is_library_file(frame.f_code.co_filename):
+            yield from (each for each in frame.f_locals.items() if not each[0].startswith("__"))
+
+
+def _last_place(stack: str) -> str:
+    """Return the innermost place of a stack that is in the app's own code, as ``node.py:12 in vote``."""
+    places = [line for line in stack.splitlines() if not line.startswith(" ") and not is_library_file(line)]
+    return places[-1] if places else ""

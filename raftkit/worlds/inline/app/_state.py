@@ -1,0 +1,150 @@
+"""Follows an app's term, role, log and commit index, and gives the service what is committed.
+
+raftkit does not know the app's lock. A thread may stand between ``term = 5`` and ``role = FOLLOWER``, and then the
+server seems to lead term 5. So raftkit looks at the variables after each step of a thread, and believes them only when
+they are *settled*: each thread that has changed one has ended, or waits for something of its own choice.
+"""
+
+from collections import deque
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from raftkit.contract import ApplyMsg
+from raftkit.simulator import HELD_UP, INTERRUPTED, BaseLock, Task
+from raftkit.trace.messages import number
+from raftkit.worlds.inline._calls import spawn
+from raftkit.worlds.inline._waits import Wait
+from raftkit.worlds.inline.app import _mistakes
+from raftkit.worlds.inline.app._getters import Getters, StateReading
+from raftkit.worlds.inline.app._words import command_of, find_word
+from raftkit.worlds.inline.app._wrong_variables import WrongVariables
+from raftkit.worlds.messages import AppCompacted
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline.app._server import AppServer
+
+_NEXT_READING = Wait("the app's threads to finish a change of its state")
+
+
+class Appended(NamedTuple):
+    """Where a leader has put a word. ``index`` counts only commands."""
+
+    index: int  # type: ignore[assignment]
+    term: int
+
+
+def is_in_motion(task: Task) -> bool:
+    """Whether a thread would run on if the machine and the other threads let it."""
+    waits_for = task.waits_for
+    return not task.done and (waits_for in (None, HELD_UP, INTERRUPTED) or isinstance(waits_for, BaseLock))
+
+
+class AppState:
+    """The state of one incarnation.
+
+    Attributes:
+        awaited: The words that a client has submitted, each with what takes its place in the log.
+    """
+
+    def __init__(self, server: "AppServer") -> None:
+        self._server, self._kernel = server, server.world.kernel
+        self._getters: Getters | None = None
+        self._reading = StateReading(0, False, [], 0, 0, None, 0)
+        self._commit_offset = 0
+        self._changers: dict[Task, None] = {}
+        self._readers: list[Task] = []
+        self._sent_in_term = -1
+        self._passed = 0  # entries that are committed, with no-ops
+        self._applied = 0  # the commands among them
+        self._committed: deque[ApplyMsg] = deque()
+        self._wrong_variables = WrongVariables(server)
+        self.awaited: dict[str, Callable[[Appended], None]] = {}
+
+    def begin(self, getters: Getters, first: StateReading, commit_offset: int) -> None:
+        """Begin to follow the variables of an app that is up."""
+        self._getters, self._reading, self._commit_offset = getters, first, commit_offset
+        self._wrong_variables.begin(getters, first)
+        self._apply_committed()
+
+    def get_state(self) -> tuple[int, bool]:
+        """Wait until the state is settled, and return the term and whether the server leads."""
+        assert self._kernel.current is not None
+        if self._changers:
+            self._readers.append(self._kernel.current)
+            settled: tuple[int, bool] = self._kernel.park(_NEXT_READING)
+            return settled
+        return self._reading.term, self._leads()
+
+    def on_sent(self, title: str, view: Any) -> None:
+        """Note a request to another server."""
+        term = number(view, "term")
+        if term is None:
+            reading = self._getters and self._getters.try_read()
+            term = reading.term if reading else -1
+        self._sent_in_term = max(self._sent_in_term, term)
+        self._wrong_variables.on_sent(title, view)
+
+    def after_step(self, task: Task) -> None:
+        """Look at the variables, after a thread of this server has run. No thread runs meanwhile."""
+        if self._getters is None:
+            return
+        before, now = self._reading, self._getters.try_read()
+        if now is None or now.differs_from(before):
+            self._changers[task] = None
+            if now is not None:
+                self._take(before, now)
+        if not self._changers:
+            return
+        self._changers = {each: None for each in self._changers if self._may_be_halfway(each)}
+        if self._changers or self._getters is None:
+            return
+        if now is None:
+            self._server.report(_mistakes.unreadable(*self._getters.error))
+            return
+        self._apply_committed()
+        while self._readers:
+            self._kernel.wake(self._readers.pop(), (now.term, self._leads()))
+
+    def _may_be_halfway(self, task: Task) -> bool:
+        if task.on_park is None or is_in_motion(task):
+            return is_in_motion(task)
+        # An event loop may wait for a thread in the middle of a change, as in `await asyncio.to_thread(save)`.
+        return any(map(is_in_motion, self._kernel.tasks(task.group)))
+
+    def _leads(self) -> bool:
+        """A thread may even sleep halfway. But no server has won a term in which it has asked nobody for anything."""
+        has_stood = self._sent_in_term >= self._reading.term or len(self._server.peers) == 1
+        return self._reading.is_leader and has_stood
+
+    def _take(self, before: StateReading, now: StateReading) -> None:
+        server, self._reading = self._server, now
+        if now.is_compacted_since(before):
+            self._getters = None
+            server.world.emit(AppCompacted(server.number, server.incarnation))
+            return
+        self._wrong_variables.on_reading(now)
+        if self.awaited and now.last_entry is not before.last_entry and self._leads():
+            self._find_awaited(now)
+
+    def _find_awaited(self, now: StateReading) -> None:
+        words = filter(None, map(find_word, now.entries(self._passed, now.length)))
+        for index, word in enumerate(words, self._applied + 1):
+            if (take := self.awaited.pop(word, None)) is not None:
+                take(Appended(index, now.term))
+
+    def _apply_committed(self) -> None:
+        is_applying = bool(self._committed)
+        for entry in self._reading.entries(self._passed, self._reading.commit_index + self._commit_offset):
+            self._passed += 1
+            if (word := find_word(entry)) is not None:
+                self._applied += 1
+                self._committed.append(
+                    ApplyMsg(command_valid=True, command=command_of(word), command_index=self._applied)
+                )
+        if self._committed and not is_applying:
+            spawn(self._server, "applies", self._run_applies).served = False
+
+    def _run_applies(self) -> None:
+        while self._committed:
+            self._server.apply_ch.put(self._committed[0])
+            self._committed.popleft()

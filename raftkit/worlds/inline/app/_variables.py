@@ -1,0 +1,189 @@
+"""Finds the variables in which an app keeps its term, role, log and commit index, by their names and values."""
+
+import os
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from enum import Enum
+from functools import partial
+from operator import attrgetter, itemgetter
+from pathlib import Path
+from types import ModuleType, SimpleNamespace
+from typing import Any
+
+from raftkit.contract import is_generated
+from raftkit.contract.app_adapter import AppAdapter
+from raftkit.simulator import ModuleSpace
+from raftkit.support.paths import is_library_file
+from raftkit.trace.messages import normalize_name
+from raftkit.worlds.inline.app._words import attributes_of
+
+DEEPEST = 5
+"""A module, its server, the node, its storage, and the log's own list."""
+MOST_PLACES = 20_000
+NAMES = {
+    "term": ("currentterm", "currterm", "curterm", "term", "termnumber", "termid", "myterm", "raftterm"),
+    "is_leader": ("role", "currentrole", "state", "currentstate", "nodestate", "status", "type", "isleader"),
+    "log": ("log", "raftlog", "logentries", "entries", "logs", "logtable", "loglist"),
+    "commit_index": ("commitindex", "commitlength", "commitlen", "committedindex", "commitedindex",
+                     "lastcommitindex", "lastcommittedindex", "commit", "committed"),
+}  # fmt: skip
+"""By the adapter's getter, the usual names of its variable, the likeliest first."""
+_SNAPSHOT_INDEXES = (
+    "lastincludedindex",
+    "snapshotindex",
+    "snapshotlastindex",
+    "lastsnapshotindex",
+    "logoffset",
+)
+_ROLES = ("follower", "candidate", "leader")
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class AppVariable:
+    """A variable, with the value that it had during the search. One without a ``holder`` is where the search began."""
+
+    holder: "AppVariable | None"
+    name: str
+    value: Any
+
+    @property
+    def way(self) -> "list[AppVariable]":
+        """The places that lead here, and this one."""
+        return [self] if self.holder is None else [*self.holder.way, self]
+
+    @property
+    def text(self) -> str:
+        """As its author knows it: ``Node.current_term``, or ``state['term']``."""
+        if self.holder is None or isinstance(holder := self.holder.value, ModuleType):
+            return self.name
+        if isinstance(holder, dict):
+            return f"{self.holder.text}[{self.name!r}]"
+        return f"{(holder if isinstance(holder, type) else type(holder)).__name__}.{self.name}"
+
+    def reader(self) -> Callable[[], Any]:
+        """Return what reads the present value. It follows the whole way, since an object on it may be replaced."""
+        if self.holder is None:
+            return lambda: self.value
+        step: Any = (itemgetter if isinstance(self.holder.value, dict) else attrgetter)(self.name)
+        if self.holder.holder is None:
+            return partial(step, self.holder.value)
+        read_holder = self.holder.reader()
+        return lambda: step(read_holder())
+
+
+class AppVariables:
+    """The variables of an app at one moment.
+
+    Args:
+        holdings: Objects to look into besides the app's modules, each with a name.
+    """
+
+    def __init__(self, space: ModuleSpace, holdings: Iterable[tuple[str, Any]]) -> None:
+        self._modules = {each.__name__: each for each in space.own_modules() if _is_written_by_user(each)}
+        self._places = list(self._walk([*self._modules.items(), *holdings]))
+
+    def find_object(self, name: str) -> Any:
+        """Return the object of a class, or the module of a file; None if there is none."""
+        modules = (each for each in self._modules.values() if str(each.__file__).endswith(os.sep + name))
+        objects = (place.value for place in self._places if type(place.value).__name__ == name)
+        return next(modules, next(objects, None))
+
+    def find(self, getter: str, near: AppVariable | None) -> AppVariable | None:
+        """Return the likeliest variable for a getter. Of two with one name, the one ``near`` another is the node's."""
+        names = NAMES[getter]
+
+        def rank(place: AppVariable) -> tuple[bool, int, int]:
+            name = normalize_name(place.name)
+            is_default = place.holder is not None and isinstance(place.holder.value, type)
+            shared = len(set(place.way) & set(near.way)) if near else 0
+            return is_default, -shared, names.index(name) if name in names else len(names)
+
+        fitting = (place for place in self._places if place.holder and self._fits(getter, place))
+        return min(fitting, key=rank, default=None)
+
+    def find_snapshot_index(self) -> AppVariable | None:
+        """Return the variable that grows when the app compacts its log."""
+        named = (each for each in self._places if normalize_name(each.name).endswith(_SNAPSHOT_INDEXES))
+        return next((each for each in named if type(each.value) is int), None)
+
+    def candidates(self, getter: str) -> list[AppVariable]:
+        """Return the variables whose values would fit a getter, for a user who has to name one."""
+        kinds = {"log": (list, deque, dict), "is_leader": (str, Enum, int)}.get(getter, (int,))
+        return [
+            each
+            for each in self._places
+            if each.holder and isinstance(each.value, kinds) and not each.name.isupper()
+        ]
+
+    def leader_test(self, role: AppVariable) -> Callable[[Any], bool]:
+        """Return what tells whether a value of the role is the leader's."""
+        if type(role.value) is bool:
+            return bool
+        if type(role.value) is int:
+            number = self._leader_number()
+            return lambda value: value == number
+        return lambda value: _role_in(value) == "leader"
+
+    def _fits(self, getter: str, place: AppVariable) -> bool:
+        name, value = normalize_name(place.name), place.value
+        is_named = name in NAMES[getter]
+        if getter == "log":
+            return is_named and isinstance(value, list | deque)
+        if getter != "is_leader":
+            return is_named and type(value) is int
+        if type(value) is bool:
+            return name == "isleader"
+        if type(value) is int:
+            return is_named and self._leader_number() is not None
+        # Under any name, "follower" is a role, but not in the constant FOLLOWER = "follower".
+        is_constant = place.name.isupper() or any(role in name for role in _ROLES)
+        return _role_in(value) != "" if is_named else _role_in(value) == "follower" and not is_constant
+
+    def _leader_number(self) -> int | None:
+        """The value of a constant such as ``LEADER = 2``."""
+        constants = (each for each in self._places if each.name.endswith(("LEADER", "LEADER_STATE")))
+        return next((each.value for each in constants if type(each.value) is int and each.value >= 0), None)
+
+    def _walk(self, roots: list[tuple[str, Any]]) -> Iterator[AppVariable]:
+        waiting = deque((AppVariable(None, name, value), 0) for name, value in roots)
+        seen: set[int] = set()
+        for _ in range(MOST_PLACES):
+            if not waiting:
+                return
+            place, depth = waiting.popleft()
+            yield place
+            if depth < DEEPEST and id(place.value) not in seen:
+                seen.add(id(place.value))
+                waiting += [
+                    (AppVariable(place, name, value), depth + 1)
+                    for name, value in self._members(place.value).items()
+                    if type(name) is str and not name.startswith("__")
+                ]
+
+    def _members(self, value: Any) -> dict[Any, Any]:
+        """Only the type of a value is asked: Flask's ``request`` raises at any question outside a handler."""
+        kind = type(value)
+        if issubclass(kind, dict):
+            return dict(dict.items(value))
+        if kind is SimpleNamespace or (kind is ModuleType and value.__name__ in self._modules):
+            return dict(vars(value))
+        cls = value if issubclass(kind, type) else kind
+        if cls.__module__ not in self._modules or issubclass(cls, Enum | AppAdapter):
+            return {}
+        return dict(vars(cls)) if cls is value else {**vars(cls), **attributes_of(value)}
+
+
+def _is_written_by_user(module: ModuleType) -> bool:
+    file = vars(module).get("__file__")
+    return isinstance(file, str) and not is_library_file(file) and not is_generated(Path(file))
+
+
+def _role_in(value: Any) -> str:
+    """Read ``"Leader"``, ``"L"``, ``Role.LEADER``, or an object of a class ``LeaderState``; empty for anything else."""
+    kind = type(value)
+    text = (value._name_ if issubclass(kind, Enum) else value if kind is str else kind.__name__).lower()
+    for role in _ROLES:
+        if text == role[0] or (role in text and " " not in text):
+            return role
+    return ""

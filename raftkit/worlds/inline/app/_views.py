@@ -1,0 +1,60 @@
+"""What the trace and the oracles see of an app's messages. The app itself gets the real bytes.
+
+``{"term": 2, "op": "SET k rk7n3x101"}`` is shown as ``{"term": 2, "command": 101}``, and an entry without a word as
+a no-op. So the oracles can compare the entries in messages with what the test has offered.
+"""
+
+import re
+from functools import lru_cache
+from typing import Any
+
+from raftkit.trace.messages import key_of, normalize_name
+from raftkit.worlds.inline.app._words import command_of, find_word
+
+DEEPEST = 3
+"""A message may lie in an envelope, as in ``{"type": "append", "payload": {...}}``."""
+LONGEST_TITLE = 60
+_SENDERS = frozenset({"candidate", "candidateid", "leader", "leaderid"})
+_ENTRIES = re.compile("entr|log|suffix", re.IGNORECASE)
+
+
+@lru_cache(maxsize=1024)
+def title_of(path: str) -> str:
+    """Name a call by the last part of its path that is no value: ``request_vote`` for ``/request-vote/node2``."""
+    parts = [re.sub(r"\W+", "_", part).strip("_") for part in path.partition("?")[0].split("/")]
+    names = [part for part in parts if part and not any(map(str.isdigit, part))]
+    return names[-1][:LONGEST_TITLE] if names else "request"
+
+
+def request_view(fields: Any, sender: int, depth: int = 0) -> Any:
+    """Return the view of a request. An app may call its sender "node2", where raftkit says 1."""
+    if type(fields) is not dict or depth > DEEPEST:
+        return fields
+    view = {}
+    for name, value in fields.items():
+        if _names_the_sender(name):
+            value = sender
+        elif type(value) is list and value and (_ENTRIES.search(str(name)) or find_word(value)):
+            value = [_entry_view(entry) for entry in value]
+        elif type(value) is dict:
+            value = request_view(value, sender, depth + 1)
+        view[name] = value
+    return view
+
+
+@lru_cache(maxsize=1024)
+def _names_the_sender(name: object) -> bool:
+    return normalize_name(name) in _SENDERS
+
+
+def _entry_view(entry: Any) -> Any:
+    """Keep the numbers of an entry whose term has an unknown name: raftkit learns which of them it is."""
+    if type(entry) not in (dict, list):
+        return entry
+    word = find_word(entry)
+    command = None if word is None else command_of(word)
+    if type(entry) is list:
+        return [*(part for part in entry if type(part) is int), command]
+    if (term := key_of(entry, "term")) is not None:
+        return {"term": entry[term], "command": command}
+    return {**{name: part for name, part in entry.items() if type(part) is int}, "command": command}

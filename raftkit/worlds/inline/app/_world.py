@@ -1,0 +1,49 @@
+"""The world of an app. It differs from any other inline world in who takes a request, and in what is no verdict."""
+
+from typing import Any, ClassVar
+
+from raftkit.contract import Location
+from raftkit.simulator import Task
+from raftkit.worlds.inline._server import Server
+from raftkit.worlds.inline._world import InlineWorld
+from raftkit.worlds.inline.app._server import AppServer
+from raftkit.worlds.messages import DeliverRequest, Role
+
+
+class AppWorld(InlineWorld):
+    """A world whose servers run an app."""
+
+    _machines: ClassVar[dict[Role, type[Server]]] = {Role.RAFT: AppServer}
+
+    def __init__(self, location: Location, seed: str, **options: Any) -> None:
+        super().__init__(location, seed, **options)
+        self._running: AppServer | None = None
+        self._takers[DeliverRequest] = self._deliver
+        self.kernel.observe(self._before_step, self._after_step)
+        self.kernel.on_polling = self._on_polling
+
+    def _deliver(self, message: DeliverRequest) -> None:
+        server = self._servers[message.target]
+        assert isinstance(server, AppServer)
+        server.network.deliver(message)
+
+    def _before_step(self, task: Task) -> None:
+        if isinstance(server := self._server_of(task), AppServer):
+            self._running = server
+            server.before_step()
+
+    def _after_step(self, task: Task) -> None:
+        server, self._running = self._running, None
+        if server is not None:
+            server.after_step(task)
+
+    def _on_polling(self, task: Task) -> None:
+        if self._running is not None:
+            self._running.on_polling(task)
+
+    def _allows(self, event: str, arguments: tuple[Any, ...]) -> bool:
+        return event == "urllib.Request" or super()._allows(event, arguments)
+
+    def _on_refused(self, what: str, call: str) -> None:
+        if self._running is not None:
+            self._running.on_refused(what, call)

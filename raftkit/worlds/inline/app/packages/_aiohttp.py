@@ -1,0 +1,122 @@
+"""aiohttp: its client and its server run as they are, with their own timeouts and limits, on transports in memory."""
+
+import asyncio
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+import aiohttp
+from aiohttp import client, client_reqrep, connector, web, web_protocol, web_runner
+
+from raftkit.worlds.inline.app import _http, _mistakes
+from raftkit.worlds.inline.app._network import AppCall, AppRequest, Listener, Served
+from raftkit.worlds.inline.app.packages.seams import replaces, use_servers_module
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline.app._server import AppServer
+
+
+def _make_task(coroutine: Any, *, loop: Any, eager_start: bool = False) -> Any:
+    """On Python 3.12 and 3.13, aiohttp makes tasks past the loop, which then could not end them at a crash."""
+    return loop.create_task(coroutine)
+
+
+for _module in (client, client_reqrep, connector, web, web_protocol, web_runner):
+    use_servers_module(_module, "asyncio", Task=_make_task)
+_run_app = web.run_app
+
+
+class _Transport(asyncio.Transport):
+    """One end of a connection. ``on_written`` gets all bytes so far after each write, and again at the end."""
+
+    def __init__(self, protocol: Any, on_written: Callable[[bytes], None]) -> None:
+        super().__init__({"peername": _http.CLIENT})
+        self._protocol, self._on_written = protocol, on_written
+        self._loop = asyncio.get_running_loop()
+        self._written, self._is_closed = b"", False
+        protocol.connection_made(self)
+
+    def write(self, data: Any) -> None:
+        self._written += data
+        self._on_written(self._written)
+
+    def close(self) -> None:
+        if not self._is_closed and not self._loop.is_closed():
+            self._is_closed = True
+            self._loop.call_soon(self._protocol.connection_lost, None)
+            self._on_written(self._written)
+
+    def is_closing(self) -> bool:
+        return self._is_closed
+
+    def get_write_buffer_size(self) -> int:
+        return 0
+
+    def pause_reading(self) -> None:
+        pass
+
+    abort, resume_reading = close, pause_reading
+
+
+@replaces(aiohttp.TCPConnector, "_create_connection")
+async def _connect(server: "AppServer", self: Any, request: Any, *_: Any) -> Any:
+    if request.is_ssl() or "upgrade" in request.headers:
+        server.refuse(_mistakes.unsupported("TLS" if request.is_ssl() else "a WebSocket"))
+    protocol, waiting = self._factory(), list[asyncio.Task[None]]()
+
+    async def receive(call: AppCall) -> None:
+        try:
+            protocol.data_received(_http.to_bytes(await call.wait_async(None)))
+        except ConnectionResetError:
+            transport.close()
+        except OSError as error:
+            protocol.set_exception(aiohttp.ClientConnectorError(request.connection_key, error))
+
+    def on_written(data: bytes) -> None:
+        if transport.is_closing():
+            for task in waiting:
+                task.cancel()
+        elif not waiting and (
+            call := _http.send_if_whole(server, f"{request.url.host}:{request.url.port}", data)
+        ):
+            waiting.append(asyncio.get_running_loop().create_task(receive(call)))
+
+    transport = _Transport(protocol, on_written)
+    return protocol
+
+
+@replaces(web.TCPSite, "start")
+async def _listen(server: "AppServer", site: Any) -> None:
+    loop = asyncio.get_running_loop()
+
+    async def serve(request: AppRequest) -> Served:
+        protocol, written = site._runner.server(), loop.create_future()
+
+        def on_written(data: bytes) -> None:
+            if not written.done() and (transport.is_closing() or _http.split_message(data)):
+                written.set_result(data)
+
+        transport = _Transport(protocol, on_written)
+        protocol.data_received(_http.to_bytes(request))
+        return _http.served_bytes(await written)
+
+    site._runner._reg_site(site)
+    server.network.listen(
+        int(site._port), Listener(serve, loop, tuple(getattr(site._runner, "app", {}).values()))
+    )
+
+
+@replaces(web.TCPSite, "stop")
+async def _stop_listening(server: "AppServer", site: Any) -> None:
+    site._runner._unreg_site(site)
+    server.network.listeners.pop(int(site._port), None)
+
+
+@replaces(web, "run_app")
+def _run_without_banner(server: "AppServer", app: Any, **options: Any) -> None:
+    _run_app(app, **options | {"print": None, "access_log": None})
+
+
+@replaces(web_protocol.RequestHandler, "log_exception")
+def _note_exception(server: "AppServer", *_: Any, exc_info: object = None, **__: Any) -> None:
+    if isinstance(exc_info, Exception):
+        server.on_handler_error(exc_info)

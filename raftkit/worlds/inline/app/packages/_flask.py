@@ -1,0 +1,85 @@
+"""Flask: the app runs as it is, and raftkit calls it by WSGI in the place of werkzeug's server."""
+
+import io
+from contextlib import nullcontext
+from typing import TYPE_CHECKING, Any
+from urllib.parse import unquote
+
+import flask.cli
+import flask.sansio.app
+import werkzeug.serving
+from werkzeug.test import run_wsgi_app
+
+from raftkit.worlds.inline.app import _http
+from raftkit.worlds.inline.app._network import AppRequest, Listener, Served
+from raftkit.worlds.inline.app._workers import Workers
+from raftkit.worlds.inline.app.packages.seams import replaces, turn_off
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline.app._server import AppServer
+
+turn_off(flask.cli, "show_server_banner")
+
+
+@replaces(werkzeug.serving, "make_server")
+class _WsgiServer:
+    def __init__(
+        self, server: "AppServer", host: str, port: int, app: Any, threaded: bool = False, **_: Any
+    ) -> None:
+        self._server, self._app, self.port = server, app, port
+        self._workers = nullcontext() if threaded else Workers(server, 1)
+        self._stopped = server.space.import_module("threading").Event()
+
+    def serve_forever(self) -> None:
+        holdings = getattr(self._app, "__dict__", None), getattr(self._app, "config", None)
+        self._server.network.listen(self.port, Listener(self._serve, holdings=holdings))
+        self._stopped.wait()
+
+    def shutdown(self) -> None:
+        self._server.network.listeners.pop(self.port, None)
+        self._stopped.set()
+
+    def _serve(self, request: AppRequest) -> Served:
+        with self._workers:
+            try:
+                parts, status, headers = run_wsgi_app(self._app, self._environ(request), buffered=True)
+            except Exception as error:  # with debug=True, Flask leaves that to the server
+                self._server.on_handler_error(error)
+                return _http.served(500, [], b"Internal Server Error")
+        return _http.served(int(status[:3]), headers, b"".join(parts))
+
+    def _environ(self, request: AppRequest) -> dict[str, Any]:
+        path, _, query = request.path.partition("?")
+        headers = {name.upper().replace("-", "_"): value for name, value in _http.all_headers(request)}
+        return {
+            **{
+                name if name.startswith("CONTENT_") else f"HTTP_{name}": each
+                for name, each in headers.items()
+            },
+            "REQUEST_METHOD": request.verb,
+            "PATH_INFO": unquote(path, "latin-1"),
+            "QUERY_STRING": query,
+            "SERVER_NAME": "localhost",
+            "SERVER_PORT": str(self.port),
+            "SERVER_PROTOCOL": "HTTP/1.1",
+            "REMOTE_ADDR": _http.CLIENT[0],
+            "wsgi.input": io.BytesIO(request.body),
+            "wsgi.errors": self._server.space.stderr,
+            "wsgi.url_scheme": "http",
+        }
+
+
+@replaces(werkzeug, "run_simple")
+@replaces(werkzeug.serving, "run_simple")
+def _run_simple(server: "AppServer", hostname: str, port: int, application: Any, **options: Any) -> None:
+    _WsgiServer(server, hostname, port, application, **options).serve_forever()
+
+
+@replaces(flask.Flask, "log_exception")
+def _note_exception(server: "AppServer", app: Any, exc_info: Any) -> None:
+    server.on_handler_error(exc_info[1])
+
+
+@replaces(flask.sansio.app, "create_logger")
+def _servers_logger(server: "AppServer", app: Any) -> Any:
+    return server.space.import_module("logging").getLogger(app.name)

@@ -1,0 +1,64 @@
+"""httpx: its clients run as they are, and its two transports use the simulated network in the place of httpcore."""
+
+from contextlib import AsyncExitStack, ExitStack
+from typing import TYPE_CHECKING, Any
+
+import httpx
+import httpx._client
+
+from raftkit.worlds.inline.app import _http, _mistakes
+from raftkit.worlds.inline.app._network import AppCall, AppReply
+from raftkit.worlds.inline.app.packages.seams import replaces, use_servers_module
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline.app._server import AppServer
+
+if hasattr(httpx._client, "time"):  # for Response.elapsed, since httpx 0.28
+    use_servers_module(httpx._client, "time")
+
+
+@replaces(httpx.HTTPTransport, "__init__")
+@replaces(httpx.AsyncHTTPTransport, "__init__")
+def _construct(server: "AppServer", transport: Any, *_: Any, **__: Any) -> None:
+    """A real pool loads all certificates, which is slow. An empty stack can be entered and closed, too."""
+    transport._pool = ExitStack() if isinstance(transport, httpx.HTTPTransport) else AsyncExitStack()
+
+
+@replaces(httpx.HTTPTransport, "handle_request")
+def _handle(server: "AppServer", transport: Any, request: httpx.Request) -> httpx.Response:
+    try:
+        return _response(_send(server, request, request.read()).wait(_timeout(request)))
+    except OSError as error:
+        raise _error(error) from None
+
+
+@replaces(httpx.AsyncHTTPTransport, "handle_async_request")
+async def _handle_async(server: "AppServer", transport: Any, request: httpx.Request) -> httpx.Response:
+    try:
+        return _response(await _send(server, request, await request.aread()).wait_async(_timeout(request)))
+    except OSError as error:
+        raise _error(error) from None
+
+
+def _send(server: "AppServer", request: httpx.Request, body: bytes) -> AppCall:
+    url = request.url
+    if url.scheme == "https":
+        server.refuse(_mistakes.unsupported("TLS"))
+    if url.scheme != "http":
+        raise httpx.UnsupportedProtocol("Request URL is missing an 'http://' or 'https://' protocol.")
+    address, path = f"{url.host}:{url.port or 80}", url.raw_path.decode()
+    return _http.send(server, address, request.method, path, request.headers.multi_items(), body)
+
+
+def _timeout(request: httpx.Request) -> Any:
+    return request.extensions.get("timeout", {}).get("read")
+
+
+def _response(reply: AppReply) -> httpx.Response:
+    return httpx.Response(reply.status, headers=_http.all_headers(reply), stream=httpx.ByteStream(reply.body))
+
+
+def _error(error: OSError) -> httpx.TransportError:
+    if isinstance(error, ConnectionResetError):
+        return httpx.RemoteProtocolError("Server disconnected without sending a response.")
+    return (httpx.ReadTimeout if isinstance(error, TimeoutError) else httpx.ConnectError)(str(error))

@@ -1,0 +1,37 @@
+"""requests: it and urllib3 run as they are, with their retries, on a socket in memory."""
+
+from typing import TYPE_CHECKING, Any
+
+import requests.sessions
+import urllib3.connection
+import urllib3.util.retry
+import urllib3.util.timeout
+
+from raftkit.model import SECOND
+from raftkit.worlds.inline.app.packages._http_client import ClientSocket, refuse_tls
+from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline.app._server import AppServer
+
+use_servers_module(urllib3.util.retry, "time")
+use_servers_module(urllib3.util.timeout, "time")
+if hasattr(urllib3.util.retry, "random"):  # since urllib3 2
+    use_servers_module(urllib3.util.retry, "random")
+replaces(urllib3.connection.HTTPSConnection, "connect")(refuse_tls)
+turn_off(requests.sessions, "get_netrc_auth")  # it would read the real home folder at each request
+
+
+@replaces(urllib3.connection.HTTPConnection, "_new_conn")
+def _connect(server: "AppServer", connection: Any) -> ClientSocket:
+    return ClientSocket(server, connection, waits_to_send=False)
+
+
+@replaces(requests.sessions, "get_environ_proxies")
+def _no_proxies(*_: object, **__: object) -> dict[str, str]:
+    return {}
+
+
+@replaces(requests.sessions, "preferred_clock")
+def _clock(server: "AppServer") -> float:
+    return server.space.clock_ns() / SECOND
