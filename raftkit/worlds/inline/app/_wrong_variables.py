@@ -26,7 +26,6 @@ class WrongVariables:
         self._sources: dict[str, str] = {}
         self._unchanged: dict[str, int] = {}
         self._contradictions = Counter[str]()
-        self._first_commit: int | None = None
         self._has_stood = False
         self._last_step = 0
 
@@ -49,12 +48,11 @@ class WrongVariables:
         if not self._unchanged or kind is not MessageKind.APPEND_ENTRIES or step == self._last_step:
             return
         self._last_step, term, commit = step, number(view, "term"), number(view, "commit")
-        if self._first_commit is None:
-            self._first_commit = commit
         is_shown = {
             "term": term not in (None, self._unchanged.get("term")),
             "is_leader": self._has_stood and not self._unchanged.get("is_leader"),
-            "commit_index": commit not in (None, self._first_commit),
+            # A request may count from 1 where the variable counts from 0.
+            "commit_index": commit is not None and commit > self._unchanged.get("commit_index", 0) + 1,
         }
         for name in self._unchanged:
             self._contradictions[name] += is_shown[name]
