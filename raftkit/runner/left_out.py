@@ -69,6 +69,8 @@ def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]
     if not reasons:
         return kept, ""
     counted = [f"{reason} ({count} test{'s' * (count > 1)})" for reason, count in reasons.most_common()]
+    if edition.is_app:  # it may well have snapshots of its own
+        return kept, f"not applicable: raftkit runs this app with {', '.join(counted)}"
     return kept, f"left out: {_owner(edition)} has {', '.join(counted)}"
 
 

@@ -10,7 +10,9 @@ import sys
 from functools import cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec
 from pathlib import Path
+from types import FrameType
 
+from raftkit.simulator.instrument import TICK
 from raftkit.simulator.stdlib._fakes import FAKE_MODULES, UNUSABLE_MODULES
 from raftkit.support.paths import is_stdlib_file
 
@@ -28,6 +30,14 @@ NETWORK_PACKAGES = frozenset({
 })  # fmt: skip
 """Packages of gRPC and HTTP, and what they import. From schedule 5 on, all servers share them: a copy of Flask for each
 makes a test four times as slow, and one of FastAPI does not load. Where an app uses one, raftkit connects it."""
+
+
+def is_in_network_package(frame: FrameType) -> bool:
+    """Whether a frame is of such a shared package. Dozens of them lie around each handler, and none is the user's."""
+    return (
+        TICK not in frame.f_builtins
+        and str(frame.f_globals.get("__name__")).partition(".")[0] in NETWORK_PACKAGES
+    )
 
 
 @cache

@@ -8,6 +8,7 @@ from types import FrameType
 from typing import Any
 
 from raftkit.model.slow_places import PlaceKind
+from raftkit.simulator._installed_packages import is_in_network_package
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
 
 Lines = tuple[tuple[str, int], ...]
@@ -57,7 +58,8 @@ def lines_of_coroutine(coroutine: Any) -> Lines:
     """Return where a coroutine is suspended; nothing if it has not begun."""
     lines = []
     while getattr(coroutine, "cr_suspended", False):
-        if _source_of(file := coroutine.cr_code.co_filename) is _Source.USER:
+        file = coroutine.cr_code.co_filename
+        if _source_of(file) is _Source.USER and not is_in_network_package(coroutine.cr_frame):
             lines.append((file, coroutine.cr_frame.f_lineno))
         coroutine = coroutine.cr_await
     return tuple(reversed(lines[-DEPTH:]))
@@ -82,7 +84,12 @@ def _lines(frame: FrameType | None) -> Lines:
             source = _source_of(code.co_filename)
             if source is _Source.USER:
                 if code.co_name in _UNSAFE:
-                    return ()
+                    is_apps_main = (
+                        code.co_name == "<module>" and frame.f_globals.get("__name__") == "__main__"
+                    )
+                    return tuple(lines) if is_apps_main else ()
+                if is_in_network_package(frame):
+                    break
                 if len(lines) < DEPTH:
                     lines.append((code.co_filename, frame.f_lineno))
             elif source is not _Source.CONTEXTLIB:  # it stands between a helper for `with` and its caller

@@ -13,7 +13,7 @@ from types import FrameType, MemberDescriptorType, ModuleType, TracebackType
 from typing import Any
 
 from raftkit.model.evidence import RaisedException
-from raftkit.simulator import Kernel, Task
+from raftkit.simulator import Kernel, Task, is_in_network_package
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
 from raftkit.support.text import pluralize
 from raftkit.worlds.inline._current_folder import current_folder
@@ -211,7 +211,7 @@ def _format(frames: Iterable[tuple[Any, int | None]]) -> str:
     listed = [
         (frame.f_code.co_filename, line or frame.f_lineno, frame.f_code.co_name)
         for frame, line in frames
-        if not is_harness_frame(frame.f_code.co_filename)
+        if not is_harness_frame(frame.f_code.co_filename) and not is_in_network_package(frame)
     ]
     own = [entry for entry in listed if not is_stdlib_file(entry[0])] or listed
     counted = [(entry, sum(1 for _ in repeated)) for entry, repeated in groupby(own)]
