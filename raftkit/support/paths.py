@@ -89,6 +89,16 @@ def is_library_file(filename: str) -> bool:
     return filename.startswith((*_OURS, _PYTHONS)) or bool(_INSTALLED.search(filename))
 
 
+def real_mode(path: str) -> int:
+    """Return the mode of a real file, or 0. In a server, ``os.stat`` would ask its simulated disk."""
+    import posix  # on Windows, raftkit must get as far as saying that it needs WSL
+
+    try:
+        return posix.stat(path).st_mode
+    except (OSError, ValueError):
+        return 0
+
+
 def relative_path(path: str) -> str:
     """Return a path relative to the current folder if it lies below it, else as it is."""
     if not os.path.isabs(path):

@@ -5,7 +5,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from enum import Enum
-from functools import partial
+from functools import lru_cache, partial
 from operator import attrgetter, itemgetter
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
@@ -182,7 +182,12 @@ def _is_written_by_user(module: ModuleType) -> bool:
 def _role_in(value: Any) -> str:
     """Read ``"Leader"``, ``"L"``, ``Role.LEADER``, or an object of a class ``LeaderState``; empty for anything else."""
     kind = type(value)
-    text = (value._name_ if issubclass(kind, Enum) else value if kind is str else kind.__name__).lower()
+    return _role_named(value if kind is str else value._name_ if issubclass(kind, Enum) else kind.__name__)
+
+
+@lru_cache(maxsize=64)
+def _role_named(name: str) -> str:
+    text = name.lower()
     for role in _ROLES:
         if text == role[0] or (role in text and " " not in text):
             return role

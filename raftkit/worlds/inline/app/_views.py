@@ -8,12 +8,16 @@ import re
 from functools import lru_cache
 from typing import Any
 
+import msgspec
+
 from raftkit.trace.messages import key_of, normalize_name
 from raftkit.worlds.inline.app._words import command_of, find_word
 
 DEEPEST = 3
 """A message may lie in an envelope, as in ``{"type": "append", "payload": {...}}``."""
 LONGEST_TITLE = 60
+MOST_KEPT_ENTRIES = 2048
+_encode = msgspec.msgpack.Encoder().encode
 _SENDERS = frozenset({"candidate", "candidateid", "leader", "leaderid"})
 _ENTRIES = re.compile("entr|log|suffix", re.IGNORECASE)
 
@@ -35,7 +39,7 @@ def request_view(fields: Any, sender: int, depth: int = 0) -> Any:
         if _names_the_sender(name):
             value = sender
         elif type(value) is list and value and (_ENTRIES.search(str(name)) or find_word(value)):
-            value = [_entry_view(entry) for entry in value]
+            value = _entry_views(value)
         elif type(value) is dict:
             value = request_view(value, sender, depth + 1)
         view[name] = value
@@ -45,6 +49,19 @@ def request_view(fields: Any, sender: int, depth: int = 0) -> Any:
 @lru_cache(maxsize=1024)
 def _names_the_sender(name: object) -> bool:
     return normalize_name(name) in _SENDERS
+
+
+def _entry_views(entries: list[Any]) -> list[Any]:
+    """A leader sends the same entries again and again to a follower that does not answer, so their views are kept."""
+    try:
+        return [*map(_packed_entry_view, map(_encode, entries))]
+    except (OverflowError, UnicodeError):
+        return [*map(_entry_view, entries)]
+
+
+@lru_cache(maxsize=MOST_KEPT_ENTRIES)
+def _packed_entry_view(packed: bytes) -> Any:
+    return _entry_view(msgspec.msgpack.decode(packed))
 
 
 def _entry_view(entry: Any) -> Any:

@@ -26,7 +26,7 @@ class WrongVariables:
         self._sources: dict[str, str] = {}
         self._unchanged: dict[str, int] = {}
         self._contradictions = Counter[str]()
-        self._has_stood = False
+        self._stood_in_term: int | None = None
         self._last_step = 0
 
     def begin(self, getters: Getters, first: StateReading) -> None:
@@ -40,21 +40,27 @@ class WrongVariables:
         self._unchanged = {
             name: first for name, first in self._unchanged.items() if getattr(now, name) == first
         }
+        if now.is_leader and "term" in self._unchanged and self._stood_in_term not in (None, now.term):
+            self._report("term")  # at once: a leader of the wrong term would fail the test
 
     def on_sent(self, title: str, view: Any) -> None:
         """Take in a request of this server."""
         kind, step = kind_of(title), self._server.world.kernel.steps
-        self._has_stood |= kind is MessageKind.REQUEST_VOTE
+        if kind is MessageKind.REQUEST_VOTE:
+            self._stood_in_term = number(view, "term")
         if not self._unchanged or kind is not MessageKind.APPEND_ENTRIES or step == self._last_step:
             return
         self._last_step, term, commit = step, number(view, "term"), number(view, "commit")
         is_shown = {
             "term": term not in (None, self._unchanged.get("term")),
-            "is_leader": self._has_stood and not self._unchanged.get("is_leader"),
+            "is_leader": self._stood_in_term is not None and not self._unchanged.get("is_leader"),
             # A request may count from 1 where the variable counts from 0.
             "commit_index": commit is not None and commit > self._unchanged.get("commit_index", 0) + 1,
         }
         for name in self._unchanged:
             self._contradictions[name] += is_shown[name]
             if self._contradictions[name] == CONTRADICTIONS:
-                self._server.report(_mistakes.wrong_variable(name, self._sources[name]))
+                self._report(name)
+
+    def _report(self, name: str) -> None:
+        self._server.report(_mistakes.wrong_variable(name, self._sources[name]))

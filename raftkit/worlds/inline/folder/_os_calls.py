@@ -327,11 +327,12 @@ class _OsCalls:
     def scandir(self, path: Any = None) -> "_Listing":
         if not is_folder(folder := self._node("." if path is None else path, None)):
             fail(errno.ENOTDIR, path)
-        if self._files.project is not None:
-            self._files.project.note_store()
+        nodes = self._files.names_in(folder)
+        if self._files.project is not None and not isinstance(path, int):
+            nodes = self._files.project.listing(path or ".") | nodes
         above = "." if path is None else "" if isinstance(path, int) else os.fspath(path)
         # As in ext4, the order is that of a hash: no code can rely on sorted names.
-        names = sorted(self._files.names_in(folder).items(), key=lambda each: zlib.crc32(each[0].encode()))
+        names = sorted(nodes.items(), key=lambda each: zlib.crc32(each[0].encode()))
         return _Listing([_Listed(above, name, self._status(node)) for name, node in names])
 
     def listxattr(self, path: Any = None, **_: Any) -> list[str]:

@@ -15,7 +15,7 @@ from typing import Any
 
 from raftkit.model.files import MOST_BYTES, ROOT, is_folder
 from raftkit.simulator import is_importing
-from raftkit.support.paths import is_library_file
+from raftkit.support.paths import is_library_file, real_mode
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, PathEnd
 
 OUTSIDE = "outside"
@@ -58,8 +58,25 @@ class ProjectFiles:
         return self._has_opened_store or any(not is_folder(self._own_node(name)) for name in files)
 
     def note_store(self) -> None:
-        """Note that the app reads what it may have saved without asking first, by a listing or by the mode "a+"."""
+        """Note that the app reads what it may have saved without asking first, as by the mode "a+"."""
         self._has_opened_store = True
+
+    def listing(self, folder: Any) -> dict[str, int]:
+        """Return the nodes of what the project and the adapter have in a folder. Saved state may be sought so, too."""
+        self.note_store()
+        real = self.real_path(folder)
+        own, names = self._own_name(real), set[str]()
+        if not own.startswith(
+            OUTSIDE
+        ):  # /tmp differs from one run to the next, and so do the two names below
+            with suppress(OSError):
+                names = set(posix.listdir(real)) - {".raftkit", "__pycache__"}
+        names |= {os.path.basename(each) for each in self._given if (os.path.dirname(each) or ".") == own}
+        relative = os.path.relpath(real, self._project)
+        nodes = {
+            name: self.find(os.path.join(relative, name), is_writing=False).node for name in sorted(names)
+        }
+        return {name: node for name, node in nodes.items() if node}
 
     def find_database(self, path: str) -> PathEnd:
         """Follow a path for sqlite. A database in the project is an earlier run's, so each server begins without it."""
@@ -103,7 +120,7 @@ class ProjectFiles:
             return True
         if is_writing:
             return "__pycache__" in real
-        is_visible_folder = stat.S_ISDIR(_mode(real)) and not self._is_hidden(self._own_name(real))
+        is_visible_folder = stat.S_ISDIR(real_mode(real)) and not self._is_hidden(self._own_name(real))
         return real.endswith(".py") or is_library_file(real) or is_visible_folder or is_importing()
 
     def _own_name(self, real: str) -> str:
@@ -122,7 +139,7 @@ class ProjectFiles:
     def _content(self, name: str, real: str) -> bytes | None:
         if name in self._given:
             return self._given[name]
-        if self._is_hidden(name) or not stat.S_ISREG(_mode(real)):
+        if self._is_hidden(name) or not stat.S_ISREG(real_mode(real)):
             return None
         with FileIO(real) as file:
             return file.read(min(posix.stat(real).st_size, MOST_BYTES))
@@ -130,7 +147,7 @@ class ProjectFiles:
     def _is_folder(self, name: str, real: str) -> bool:
         """A hidden folder is empty, but still there: the app may not make it itself."""
         has_given_file = any(each.startswith(f"{name}/") for each in self._given)
-        return has_given_file or real == "/tmp" or stat.S_ISDIR(_mode(real))
+        return has_given_file or real == "/tmp" or stat.S_ISDIR(real_mode(real))
 
     def _lend(self, name: str, content: bytes) -> PathEnd:
         """Return a node without a name, of which the harness knows nothing, and which no crash touches."""
@@ -163,9 +180,3 @@ class ProjectFiles:
         files.name(node := files.new_node(is_dir=is_dir), None, end[:2])
         files.sync(end.folder)
         return node
-
-
-def _mode(real: str) -> int:
-    with suppress(OSError):
-        return posix.stat(real).st_mode
-    return 0

@@ -9,6 +9,7 @@ import grpc
 from raftkit.worlds.inline.app._network import AppReply, Served
 
 CODES = {code.value[0]: code for code in grpc.StatusCode}
+_SCALARS = frozenset({int, bool, float, str, bytes})
 
 
 class Metadatum(NamedTuple):
@@ -31,13 +32,13 @@ def converted(convert: Callable[[Any], Any] | None, message: Any) -> Any:
 def fields_of(message: Any) -> Any:
     """Return a message as a dict. Unlike in ``MessageToDict``, 0 and False stay, and an int64 is a number."""
     if (descriptor := getattr(message, "DESCRIPTOR", None)) is None:
-        return message if isinstance(message, dict | bytes | str | int | float) else None
+        return message if type(message) in (dict, *_SCALARS) else None
     fields: dict[str, Any] = {}
     for name, is_optional in _layout(descriptor):
         if is_optional and not message.HasField(name):
             continue
         value = getattr(message, name)
-        if isinstance(value, int | str | bytes | float):
+        if type(value) in _SCALARS:
             fields[name] = value
         elif hasattr(value, "DESCRIPTOR"):
             fields[name] = fields_of(value)

@@ -1,0 +1,66 @@
+"""A mistake in the set-up of an app is never a verdict, and its message says what to write."""
+
+import pytest
+from app_runs import AGREE, changed_example, run_steps
+
+from raftkit.errors import ContractError
+from raftkit.model import Verdict
+
+START = "    server.start()\n"
+
+
+def at_start(code):
+    return {START: f"{START}    {code}\n"}
+
+
+MISTAKES = {
+    "no such file": ({}, "def argv(self): return ['nod.py']", "names no program", '"-m"'),
+    "too few arguments": ({}, "def argv(self): return ['node.py']", "IndexError", "argv()"),
+    "argparse": (at_start("__import__('argparse').ArgumentParser().parse_args()"), "", "unrecognized arguments: 0", "argv()"),
+    "missing package": (at_start("import jwt_of_nobody"), "", "jwt_of_nobody", "install"),
+    "not generated": (at_start("import kv_pb2"), "", "kv_pb2", "grpc_tools.protoc"),
+    "never listens": ({START: "    time.sleep(99)\n"}, "", "time.sleep(99)", "argv()"),
+    "ends": ({"    main()": "    print('usage')"}, "", "usage", "argv()"),
+    "other port": ({"port(addresses[me])": "port('[::]:80')"}, "", "port 80", "def address"),
+    "unknown address": ({"channel(address)": "channel('localhost:9')"}, "", "localhost:9", "cluster_size"),
+    "same addresses": ({}, "def address(self, i): return 'a:1'", "of its own", ""),
+    "unknown name": ({"current_term": "epoch"}, "", "Node.epoch", "def term(self)"),
+    "unused variable": ({"current_term": "epoch", "self.me = me": "self.me, self.term = me, 0"}, "", "Node.term", "def term(self)"),
+    "getter of the wrong type": ({}, "def is_leader(self): return self.find('Node').role", "not bool", "def is_leader"),
+    "getter finds nothing": ({}, "def log(self): return self.find('Nod').log", "'Nod'", "def log"),
+    "unknown method": ({}, "def submit(self, word): self.grpc('Put')", "Raft/ServeClient", "name the method"),
+    "unknown field": ({}, "def submit(self, word): self.grpc('ServeClient', key=word)", "key", "request"),
+    "no HTTP": ({}, "def submit(self, word): self.http('PUT', '/')", "no HTTP server", "submit()"),
+    "word is lost": ({}, "def submit(self, word): self.grpc('ServeClient', request='x')", "accepted: true", "submit()"),
+    "submit raises": ({}, "def submit(self, word): wrod", "NameError", "docs apps"),
+    "submit has no word": ({}, "def submit(self): pass", "def submit(self, word)", "docs apps"),
+    "computed size": ({}, "cluster_size = len('abc')", "plain number", "docs apps"),
+    "stream": (at_start("grpc.insecure_channel('a:1').unary_stream('/Raft/Watch')(b'')"), "", "stream /Raft/Watch", "Adapter"),
+    "TLS": (at_start("grpc.secure_channel('a:1', None)"), "", "TLS", "Adapter"),
+    "raw socket": (at_start("import socket; socket.socket()"), "", "raw sockets", "Adapter"),
+    "xmlrpc": (at_start("import xmlrpc.server as x; x.SimpleXMLRPCServer(('127.0.0.1', 0))"), "", "xmlrpc", "Adapter"),
+    "subprocess": (at_start("os.system('true')"), "", "os.system", "one process"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("name", MISTAKES)
+def test_a_mistake_is_refused_with_advice(child, tmp_path, name):
+    changes, adapter, named, advised = MISTAKES[name]
+    with pytest.raises(ContractError) as refused:
+        run_steps(child, changed_example(tmp_path, "with_grpc", changes, adapter), AGREE, "sleep: 1s")
+    assert named in str(refused.value)
+    assert advised in refused.value.advice
+
+
+def test_the_state_of_a_real_run_is_refused_until_it_is_hidden(child, tmp_path):
+    (tmp_path / "node0.json").write_text('[7, null, [{"term": 0, "command": ""}]]')
+    with pytest.raises(ContractError, match="term 7") as refused:
+        run_steps(child, changed_example(tmp_path, "with_grpc", {}), AGREE)
+    changed_example(tmp_path, "with_grpc", {}, refused.value.advice.splitlines()[-1])
+    assert run_steps(child, tmp_path, AGREE).verdict is Verdict.PASSED
+
+
+def test_an_error_at_a_restart_is_a_verdict(child, tmp_path):
+    changed_example(tmp_path, "with_grpc", {"json.load(file)": "json.load(file)[1:]"})
+    result = run_steps(child, tmp_path, AGREE, "restart: 1")
+    assert (result.verdict, result.failure.kind) == (Verdict.CRASHED, "ValueError")

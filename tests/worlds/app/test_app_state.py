@@ -1,0 +1,63 @@
+"""raftkit reads the state of sound apps of many styles, and what they lack makes a test not applicable."""
+
+import pytest
+from app_runs import AGREE, changed_example, run_steps
+
+from raftkit.model import NO_SAVING, NO_SNAPSHOTS, OTHER_SIZE, Verdict
+
+NEW_LEADER = [
+    AGREE,
+    "check_one_leader: {save: old}",
+    "disconnect: old",
+    AGREE.replace("all", "2"),
+    "connect: old",
+]
+STEP_DOWN = '            self.current_term, self.voted_for, self.role = term, None, "follower"\n'
+COMMIT = "            self.commit_index = index\n"
+STYLES = {
+    "numbers as roles": ({'"follower"': "FOLLOWER", '"candidate"': "2", '"leader"': "LEADER", "CALL_SECONDS =": "LEADER, FOLLOWER = 0, 1\nCALL_SECONDS ="}, ""),
+    "a role with another name": ({"self.role": "self.job"}, ""),
+    "a getter": ({"current_term": "epoch"}, "def term(self): return self.find('Node').epoch"),
+    "a second list called log": ({"CALL_SECONDS =": "log = []\nCALL_SECONDS ="}, ""),
+    "host names": ({"port(addresses[me])": "port('[::]:80')"}, "def address(self, i): return f'node{i}:80'"),
+    "a module": ({}, "def argv(self): return ['python', '-m', 'node', self.me, *map(self.address, self.servers)]"),
+    "threads that end with their calls": ({"except grpc.RpcError:": "except KeyError:"}, ""),
+    "a busy main thread": ({"    node.run()": "    threading.Thread(target=node.run).start()\n    while True: pass"}, ""),
+    "a prompt and a signal handler": ({"    node.run()": "    import signal; signal.signal(2, print)\n    threading.Thread(target=node.run).start()\n    input()"}, ""),
+    "a dashboard": ({"    node.run()": "    grpc.insecure_channel('board:1').unary_unary('/a/b').future(b'')\n    node.run()"}, "unreachable = ['board:1']"),
+    "a client that waits for the commit": ({"            return pb.ClientReply(accepted=True)": "            index = len(self.log) - 1\n        while self.commit_index < index: time.sleep(0.05)\n        return pb.ClientReply()"}, ""),
+    "a sleep between term and role": ({STEP_DOWN: f"            self.current_term = term\n            time.sleep(0.1 * (self.role == 'leader'))\n{STEP_DOWN}"}, ""),
+    "a commit index that is too high during a save": ({"            self.advance_commit()\n            self.deadline": "            self.commit_index += 9\n            for _ in range(20): self.save()\n            self.commit_index -= 9\n            self.deadline"}, ""),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("style", STYLES)
+def test_a_sound_app_passes(child, tmp_path, style):
+    changed_example(tmp_path, "with_grpc", *STYLES[style])
+    ask_often = ["start: {server: old, command: 5}", "sleep: 20ms"] * 15
+    result = run_steps(child, tmp_path, *NEW_LEADER, *ask_often, "restart: old", "connect: old", AGREE)
+    assert result.verdict is Verdict.PASSED, result.failure
+    assert result.commits >= 3
+    assert not result.not_judged
+    assert len(result.warnings) == (style == "a busy main thread")
+
+
+def test_the_result_names_what_was_read(child, tmp_path):
+    result = run_steps(child, changed_example(tmp_path, "with_grpc", *STYLES["a getter"]), AGREE)
+    assert result.app_variables == (
+        "term = the adapter's term(), role = Node.role, log = Node.log, commit index = Node.commit_index"
+    )
+
+
+@pytest.mark.parametrize(
+    ("changes", "adapter", "kind"),
+    [
+        ({"os.path.exists(self.file)": "False"}, "", NO_SAVING),
+        ({}, "cluster_size = 5", OTHER_SIZE),
+        ({COMMIT: f"{COMMIT}            del self.log[:index]\n"}, "", NO_SNAPSHOTS),
+        ({COMMIT: f"{COMMIT}            self.snapshot_index = 1\n", "self.me = me": "self.me, self.snapshot_index = me, 0"}, "", NO_SNAPSHOTS),
+    ],
+)  # fmt: skip
+def test_what_an_app_lacks_is_not_applicable(child, tmp_path, changes, adapter, kind):
+    result = run_steps(child, changed_example(tmp_path, "with_grpc", changes, adapter), AGREE, "restart: 0")
+    assert (result.verdict, result.failure.kind) == (Verdict.NOT_APPLICABLE, kind)
