@@ -16,7 +16,7 @@ from raftkit.simulator._audit_hook import (
 from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._installed_packages import NETWORK_PACKAGES, is_in_network_package
-from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
+from raftkit.simulator._kernel import NEVER, SLEEP, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses
 from raftkit.simulator._preemption import INTERRUPTED
@@ -33,6 +33,7 @@ __all__ = [
     "INTERRUPTED",
     "NETWORK_PACKAGES",
     "NEVER",
+    "SLEEP",
     "TIMED_OUT",
     "TRUE_RATE",
     "BaseLock",

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftkit.contract import ApplyMsg
-from raftkit.simulator import HELD_UP, INTERRUPTED, BaseLock, Task
+from raftkit.simulator import HELD_UP, INTERRUPTED, SLEEP, BaseLock, Task
 from raftkit.trace.messages import number
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._waits import Wait
@@ -23,6 +23,8 @@ from raftkit.worlds.messages import AppCompacted
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
 
+MOST_LOOP_STEPS = 50
+"""An event loop takes a few rounds to finish a request. One that polls by ``sleep(0)`` never runs out of callbacks."""
 _NEXT_READING = Wait("the app's threads to finish a change of its state")
 
 
@@ -51,7 +53,7 @@ class AppState:
         self._getters: Getters | None = None
         self._reading = StateReading(0, False, [], 0, 0, None, 0)
         self._commit_offset = 0
-        self._changers: dict[Task, None] = {}
+        self._changers: dict[Task, int] = {}  # each with its steps since the change
         self._readers: list[Task] = []
         self._sent_in_term = -1
         self._passed = 0  # entries that are committed, with no-ops
@@ -90,12 +92,16 @@ class AppState:
             return
         before, now = self._reading, self._getters.try_read()
         if now is None or now.differs_from(before):
-            self._changers[task] = None
+            self._changers.setdefault(task, 0)
             if now is not None:
                 self._take(before, now)
         if not self._changers:
             return
-        self._changers = {each: None for each in self._changers if self._may_be_halfway(each)}
+        self._changers = {
+            each: steps + (each is task)
+            for each, steps in self._changers.items()
+            if self._may_be_halfway(each, steps)
+        }
         if self._changers or self._getters is None:
             return
         if now is None:
@@ -105,11 +111,12 @@ class AppState:
         while self._readers:
             self._kernel.wake(self._readers.pop(), (now.term, self._leads()))
 
-    def _may_be_halfway(self, task: Task) -> bool:
+    def _may_be_halfway(self, task: Task, steps: int) -> bool:
         if task.on_park is None or is_in_motion(task):
             return is_in_motion(task)
         # An event loop may wait for a thread in the middle of a change, as in `await asyncio.to_thread(save)`.
-        return any(map(is_in_motion, self._kernel.tasks(task.group)))
+        has_callbacks = task.waits_for is SLEEP and steps < MOST_LOOP_STEPS
+        return has_callbacks or any(map(is_in_motion, self._kernel.tasks(task.group)))
 
     def _leads(self) -> bool:
         """A thread may even sleep halfway. But no server has won a term in which it has asked nobody for anything."""

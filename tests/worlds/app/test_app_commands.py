@@ -1,0 +1,105 @@
+"""The examples pass, planted bugs fail at their lines, and raftkit's other commands work on an app."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+from app_runs import EXAMPLES, changed_example
+from raftkit_command import run_raftkit
+
+from raftkit.report.app_notes import COVERED
+from raftkit.support.paths import impls_dir
+
+pytestmark = pytest.mark.slow
+NO_MAJORITY = {"[-self.majority]": "[-1]"}
+
+
+def report_of(folder, *arguments):
+    done = run_raftkit("test", *arguments, "-j1", "--seed=1", "--json", folder / "report.json", cwd=folder)
+    return done, json.loads((folder / "report.json").read_text())["tests"]
+
+
+@pytest.mark.parametrize("example", ["with_grpc", "with_fastapi"])
+def test_an_example_passes_and_says_what_that_covers(tmp_path, example):
+    names = "TestReElection2A", "TestRPCBytes2B", "TestRejoin2B", "TestPersist12C", "TestLateMessagesStorm"
+    done, tests = report_of(tmp_path, *names, "2D", "--fail-on-remarks", "--impl", EXAMPLES / example)
+    assert [(test["verdict"], test.get("not_judged")) for test in tests] == [("passed", None)] * len(names)
+    assert all(line in done.stdout for line in (*COVERED, "commit index = Node.commit_index"))
+    assert "not applicable: snapshots" in done.stdout.splitlines()[-1]
+    _, [isolated] = report_of(tmp_path, "TestPersist12C", "--isolate", "--impl", EXAMPLES / example)
+    assert isolated["trace_digest"] == tests[3]["trace_digest"]
+
+
+@pytest.mark.parametrize(
+    ("example", "changes", "test", "line"),
+    [
+        ("with_grpc", NO_MAJORITY, "TestBasicAgree2B", "index = sorted("),
+        ("with_fastapi", {" or self.term_at(previous) != request.prev_log_term": ""}, "TestRejoin2B", "accepted entries after a mismatch"),
+        ("with_fastapi", {"async def request_vote": "def request_vote", "= (request.last_log_term, request.last_log_index) >= (self.term_at(last), last)": "= request.last_log_index >= last"}, "TestRejoin2B", "is_up_to_date ="),
+    ],
+)  # fmt: skip
+def test_a_planted_bug_is_named(tmp_path, example, changes, test, line):
+    done, _ = report_of(changed_example(tmp_path, example, changes), test)
+    named = [each for each in done.stdout.splitlines() if each.lstrip().startswith((">", "1 defect"))]
+    assert done.returncode == 1
+    assert any(line in each for each in named), done.stdout
+    assert COVERED[0] not in done.stdout
+
+
+@pytest.mark.parametrize(
+    ("example", "method"), [("with_grpc", "RequestVote"), ("with_fastapi", "request_vote")]
+)
+def test_a_failure_is_replayed_drawn_and_debugged(tmp_path, example, method):
+    report_of(changed_example(tmp_path, example, NO_MAJORITY), "TestBasicAgree2B")
+    assert run_raftkit("timeline", "-o", "page.html", cwd=tmp_path).returncode == 0
+    assert "advance_commit()" in run_raftkit("debug", cwd=tmp_path, input="q\n").stdout
+    stopped = run_raftkit("debug", "--on", method, cwd=tmp_path, input="p request.term + 41\nq\n").stdout
+    assert f"){method}()" in stopped
+    assert ") 42" in stopped
+    changed_example(tmp_path, example, {})
+    replayed = run_raftkit("replay", cwd=tmp_path).stdout
+    assert "PASSES NOW" in replayed
+    assert "node.py" in replayed
+
+
+@pytest.mark.parametrize("command", [("stress", "TestBasicAgree2B", "--race"), ("chaos",)])
+def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
+    done = run_raftkit(
+        *command, "-n2", "-j1", cwd=changed_example(tmp_path, "with_grpc", {}, "cluster_size = 3")
+    )
+    assert done.returncode == 0, done.stdout
+    assert COVERED[0] in done.stdout
+    changed_example(tmp_path, "with_grpc", {"current_term": "epoch"})
+    assert run_raftkit(*command, "-n2", "-j1", cwd=tmp_path).returncode == 4
+
+
+def test_a_class_of_apps_is_graded(tmp_path):
+    for name, changes in {"sound": {}, "wrong": NO_MAJORITY, "unplugged": {"current_term": "epoch"}}.items():
+        changed_example(tmp_path / "class" / name, "with_grpc", changes)
+    (tmp_path / "rubric.yaml").write_text("name: Apps\nseeds: 1\nparts: {TestFollowerFailure2B: 10}\n")
+    done = run_raftkit("grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "-j1", cwd=tmp_path)
+    assert 0, done.stdout + done.stderr + (tmp_path / "grades/grades.csv").read_text()
+
+
+def test_a_package_that_is_too_old_is_refused(tmp_path):
+    (info := tmp_path / "site/grpcio-1.30.0.dist-info").mkdir(parents=True)
+    (info / "METADATA").write_text("Name: grpcio\nVersion: 1.30.0\n")
+    command = [sys.executable, "-m", "raftkit", "test", "2A", "-j1", "--impl", EXAMPLES / "with_grpc"]
+    env = os.environ | {"PYTHONPATH": str(info.parent)}
+    done = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
+    assert done.returncode == 4
+    assert "install 'grpcio>=1.62'" in done.stdout + done.stderr
+
+
+def test_a_plain_raft_may_import_the_packages(tmp_path):
+    shutil.copytree(impls_dir() / "reference", tmp_path, dirs_exist_ok=True)
+    with (tmp_path / "raft.py").open("a") as file:
+        file.write(
+            "import pydantic, fastapi, httpx, sys\nassert 'raftkit.worlds.inline.app' not in sys.modules\n"
+        )
+    done, [test] = report_of(tmp_path, "TestBasicAgree2B")
+    assert test["verdict"] == "passed"
+    assert COVERED[0] not in done.stdout
