@@ -32,13 +32,18 @@ class AppFacts:
         }
         trace.subscribe(self._on_offer, Started)
 
+    @property
+    def saves(self) -> bool:
+        """Whether it may keep its state on a disk."""
+        return self.first is None or self.first.seeks_saved_state
+
     def refuse_without_saving(self) -> None:
         """End a test that needs a disk, if the app has none.
 
         Raises:
             RunFailed: The test is not applicable.
         """
-        if self.first is not None and not self.first.seeks_saved_state:
+        if not self.saves:
             raise RunFailed.of(
                 NO_SAVING,
                 "this test needs a disk, but the app looks for no saved file when it starts",

@@ -202,4 +202,6 @@ def _finders_for(context: FailureContext) -> list[Finder]:
     for trait, of_trait in BY_TRAIT.items():
         if has_trait(kind, trait):
             finders += of_trait
+    if context.history.is_app:  # raftkit itself applies its entries, and answers start()
+        return [finder for finder in finders if finder.__module__ != applying.__name__]
     return finders

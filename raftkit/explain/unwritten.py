@@ -373,7 +373,8 @@ ELECTIONS = REQUIREMENTS[0]
 
 def unmet_requirements(history: RunHistory, failure: Failure) -> Iterator[tuple[Requirement, Cause]]:
     """Yield the requirements that no server has met, and whose absence can explain a failure."""
-    for requirement in REQUIREMENTS:
+    # An app has no skeleton, and none of the contract's functions.
+    for requirement in () if history.is_app else REQUIREMENTS:
         if miss := requirement.missed(history, failure):
             due_since, text = miss
             yield (

@@ -24,7 +24,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     with versions (``versions``). ``max_raft_state`` is the size of the Raft state at which the service should take a
     snapshot. ``voters`` is the initial configuration in a test of membership changes. ``drawn`` lists the settings that
     the seed has chosen for a test with ``draw``. ``groups`` has the name and size of each Raft group in a sharded lab,
-    in the order in which their servers are numbered.
+    in the order in which their servers are numbered. ``is_app`` says that an ``AppAdapter`` runs the servers: raftkit
+    then reads their state and applies their committed entries itself.
     """
 
     __test__ = False
@@ -43,6 +44,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     voters: tuple[int, ...] | None = None
     drawn: str = ""
     groups: tuple[tuple[str, int], ...] = ()
+    is_app: bool = False
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):

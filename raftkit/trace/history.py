@@ -54,6 +54,7 @@ class TraceHistory:
         self.events = events
         self.end_ns = events[-1].at_ns if events else 0
         self.size = next((event.servers for event in events if type(event) is TestBegan), 0)
+        self.is_app = any(type(event) is TestBegan and event.is_app for event in events[:1])
         self.changes_members = any(type(event) is TestBegan and event.voters for event in events[:1])
         self.calls: list[Call] = []
         self.replies: list[Handling] = []
@@ -137,4 +138,6 @@ class TraceHistory:
                     commands[index].append(entry[key])
         # The first commands that services get must stand at the same indexes in the messages.
         known = [event for event in self.all(Applied)[:3] if event.index in commands]
+        if self.is_app and not commands:
+            return True  # entries that cannot be read may be no-ops
         return bool(known) and not any(event.command in commands[event.index] for event in known)

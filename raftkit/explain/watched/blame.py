@@ -138,7 +138,8 @@ def _applicable_rules(history: History, failure: Failure) -> list[Rule]:
     if history.trace.changes_members:
         rules = WHEN_MEMBERS_CHANGE
     excluded: list[Rule] = []
-    if failure.blame:  # only a test of a service says which layer is to blame
+    # Only a test of a service says which layer is to blame. For an app, raftkit itself applies and answers.
+    if failure.blame or history.trace.is_app:
         excluded += NOT_BELOW_A_SERVICE
     if history.trace.has_files:
         excluded += NOT_WITH_FILES

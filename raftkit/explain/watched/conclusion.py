@@ -34,6 +34,7 @@ from raftkit.explain.watched.unwritten import never_set, unwritten_function
 from raftkit.explain.watched.variables import Field
 from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep
 from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.trace import RpcDelivered, RpcReplied
 
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
@@ -93,10 +94,20 @@ def _unrelated_step(
     cause_ns = cause.step_ns or (cause.step.at_ns if cause.step else history.trace.end_ns)
     if first is None or first.step.place.at_ns >= cause_ns:
         return None
+    if history.trace.is_app and _is_in_handler_of(cause, first):
+        return None
     own = _of_finding(failure, history, first, ())
     if own.code is None or own.code.basis not in (CodeBasis.RULE, CodeBasis.STALE):
         return None
     return UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
+
+
+def _is_in_handler_of(cause: Cause, finding: Finding) -> bool:
+    """Whether a step is in the handler whose reply is the cause. A package sends a reply a moment after its handler."""
+    request = finding.step.place.message_at_hand()
+    if request is None or type(request.event) is not RpcDelivered or type(cause.step) is not RpcReplied:
+        return False
+    return request.event.call == cause.step.call
 
 
 def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:

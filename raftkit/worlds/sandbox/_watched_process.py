@@ -85,7 +85,7 @@ class WatchedProcess(ABC):
     def _begin(self) -> None:
         """Begin a new request; the process has answered all earlier ones."""
         self.progress += 1
-        if time.monotonic() - self._looked > LISTEN_MS / 1000:
+        if time.monotonic() - self._beaten > LISTEN_MS / 1000:
             self._moved()
 
     def _write(self, data: bytes | bytearray) -> None:

@@ -56,7 +56,9 @@ def test_a_failure_is_replayed_drawn_and_debugged(tmp_path, example, method):
     report_of(changed_example(tmp_path, example, NO_MAJORITY), "TestBasicAgree2B")
     assert run_raftkit("timeline", "-o", "page.html", cwd=tmp_path).returncode == 0
     assert "advance_commit()" in run_raftkit("debug", cwd=tmp_path, input="q\n").stdout
-    stopped = run_raftkit("debug", "--on", method, cwd=tmp_path, input="p request.term + 41\nq\n").stdout
+    stopped = run_raftkit(
+        "replay", "--break-on", method, cwd=tmp_path, input="p request.term + 41\nq\n"
+    ).stdout
     assert f"){method}()" in stopped
     assert ") 42" in stopped
     changed_example(tmp_path, example, {})
@@ -79,9 +81,11 @@ def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
 def test_a_class_of_apps_is_graded(tmp_path):
     for name, changes in {"sound": {}, "wrong": NO_MAJORITY, "unplugged": {"current_term": "epoch"}}.items():
         changed_example(tmp_path / "class" / name, "with_grpc", changes)
-    (tmp_path / "rubric.yaml").write_text("name: Apps\nseeds: 1\nparts: {TestFollowerFailure2B: 10}\n")
+    (tmp_path / "rubric.yaml").write_text("seeds: 1\nparts: {TestFollowerFailure2B: 10}\n")
     done = run_raftkit("grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "-j1", cwd=tmp_path)
-    assert 0, done.stdout + done.stderr + (tmp_path / "grades/grades.csv").read_text()
+    rows = (line.split(",") for line in (tmp_path / "grades/grades.csv").read_text().splitlines()[1:])
+    assert {name: points for name, points, *_ in rows} == {"sound": "10", "unplugged": "", "wrong": "0"}
+    assert "the same" not in done.stdout  # only their adapters are equal
 
 
 def test_a_package_that_is_too_old_is_refused(tmp_path):

@@ -38,6 +38,7 @@ def test_a_damaged_word_is_no_command(damaged):
     [
         ([{"Term": 2, "op": f"SET k {WORD}"}, {"Term": 2, "op": "NO-OP"}], [{"term": 2, "command": 101}, {"term": 2, "command": None}]),
         ([[2, ["set", WORD]]], [[2, 101]]),
+        ([json.dumps([2, WORD])], [[2, 101]]),
         ([{"t": 2, "k": "k", "v": WORD}], [{"t": 2, "command": 101}]),
     ],
 )  # fmt: skip

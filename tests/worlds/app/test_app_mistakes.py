@@ -18,6 +18,7 @@ MISTAKES = {
     "too few arguments": ({}, "def argv(self): return ['node.py']", "IndexError", "argv()"),
     "argparse": (at_start("__import__('argparse').ArgumentParser().parse_args()"), "", "unrecognized arguments: 0", "argv()"),
     "missing package": (at_start("import jwt_of_nobody"), "", "jwt_of_nobody", "install"),
+    "own metadata": (at_start("import importlib.metadata as m; m.version('nobody')"), "", "metadata of nobody", "-e ."),
     "not generated": (at_start("import kv_pb2"), "", "kv_pb2", "grpc_tools.protoc"),
     "never listens": ({START: "    time.sleep(99)\n"}, "", "time.sleep(99)", "argv()"),
     "ends": ({"    main()": "    print('usage')"}, "", "usage", "argv()"),
@@ -58,6 +59,14 @@ def test_the_state_of_a_real_run_is_refused_until_it_is_hidden(child, tmp_path):
         run_steps(child, changed_example(tmp_path, "with_grpc", {}), AGREE)
     changed_example(tmp_path, "with_grpc", {}, refused.value.advice.splitlines()[-1])
     assert run_steps(child, tmp_path, AGREE).verdict is Verdict.PASSED
+
+
+@pytest.mark.slow
+def test_a_commit_index_that_may_be_a_count_is_not_guessed(child, tmp_path):
+    with pytest.raises(ContractError, match="begins at 0"):
+        run_steps(
+            child, changed_example(tmp_path, "with_fastapi", {"commit_index = -1": "commit_index = 0"}), AGREE
+        )
 
 
 def test_an_error_at_a_restart_is_a_verdict(child, tmp_path):

@@ -5,6 +5,7 @@ from app_runs import AGREE, changed_example, run_steps
 
 from raftkit.model import NO_SAVING, NO_SNAPSHOTS, OTHER_SIZE, Verdict
 
+pytestmark = pytest.mark.slow
 NEW_LEADER = [
     AGREE,
     "check_one_leader: {save: old}",
@@ -19,6 +20,7 @@ STYLES = {
     "a role with another name": ({"self.role": "self.job"}, ""),
     "a getter": ({"current_term": "epoch"}, "def term(self): return self.find('Node').epoch"),
     "a second list called log": ({"CALL_SECONDS =": "log = []\nCALL_SECONDS ="}, ""),
+    "a lock of multiprocessing": ({"threading.Lock()": "__import__('multiprocessing').Lock()"}, ""),
     "host names": ({"port(addresses[me])": "port('[::]:80')"}, "def address(self, i): return f'node{i}:80'"),
     "a module": ({}, "def argv(self): return ['python', '-m', 'node', self.me, *map(self.address, self.servers)]"),
     "threads that end with their calls": ({"except grpc.RpcError:": "except KeyError:"}, ""),

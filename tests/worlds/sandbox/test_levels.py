@@ -1,5 +1,6 @@
 """How far one can be locked in: each level holds what it says, and what is missing is said."""
 
+import time
 from functools import partial
 from pathlib import Path
 
@@ -101,6 +102,17 @@ def test_an_implementation_may_load_slowly(tmp_path, monkeypatch):
     assert len(set(seen)) == len(seen)
     assert seen[-1] >= isolation.CheckWatchdog.looks - 1
     assert progress.progress() == 0
+
+
+def test_an_answer_is_progress_although_the_watch_has_just_looked():
+    """Servers that each import a large package answer slowly, so that a look always comes just before the answer."""
+    from unittest.mock import Mock
+
+    from raftkit.worlds.sandbox._watched_process import WatchedProcess
+
+    process = Mock(progress=0, _beaten=time.monotonic() - 1, _looked=time.monotonic() + 60)
+    WatchedProcess._begin(process)
+    process._moved.assert_called_once()
 
 
 @pytest.mark.parametrize("verdict", [Verdict.ERROR, Verdict.BUSY])

@@ -54,7 +54,7 @@ class Getters:
 
     Attributes:
         missing: The getters that the adapter would have to have.
-        places: The variables that raftkit has found, by getter.
+        places: The variables that raftkit has chosen, by getter. Each is the first of those that are ``fitting``.
         error: The getter that failed last, and why.
     """
 
@@ -62,12 +62,17 @@ class Getters:
 
     def __init__(self, adapter: AppAdapter, variables: AppVariables) -> None:
         self.places: dict[str, AppVariable] = {}
+        self.fitting: dict[str, list[AppVariable]] = {}
         self._read: dict[str, Callable[[], Any]] = {}
         for name in _SUREST_FIRST:
             if callable(getattr(adapter, name, None)):
                 self._read[name] = getattr(adapter, name)
-            elif (place := variables.find(name, next(iter(self.places.values()), None))) is not None:
-                self.places[name], self._read[name] = place, place.reader()
+            elif fitting := variables.find(name, next(iter(self.places.values()), None)):
+                self.fitting[name], self.places[name], self._read[name] = (
+                    fitting,
+                    fitting[0],
+                    fitting[0].reader(),
+                )
         self.missing = [name for name in TITLES if name not in self._read]
         role, snapshot = self.places.get("is_leader"), variables.find_snapshot_index()
         self._is_leader = variables.leader_test(role) if role else lambda value: _checked(value, bool)

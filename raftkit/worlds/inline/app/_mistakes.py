@@ -3,6 +3,7 @@
 import shlex
 import traceback
 from collections.abc import Sequence
+from importlib.metadata import PackageNotFoundError
 from types import FrameType, ModuleType
 
 from raftkit.errors import ContractError
@@ -27,6 +28,11 @@ def cannot_start(error: BaseException, argv: Sequence[str], output: str) -> Cont
     for cause in causes(error):
         if isinstance(cause, Refused):
             return unsupported(str(cause.name))
+        if isinstance(cause, PackageNotFoundError):
+            advice = f"if that is this project, install it where raftkit is:\n{install_command(['.'], options='-e')}"
+            return ContractError(
+                f"the app asks for the metadata of {cause.name}", found=details.rstrip(), advice=advice
+            )
         if isinstance(cause, ModuleNotFoundError) and cause.name:
             return _missing_module(cause.name, details)
     if "_pb2" in details and type(error).__name__ in ("VersionError", "RuntimeError", "TypeError"):
@@ -143,11 +149,21 @@ def not_found(getters: Sequence[str], variables: AppVariables) -> ContractError:
     )
 
 
-def wrong_variable(getter: str, source: str) -> ContractError:
-    """A variable that raftkit has guessed does not follow the app's messages."""
+def wrong_variable(getter: str, fitting: Sequence[AppVariable]) -> ContractError:
+    """The first of these variables, which raftkit has chosen, does not follow the app's messages."""
     return ContractError(
-        f"raftkit took {source} for the {TITLES[getter]}, but it stays as it was while the app's requests change",
-        advice=_write_getters([getter], "Node"),
+        f"raftkit took {fitting[0].text} for the {TITLES[getter]}, but it never changes, unlike the app's requests",
+        found=f"it also has {', '.join(each.text for each in fitting[1:SHOWN])}" if fitting[1:] else "",
+        advice=_write_getters([getter], _owner(fitting[:2][-1])),
+    )
+
+
+def unclear_commit_index(variable: AppVariable) -> ContractError:
+    """A commit index of 0 may mean no entry, or the first."""
+    return ContractError(
+        f"{variable.text} begins at 0, but 0 is also the index of the first entry",
+        advice="if it is an index, let it begin at -1: now the first entry is committed before any server has it. "
+        f"If it counts the committed entries, {_write_getters(['commit_index'], _owner(variable))}",
     )
 
 

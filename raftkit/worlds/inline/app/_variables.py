@@ -89,8 +89,8 @@ class AppVariables:
         objects = (place.value for place in self._places if type(place.value).__name__ == name)
         return next(modules, next(objects, None))
 
-    def find(self, getter: str, near: AppVariable | None) -> AppVariable | None:
-        """Return the likeliest variable for a getter. Of two with one name, the one ``near`` another is the node's."""
+    def find(self, getter: str, near: AppVariable | None) -> list[AppVariable]:
+        """Return the variables that fit a getter, the likeliest first: that lies ``near`` another of the node."""
         names = NAMES[getter]
 
         def rank(place: AppVariable) -> tuple[bool, int, int]:
@@ -100,7 +100,7 @@ class AppVariables:
             return is_default, -shared, names.index(name) if name in names else len(names)
 
         fitting = (place for place in self._places if place.holder and self._fits(getter, place))
-        return min(fitting, key=rank, default=None)
+        return sorted(fitting, key=rank)
 
     def find_snapshot_index(self) -> AppVariable | None:
         """Return the variable that grows when the app compacts its log."""

@@ -5,6 +5,7 @@ a no-op. So the oracles can compare the entries in messages with what the test h
 """
 
 import re
+from contextlib import suppress
 from functools import lru_cache
 from typing import Any
 
@@ -66,6 +67,9 @@ def _packed_entry_view(packed: bytes) -> Any:
 
 def _entry_view(entry: Any) -> Any:
     """Keep the numbers of an entry whose term has an unknown name: raftkit learns which of them it is."""
+    if isinstance(entry, str | bytes):
+        with suppress(msgspec.DecodeError, UnicodeError):  # each entry may be JSON of its own
+            entry = msgspec.json.decode(entry)
     if type(entry) not in (dict, list):
         return entry
     word = find_word(entry)

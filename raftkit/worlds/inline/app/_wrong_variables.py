@@ -7,9 +7,10 @@ into a message, but then the variable still changes at some time.
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
-from raftkit.trace.messages import MessageKind, kind_of, number
+from raftkit.trace.messages import MessageKind, entry_count, kind_of, normalize_name, number
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._getters import Getters, StateReading
+from raftkit.worlds.inline.app._variables import AppVariable
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
@@ -23,7 +24,8 @@ class WrongVariables:
 
     def __init__(self, server: "AppServer") -> None:
         self._server = server
-        self._sources: dict[str, str] = {}
+        self._sources: dict[str, list[AppVariable]] = {}
+        self._counts_from_one = False
         self._unchanged: dict[str, int] = {}
         self._contradictions = Counter[str]()
         self._stood_in_term: int | None = None
@@ -32,8 +34,11 @@ class WrongVariables:
     def begin(self, getters: Getters, first: StateReading) -> None:
         """Take the first values. Only raftkit's own guesses are doubted, so a getter overrules this check."""
         if self._server.incarnation == 1:
-            self._sources = {name: place.text for name, place in getters.places.items() if name != "log"}
+            self._sources = {name: fitting for name, fitting in getters.fitting.items() if name != "log"}
             self._unchanged = {name: getattr(first, name) for name in self._sources}
+            commit = getters.places.get("commit_index")
+            is_index = commit is not None and normalize_name(commit.name).endswith("index")
+            self._counts_from_one = is_index and first.length == first.commit_index == 0
 
     def on_reading(self, now: StateReading) -> None:
         """Trust the variables that have changed."""
@@ -48,6 +53,8 @@ class WrongVariables:
         kind, step = kind_of(title), self._server.world.kernel.steps
         if kind is MessageKind.REQUEST_VOTE:
             self._stood_in_term = number(view, "term")
+        if self._counts_from_one and number(view, "prev_index") == -1 and entry_count(view):
+            self._server.report(_mistakes.unclear_commit_index(self._sources["commit_index"][0]))
         if not self._unchanged or kind is not MessageKind.APPEND_ENTRIES or step == self._last_step:
             return
         self._last_step, term, commit = step, number(view, "term"), number(view, "commit")

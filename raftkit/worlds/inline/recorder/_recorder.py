@@ -195,7 +195,7 @@ class Recorder:
         self._watched: set[int] = set()
         self._servers: dict[int, Server] = {}
         """The latest incarnation of each server whose statements are recorded."""
-        self._servers: dict[int, _WatchedServer] = {}
+        self._scanned: dict[int, _WatchedServer] = {}
         self._records: list[Record] = []
         self._room = MOST_RECORDED_BYTES
         self._takings: WeakKeyDictionary[Any, _Taking] = WeakKeyDictionary()
@@ -222,13 +222,13 @@ class Recorder:
         space.on_never_awaited = partial(self._on_never_awaited, server)
         self._servers[server.number] = server
         space.on_async_lock = self._note_taking
-        watched = self._servers[server.number] = _WatchedServer(server, FieldScanner(layout_of))
+        watched = self._scanned[server.number] = _WatchedServer(server, FieldScanner(layout_of))
         space.builtins[ENTER] = partial(RecordedCall, self, watched)
 
     def begin_at(self, server: "Server", node: Any) -> None:
         """Record the fields of an app's node from now on. No statement is known to have given them their values."""
         if node is not None:
-            watched = self._servers[server.number]
+            watched = self._scanned[server.number]
             watched.instance = node
             for kind, *fields in watched.fields.scan(node, None):
                 self.add(server, self.running_thread(), kind(*fields, ()))
