@@ -21,6 +21,7 @@ STYLES = {
     "a getter": ({"current_term": "epoch"}, "def term(self): return self.find('Node').epoch"),
     "a second list called log": ({"CALL_SECONDS =": "log = []\nCALL_SECONDS ="}, ""),
     "a lock of multiprocessing": ({"threading.Lock()": "__import__('multiprocessing').Lock()"}, ""),
+    "a private number in a box": ({"self.current_term": "self.__term.value", "self.me = me": "self.me, self.__term = me, __import__('types').SimpleNamespace()"}, ""),
     "host names": ({"port(addresses[me])": "port('[::]:80')"}, "def address(self, i): return f'node{i}:80'"),
     "a module": ({}, "def argv(self): return ['python', '-m', 'node', self.me, *map(self.address, self.servers)]"),
     "threads that end with their calls": ({"except grpc.RpcError:": "except KeyError:"}, ""),

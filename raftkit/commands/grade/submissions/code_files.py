@@ -5,7 +5,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.contract import Location, has_own_service, locate, modules_imported_by
+from raftkit.contract import Location, app_files, has_own_service, locate, modules_imported_by
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, with_imported
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.text import built_files
@@ -40,7 +40,7 @@ def _files(location: Location) -> Iterator[Path]:
             if read.is_built and not is_course_file(read.path.relative_to(root).as_posix()):
                 yield read.path
         return
-    files = [location.path]
+    files = [location.path, *(app_files(location.path.parent) if location.is_app else ())]
     for file in files:
         yield file
         for name in sorted(modules_imported_by(file)):

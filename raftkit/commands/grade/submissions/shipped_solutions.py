@@ -17,7 +17,7 @@ from raftkit.support.paths import impls_dir
 
 SOLUTIONS = (
     "reference/raft.py", "reference_asyncio/raft.py", "complete/raft.py", "kv/kv.py", "kv/sound/waits_by_index.py",
-    *(f"go/*/src/{folder}" for folder in folders_of("raft", "kvraft")),
+    "apps/*/node.py", *(f"go/*/src/{folder}" for folder in folders_of("raft", "kvraft")),
 )  # fmt: skip
 """Below impls/. The other sound Rafts and the mutants import one of these."""
 LENGTH = 20

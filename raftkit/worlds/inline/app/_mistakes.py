@@ -4,6 +4,7 @@ import shlex
 import traceback
 from collections.abc import Sequence
 from importlib.metadata import PackageNotFoundError
+from statistics import mode
 from types import FrameType, ModuleType
 
 from raftkit.errors import ContractError
@@ -145,7 +146,7 @@ def not_found(getters: Sequence[str], variables: AppVariables) -> ContractError:
     return ContractError(
         f"raftkit does not find the app's {' and '.join(TITLES[name] for name in getters)}",
         found=", ".join(list(dict.fromkeys(place.text for place in candidates))[:SHOWN]),
-        advice=_write_getters(getters, _owner(candidates[-1]) if candidates else "Node"),
+        advice=_write_getters(getters, mode(map(_owner, candidates)) if candidates else "Node"),
     )
 
 

@@ -53,12 +53,20 @@ class AppVariable:
         return [self] if self.holder is None else [*self.holder.way, self]
 
     @property
+    def plain_name(self) -> str:
+        """``currentterm`` for ``currentTerm``, for a private ``_Node__current_term``, and for ``current_term.value``."""
+        name = normalize_name(self.name.rpartition("__")[2])
+        return self.holder.plain_name if name == "value" and self.holder else name
+
+    @property
     def text(self) -> str:
         """As its author knows it: ``Node.current_term``, or ``state['term']``."""
         if self.holder is None or isinstance(holder := self.holder.value, ModuleType):
             return self.name
         if isinstance(holder, dict):
             return f"{self.holder.text}[{self.name!r}]"
+        if self.plain_name == self.holder.plain_name:
+            return f"{self.holder.text}.{self.name}"
         return f"{(holder if isinstance(holder, type) else type(holder)).__name__}.{self.name}"
 
     def reader(self) -> Callable[[], Any]:
@@ -94,7 +102,7 @@ class AppVariables:
         names = NAMES[getter]
 
         def rank(place: AppVariable) -> tuple[bool, int, int]:
-            name = normalize_name(place.name)
+            name = place.plain_name
             is_default = place.holder is not None and isinstance(place.holder.value, type)
             shared = len(set(place.way) & set(near.way)) if near else 0
             return is_default, -shared, names.index(name) if name in names else len(names)
@@ -104,7 +112,7 @@ class AppVariables:
 
     def find_snapshot_index(self) -> AppVariable | None:
         """Return the variable that grows when the app compacts its log."""
-        named = (each for each in self._places if normalize_name(each.name).endswith(_SNAPSHOT_INDEXES))
+        named = (each for each in self._places if each.plain_name.endswith(_SNAPSHOT_INDEXES))
         return next((each for each in named if type(each.value) is int), None)
 
     def candidates(self, getter: str) -> list[AppVariable]:
@@ -126,7 +134,7 @@ class AppVariables:
         return lambda value: _role_in(value) == "leader"
 
     def _fits(self, getter: str, place: AppVariable) -> bool:
-        name, value = normalize_name(place.name), place.value
+        name, value = place.plain_name, place.value
         is_named = name in NAMES[getter]
         if getter == "log":
             return is_named and isinstance(value, list | deque)

@@ -7,7 +7,7 @@ into a message, but then the variable still changes at some time.
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
-from raftkit.trace.messages import MessageKind, entry_count, kind_of, normalize_name, number
+from raftkit.trace.messages import MessageKind, entry_count, kind_of, number
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._getters import Getters, StateReading
 from raftkit.worlds.inline.app._variables import AppVariable
@@ -37,7 +37,7 @@ class WrongVariables:
             self._sources = {name: fitting for name, fitting in getters.fitting.items() if name != "log"}
             self._unchanged = {name: getattr(first, name) for name in self._sources}
             commit = getters.places.get("commit_index")
-            is_index = commit is not None and normalize_name(commit.name).endswith("index")
+            is_index = commit is not None and commit.plain_name.endswith("index")
             self._counts_from_one = is_index and first.length == first.commit_index == 0
 
     def on_reading(self, now: StateReading) -> None:
