@@ -15,7 +15,7 @@ _LISTENS = re.compile(
     r"grpc\.(?:aio\.)?server\(|uvicorn\.(?:run|Server)\(|\bapp\.run\(|run_app\(|TCPSite\(|serve_forever"
 )
 _MAIN = re.compile(r"^if __name__ *==", re.MULTILINE)
-_ASGI_APP = re.compile(r"^(\w+) *= *(?:FastAPI|Starlette)\(", re.MULTILINE)
+_ASGI_APP = re.compile(r"^(\w+)(?:: *\w+)? *= *(?:FastAPI|Starlette|create_app)\(", re.MULTILINE)
 _RPC = re.compile(r"\brpc\s+(\w+)\s*\(\s*([\w.]+)\s*\)")
 _ROUTE = re.compile(r"""[._](post|put|route)\(\s*["'](/[\w/<>{}:.-]*)["']""")
 _OF_CLIENTS = re.compile("client|command|put|set|submit|propose|write|kv|key", re.IGNORECASE)
@@ -64,11 +64,12 @@ def _likeness_to_main(file: Path, text: str) -> tuple[bool, ...]:
     """A client has a ``__main__``, too, and the file with the server may have none."""
     is_named = file.stem.strip("_").endswith(("main", "node", "server", "app", "raft"))
     can_start = bool(_MAIN.search(text) or _ASGI_APP.search(text)) and "client" not in file.stem
-    return not is_generated(file), can_start, bool(_LISTENS.search(text)), is_named
+    serves = bool(_LISTENS.search(text) or _ASGI_APP.search(text))
+    return not is_generated(file), can_start and is_named, serves, can_start, is_named
 
 
 def _argv(main: Path, text: str) -> str:
-    if (app := _ASGI_APP.search(text)) and not _LISTENS.search(text):
+    if (app := _ASGI_APP.search(text)) and not _LISTENS.search(text) and "flask" not in text:
         name = f"{'.'.join(main.with_suffix('').parts)}:{app[1]}"
         return f'"uvicorn", {_quoted(name)}, "--port", 5000 + self.me'
     return f"{_quoted(main.as_posix())}, str(self.me), *map(self.address, self.servers)"

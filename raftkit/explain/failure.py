@@ -90,6 +90,8 @@ def _unseen(watched: "History", failure: Failure) -> str:
     if not watched.recording.is_complete:
         return "the recording reached its size limit before the failure, so later statements are unknown"
     if watched.trace.starts and not watched.layout.reads_log:
+        if watched.trace.is_app:
+            return "raftkit could not match the log with the indexes in messages, which it needs to find most lines"
         return "raftkit could not read the log from the servers' fields, which it needs to find most lines"
     return "" if failure.explanation and failure.explanation.waits else NO_STATEMENT
 

@@ -11,6 +11,6 @@ COVERED = (
 def variable_lines(variables: str) -> list[str]:
     """Return the lines that name the variables of ``Result.app_variables``."""
     return [
-        "raftkit reads the app's state from:",
+        "the app's state is read from:",
         *(f"  {sanitize_line(each)}" for each in variables.split(", ", 3)),
     ]

@@ -23,7 +23,6 @@ from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import SCHEDULE, SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
-from raftkit.support.installing import install_command
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, stack_of
@@ -202,7 +201,7 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     return (
         f"{name} is not in the file's folder, and not in raftkit's own environment. If it is a package, install it in "
         "that environment:\n"
-        f"{install_command([name])}"
+        f"pip install {name}"
     )
 
 

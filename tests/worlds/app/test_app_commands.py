@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -76,6 +77,24 @@ def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
     assert COVERED[0] in done.stdout
     changed_example(tmp_path, "with_grpc", {"current_term": "epoch"})
     assert run_raftkit(*command, "-n2", "-j1", cwd=tmp_path).returncode == 4
+
+
+def test_the_page_shows_an_adapter_that_runs_and_what_it_prints(tmp_path):
+    page = (impls_dir().parent / "docs/apps.md").read_text()
+    adapter, session = re.findall(r"^```\w+\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
+    command, *shown = session.splitlines()
+    (changed_example(tmp_path / "impls/apps/with_grpc", "with_grpc", {}) / "raftkit_adapter.py").write_text(
+        adapter
+    )
+    done = run_raftkit(*command.split()[2:], "-j1", cwd=tmp_path)
+    assert set(shown) - set(done.stdout.splitlines()) == {"..."}
+
+
+def test_an_app_is_not_told_to_write_an_applier(tmp_path):
+    changes = {"self.commit_index = index": "pass"}
+    done, _ = report_of(changed_example(tmp_path, "with_grpc", changes), "TestBasicAgree2B")
+    assert done.returncode == 1
+    assert "to the service" not in done.stdout
 
 
 def test_a_class_of_apps_is_graded(tmp_path):

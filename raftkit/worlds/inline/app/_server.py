@@ -115,6 +115,10 @@ class AppServer(Server):
         """The running thread has reached past the simulation."""
         self.report(_mistakes.not_simulated(what, call, sys._getframe(1)))
 
+    def expects(self, error: BaseException) -> bool:
+        """Whether catching an exception hides nothing: on the contract, that call would have returned None."""
+        return is_failed_call(error)
+
     def on_polling(self, task: Task) -> None:
         """A thread loops without waiting. A real program may do that, as in ``while True: pass``."""
         self._warn(

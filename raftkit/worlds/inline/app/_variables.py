@@ -54,7 +54,7 @@ class AppVariable:
 
     @property
     def plain_name(self) -> str:
-        """``currentterm`` for ``currentTerm``, for a private ``_Node__current_term``, and for ``current_term.value``."""
+        """``currentterm`` for ``currentTerm``, for a private ``_Node__current_term``, and ``current_term.value``."""
         name = normalize_name(self.name.rpartition("__")[2])
         return self.holder.plain_name if name == "value" and self.holder else name
 

@@ -151,6 +151,8 @@ class RecordedCall:
         if not isinstance(error, Exception):  # a thread is being ended, or a task cancelled
             return None
         error = first_in_group(error)
+        if (app := self._server.server.space.app) is not None and app.expects(error):
+            return None
         # str() might run the implementation's code.
         text = ", ".join(str(each) for each in error.args if type(each) in (str, int))
         stack = (*_raised_at(error, sources), *sources.stack(caller))
