@@ -130,8 +130,13 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
     """Return what broke, its cause, the place in the code, and what to try."""
     room, failure = _room(width), record.failure
     title = sanitize_line(f"{failure.title}: {_summary(failure)}")
+    return [*_cut("", title, room, min(LONGEST_HEAD, detail.prose)), *rows_below_title(record, width, detail)]
+
+
+def rows_below_title(record: ReportedResult, width: int | None, detail: Detail = WHOLE) -> list[str]:
+    """Return the same without the sentence that says what broke."""
+    room, failure = _room(width), record.failure
     return [
-        *_cut("", title, room, min(LONGEST_HEAD, detail.prose)),
         *(
             line
             for label, text in _call_rows(failure, detail)

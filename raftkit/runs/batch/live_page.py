@@ -9,11 +9,12 @@ import contextlib
 import json
 import math
 import secrets
+import shlex
 import tempfile
 import threading
 import time
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass, field
 from functools import cache
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -21,11 +22,12 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
+from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.report.timeline import palette, policy_hash, write_report
 from raftkit.runs.past.history import TRACE_FILE
-from raftkit.support.paths import RESULT_FILE
-from raftkit.support.text import sanitize_line
+from raftkit.support.paths import RESULT_FILE, relative_path
+from raftkit.support.text import sanitize_line, sanitize_lines
 
 THIS_MACHINE = "127.0.0.1"
 MOST_PROBLEMS = 50
@@ -36,6 +38,28 @@ LOOKS_SECONDS = 1.0
 """How often the page asks."""
 
 
+@dataclass(frozen=True, slots=True)
+class PageRow:
+    """A row of a report, such as ``cause``. A listing keeps its lines; other lines are joined to a paragraph."""
+
+    label: str
+    lines: Sequence[str]
+    is_listing: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PageTest:
+    """A row of the table of tests. Its times are virtual."""
+
+    name: str
+    runs: int
+    failed: int
+    inconclusive: int
+    mean_seconds: float
+    slowest_seconds: float
+    rate: str
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PageProblem:
     """Failures of one cause, or a finding of a hunt.
@@ -44,6 +68,7 @@ class PageProblem:
         where: Tests, or people, in which it was met.
         repeat: The command that repeats the first; may be empty.
         folder: Where its trace is; None when none was kept.
+        commands: Those that can open it, by their names.
     """
 
     title: str
@@ -51,6 +76,8 @@ class PageProblem:
     where: str
     repeat: str = ""
     folder: Path | None = None
+    rows: Sequence[PageRow] = ()
+    commands: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,6 +88,8 @@ class PageProgress:
         total: How many runs there will be; None if unknown.
         seconds_left: At this pace; None if unknown.
         checked: The further runs of a hunt, in which the ``findings`` were made.
+        pace: A sentence with the time so far, and the speed.
+        verdict: The first word of the last line in the terminal; empty until the end.
     """
 
     title: str
@@ -71,6 +100,11 @@ class PageProgress:
     problems: Sequence[PageProblem]
     checked: int = 0
     findings: Sequence[PageProblem] = ()
+    tests: Sequence[PageTest] = ()
+    pace: str = ""
+    notes: Sequence[str] = ()
+    is_explaining: bool = False
+    verdict: str = ""
 
 
 @contextlib.contextmanager
@@ -130,16 +164,30 @@ class LivePage:
             "problems": [self._problem(problem) for problem in progress.problems[:MOST_PROBLEMS]],
             "checked": progress.checked,
             "findings": [self._problem(finding) for finding in progress.findings[:MOST_PROBLEMS]],
+            "tests": [asdict(test) | {"name": _clean(test.name)} for test in progress.tests],
+            "pace": progress.pace,
+            "notes": [*map(_clean, progress.notes)],
+            "is_explaining": progress.is_explaining,
+            "verdict": progress.verdict,
         }
 
     def _problem(self, problem: PageProblem) -> dict[str, Any]:
-        picture = None
+        picture, commands = None, dict(problem.commands)
         if problem.folder is not None:
             if problem.folder not in self._folders:
                 self._folders.append(problem.folder)
             picture = self._folders.index(problem.folder)
-        texts = {name: sanitize_line(getattr(problem, name)) for name in ("title", "where", "repeat")}
-        return {**texts, "count": problem.count, "picture": picture}
+            # The link ends with this server. The command still works afterwards.
+            by_path = f"raftkit timeline {shlex.quote(relative_path(str(problem.folder / TRACE_FILE)))}"
+            commands["timeline"] = f"{commands.get('timeline', by_path)} --open"
+        texts = {name: _clean(getattr(problem, name)) for name in ("title", "where", "repeat")}
+        return {
+            **texts,
+            "count": problem.count,
+            "picture": picture,
+            "rows": [asdict(row) | {"lines": [*map(_clean, row.lines)]} for row in problem.rows],
+            "commands": {name: sanitize_line(command) for name, command in commands.items()},
+        }
 
     # -- what a browser asks for
 
@@ -179,6 +227,11 @@ class LivePage:
                 return HTTPStatus.OK, "text/html", page.read_bytes()
             except (OSError, RaftkitError):
                 return HTTPStatus.GONE, "text/plain", b"the trace of this failure is not kept any more\n"
+
+
+def _clean(text: str) -> str:
+    """Return a text as the terminal shows it: with the lab's names of tests, and without control characters."""
+    return rename_tests(sanitize_lines(text))
 
 
 _NOTHING = (HTTPStatus.NOT_FOUND, "text/plain", b"there is nothing here\n")
@@ -221,5 +274,6 @@ def page() -> str:
     text = (files("raftkit.runs.batch") / "live_page.html").read_text(encoding="utf-8")
     text = text.replace("{{palette}}", palette())
     style = text.partition("<style>")[2].partition("</style>")[0]
-    script = text.partition("<script>")[2].partition("</script>")[0]
+    script = (files("raftkit.runs.batch") / "live_page.js").read_text(encoding="utf-8")
+    text = text.replace("{{script}}", script)
     return text.replace("{{style_hash}}", policy_hash(style)).replace("{{script_hash}}", policy_hash(script))

@@ -9,11 +9,10 @@ from typing import Any
 from raftkit.model import Verdict
 from raftkit.report.junit import NOT_RUN, JunitCase, JunitOutcome, command_junit_xml, junit_outcome
 from raftkit.report.terminal import say
-from raftkit.runs.batch.finding_text import finding_sentence
 from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.live_page import LOOKS_SECONDS, LivePage, PageProblem, PageProgress
+from raftkit.runs.batch.live_page import LOOKS_SECONDS, LivePage
+from raftkit.runs.batch.page_state import page_state
 from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.summary import failure_title, tests_of
 from raftkit.support.files import encode_json
 
 MOST_SKIPPED = 10_000
@@ -33,8 +32,14 @@ class BatchReporter:
     def show(self, progress: RunProgress) -> None:
         """Show the current state; called a few times a second while tests run."""
 
+    def begin_explaining(self, progress: RunProgress) -> None:
+        """All runs have ended, and the search for their causes begins."""
+
     def finish(self, progress: RunProgress) -> None:
         """Take the final state."""
+
+    def tell_verdict(self, progress: RunProgress) -> None:
+        """The reports are written, so the verdict cannot change any more."""
 
 
 class View(BatchReporter, ABC):
@@ -50,7 +55,7 @@ class View(BatchReporter, ABC):
 
 
 class PageReporter(BatchReporter):
-    """Serves the page of ``--page``, which lists the defects and the findings in the order of the last screen."""
+    """Serves the page of ``--page``."""
 
     def __init__(self) -> None:
         self._page = LivePage()
@@ -59,44 +64,20 @@ class PageReporter(BatchReporter):
         say([(f"page: {self._page.address}", "")])
 
     def show(self, progress: RunProgress) -> None:
-        if progress.seconds >= self._next_refresh:
-            self.finish(progress)
+        if (
+            progress.seconds >= self._next_refresh
+        ):  # the state is read from the kept failures, which takes time
+            self._next_refresh = progress.seconds + LOOKS_SECONDS
+            self._page.show(page_state(progress))
+
+    def begin_explaining(self, progress: RunProgress) -> None:
+        self._page.show(page_state(progress, is_explaining=True))
 
     def finish(self, progress: RunProgress) -> None:
-        """Give the page the state. That reads the kept failures, so ``show`` does it only once a second."""
-        self._next_refresh = progress.seconds + LOOKS_SECONDS
-        found = progress.find_defects()
-        problems = [
-            PageProblem(
-                title=failure_title(group.broke),
-                count=group.count,
-                where=tests_of(group),
-                repeat=defect.shown.repeat,
-                folder=progress.folder / defect.shown.folder if defect.shown.trace else None,
-            )
-            for defect, group in zip(found.defects, map(found.merged, found.defects), strict=True)
-        ]
-        findings = [
-            PageProblem(
-                title=finding_sentence(finding),
-                count=finding.count,
-                where=f"first in {finding.record.result.id}",
-                repeat=finding.record.repeat,
-                folder=progress.folder / finding.folder if finding.record.trace else None,
-            )
-            for finding in progress.list_findings()
-        ]
-        state = PageProgress(
-            title=progress.spec.titles[0],
-            done=progress.done,
-            total=progress.planner.size,
-            failed=progress.tally.all.failed,
-            seconds_left=progress.seconds_left,
-            problems=problems,
-            checked=progress.findings.runs,
-            findings=findings,
-        )
-        self._page.show(state)
+        self._page.show(page_state(progress))
+
+    def tell_verdict(self, progress: RunProgress) -> None:
+        self._page.show(page_state(progress, is_over=True))
 
 
 class ResultFile(BatchReporter, ABC):

@@ -126,7 +126,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     *lines, last = last_lines(progress, ending.word, sanitize_line(progress.spec.titles[0]), ending.style)
     lines += [(next_step, "")] if next_step else []
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
-    notes, found = list(_notes(progress)), progress.find_defects()
+    notes, found = list(note_lines(progress)), progress.find_defects()
     findings, checked = progress.list_findings(), progress.findings.runs
     if not (found.defects or findings):
         yield from (*rate, *((text, "") for text in checked_lines(progress.findings)), *notes, *lines, last)
@@ -182,13 +182,14 @@ def publish_batch(progress: RunProgress) -> None:
         return
     tally, found = progress.tally, progress.find_defects()
     *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
-    overview = [text for text, _ in (*counts_table(tally.tests.items()), *_notes(progress), *others)]
+    overview = [text for text, _ in (*counts_table(tally.tests.items()), *note_lines(progress), *others)]
     for finding in progress.list_findings():
         overview += finding_report(finding, progress.findings.runs, COLUMNS)
     publish_run(last, overview, found.defects, partial(_defect_lines, progress, found))
 
 
-def _notes(progress: RunProgress) -> Iterator[Line]:
+def note_lines(progress: RunProgress) -> Iterator[Line]:
+    """Yield what the counts leave out: inconclusive runs, skipped checks and remarks."""
     tally = progress.tally
     for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"

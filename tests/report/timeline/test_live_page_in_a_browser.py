@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress
+from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress, PageRow, PageTest
 
 pytestmark = pytest.mark.slow
 
@@ -83,4 +83,45 @@ def test_findings_have_their_own_list_and_count_as_no_failure(browser, served):
     assert page.locator("#problems li > b").all_inner_texts() == ["3 ×"]
     assert page.locator("#findings li > b").all_inner_texts() == ["7 ×"]
     assert page.title().startswith("3 failed, 1 finding,")
+    page.close()
+
+
+def test_a_cause_arrives_later_and_the_timeline_can_be_reached_after_the_end(browser, served, tmp_path):
+    def show(rows, verdict=""):
+        problem = PageProblem(title="Lost", count=1, where="TestA", folder=tmp_path, rows=rows)
+        test = PageTest(
+            name="TestA", runs=4, failed=1, inconclusive=0, mean_seconds=2, slowest_seconds=3, rate="25%"
+        )
+        served.show(
+            PageProgress(
+                title="raft",
+                done=4,
+                total=4,
+                failed=1,
+                seconds_left=0,
+                problems=[problem],
+                tests=[test],
+                verdict=verdict,
+            )
+        )
+
+    show([])
+    page = browser.new_page(viewport={"width": 390, "height": 800})
+    page.goto(served.address)
+    assert page.get_attribute("li a", "href") == "picture/0"
+    assert page.inner_text("#counts").split() == ["TestA", "4", "1", "25%", "2.0", "3.0"]
+    show(
+        [
+            PageRow("cause", ["<img>", "cut it"]),
+            PageRow("code", ["  6 " + "x" * 99, "> 7 cut()"], is_listing=True),
+        ],
+        "FAIL",
+    )
+    assert page.inner_text("mark").strip() == "> 7 cut()"
+    served.close()
+    page.wait_for_selector("li a", state="detached")
+    cause, code, command = page.locator("dd").all_inner_texts()
+    assert (cause, code[:4], page.inner_text("#verdict")) == ("<img> cut it", "  6 ", "FAIL")
+    assert command.startswith("raftkit timeline ")
+    assert page.evaluate("document.documentElement.scrollWidth") == 390
     page.close()
