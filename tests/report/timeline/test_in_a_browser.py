@@ -119,7 +119,7 @@ def test_the_failures_story_leads_through_the_picture(open_page, report):
     for part in ("rule", "look"):
         assert explanation[part] in text
     assert page.inner_text("body").count(explanation["broken_by"]) == 1
-    assert "before all that" in text
+    assert "before all that" in page.inner_text(".story")
     page.click(".story button >> nth=0")
     assert event_at(page) == "logged"
     assert page.evaluate("timeline.model.lane[timeline.selected]") == 0
@@ -136,7 +136,7 @@ def test_the_answer_comes_first(open_page, report):
     text = page.inner_text("#answer-body")
     assert text.split("\n\n")[:2] == ["CAUSE", "S1, which voted twice"]
     assert failure["advice"] in text
-    rows = page.locator("#answer ol button")
+    rows = page.locator(".told ol button")
     tops = [row.bounding_box()["y"] for row in rows.all()]
     assert len(set(tops)) == len(failure["explanation"]["key_lines"])
     assert "← it went wrong here" in rows.nth(1).inner_text()
@@ -147,6 +147,7 @@ def test_the_answer_comes_first(open_page, report):
     assert selected(page) + 1 == failure["explanation"]["cause_line"]
     start, end = view(page)
     assert end - start < 20  # a message leans
+    page.click("#tab-failure")
     page.locator("#answer-head").focus()
     press(page, "Enter")
     assert not page.is_visible("#answer-body")
@@ -159,7 +160,7 @@ def test_what_a_copy_did_is_marked_and_not_the_vote_before(open_page, example, t
     result = FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}
     write_report(example, result, tmp_path / "page.html")
     page = open_page(tmp_path / "page.html")
-    (marked,) = page.locator("#answer .wrong").all()
+    (marked,) = page.locator(".told .wrong").all()
     assert "tried with a copy of S1: S1 voted for S2 too ← it went wrong here" in marked.inner_text()
     assert "tried with a copy of S1: S1 voted for S2 too" in page.inner_text(".story")
     assert selected(page) + 1 == explanation["cause_line"]
@@ -171,7 +172,7 @@ def test_a_step_that_is_no_event_has_its_own_row_and_time(open_page, example, tm
     write_report(
         example, FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}, tmp_path / "p.html"
     )
-    (marked,) = open_page(tmp_path / "p.html").locator("#answer .wrong").all()
+    (marked,) = open_page(tmp_path / "p.html").locator(".told .wrong").all()
     assert "a step inside S1 ← it went wrong here" in marked.inner_text()
     assert "0.201007" in marked.inner_text().replace(" ", "").replace("\u202f", "")
 
@@ -698,3 +699,57 @@ def test_the_moment_at_which_it_was_decided_leads_into_the_timeline(example, rep
     page.locator("#decided button").last.click()
     assert selected(page) == 5
     assert "decided" not in open_page(report).inner_text("body").lower()
+
+
+COLLISIONS = """() => {
+    const { ink } = timeline.scene();
+    const found = new Set();
+    let owners, count = 0;
+    // Each text claims the pixels of its letters, slanted or not.
+    ink.fillText = (text, x, y) => {
+        const size = ink.measureText(text), { a, b, c, d, e, f } = ink.getTransform(), own = { text };
+        count += 1;
+        for (let u = x - size.actualBoundingBoxLeft; u < x + size.actualBoundingBoxRight; u += 1) {
+            for (let v = y - 4; v <= y + 4; v += 1) {
+                const [left, top] = [Math.round(a * u + c * v + e), Math.round(b * u + d * v + f)];
+                if (left < layout.left) continue;
+                const other = owners.get(left * 10000 + top);
+                if (other && other !== own) found.add(`${other.text} / ${text}`);
+                owners.set(left * 10000 + top, own);
+            }
+        }
+    };
+    const { layout } = timeline.scene();
+    for (let event = 0; event < timeline.model.count; event += Math.ceil(timeline.model.count / 25)) {
+        for (const span of [1e6, 1e7, 1e9]) {
+            owners = new Map();
+            timeline.view.show(timeline.model.at[event] - span, timeline.model.at[event] + span);
+            timeline.frame();
+        }
+    }
+    return [[...found], count];
+}"""
+
+
+@pytest.mark.parametrize("width", [1366, 390])
+def test_no_label_lies_on_another(open_page, report, width):
+    collisions, labels = open_page(report, viewport={"width": width, "height": 768}).evaluate(COLLISIONS)
+    assert collisions == []
+    assert labels > 500
+
+
+def test_a_long_story_scrolls_to_the_numbers_in_the_drawing(open_page, tmp_path):
+    reads = [ReadBegan(number * 1000 * MS, 0, number) for number in range(1, 31)]
+    write(
+        trace := tmp_path / "trace.jsonl",
+        [TestBegan(0, 1, "TestLong", "", 7, 3, "reliable", "plain"), *reads],
+    )
+    moments = [{"text": "a read", "at_ns": read.at_ns, "line": line} for line, read in enumerate(reads, 2)]
+    explanation = FAILED["failure"]["explanation"] | {"cause_line": 29, "moments": moments}
+    write_report(
+        trace, FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}, tmp_path / "p.html"
+    )
+    page = open_page(tmp_path / "p.html")
+    assert page.locator(".in-view b").inner_text() == "28"
+    row, story = (page.locator(each).bounding_box() for each in (".in-view", "#story"))
+    assert story["y"] < row["y"] < story["y"] + story["height"] - row["height"]

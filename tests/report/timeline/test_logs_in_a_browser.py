@@ -171,11 +171,23 @@ def test_a_run_without_stored_changes_has_no_menu_of_fields(open_page, tmp_path)
     assert open_page(watched(tmp_path, STATES)).is_hidden("#field")
 
 
-def test_the_lanes_follow_the_answer_on_the_first_screen(open_page, tmp_path):
-    page = open_page(watched(tmp_path, STATES))
-    answer, lanes = (page.locator(each).bounding_box() for each in ("#answer", "#plot"))
-    assert lanes["y"] == pytest.approx(answer["y"] + answer["height"], abs=1)
-    assert lanes["y"] < 450
+def test_the_drawing_has_most_of_a_small_laptop_screen_beside_the_line_and_the_story(open_page, tmp_path):
+    page = open_page(watched(tmp_path, STATES), viewport={"width": 1366, "height": 768})
+    lanes, line, story = (
+        page.locator(each).bounding_box() for each in ("#plot", ".source [aria-current]", "#story")
+    )
+    assert lanes["width"] * lanes["height"] > 1366 * 768 / 2
+    assert max(box["y"] + box["height"] for box in (lanes, story)) <= 768
+    assert line["y"] + line["height"] <= story["y"]
+    page.click("#tab-event")
+    assert page.locator("#story").bounding_box() == story
+
+
+def test_a_phone_shows_the_answer_then_the_drawing_and_then_its_story(open_page, tmp_path):
+    page = open_page(watched(tmp_path, STATES), viewport={"width": 390, "height": 800})
+    tops = [page.locator(each).bounding_box()["y"] for each in ("#answer", "#plot", "#story", "#tabs")]
+    assert tops == sorted(tops)
+    assert page.evaluate("document.documentElement.scrollWidth") == 390
 
 
 def test_a_fact_about_a_field_leads_to_its_changes(open_page, tmp_path):

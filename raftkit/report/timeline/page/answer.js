@@ -20,6 +20,8 @@ const LAST_MOMENTS = 6;
 const USUAL_WAY_NS = 5e6;
 /** What is in view around an event: so much that a message leans. */
 const AROUND_NS = 1e6;
+/** As in style.css. */
+const SMALL_SCREEN = "(max-width: 820px)";
 
 /** @param {App} app */
 export function setUpAnswer(app) {
@@ -27,13 +29,14 @@ export function setUpAnswer(app) {
   if (!failure || !app.failure) return;
   const rows = keyEvents(app);
   byId("answer-head").replaceChildren(el("b", {}, visible(app.result.blame?.title ?? failure.kind)), " ", visible(failure.summary));
-  const listing = source(app.result);
-  byId("answer-body").replaceChildren(reason(app), ...listing);
-  // The answer has room for two columns. A third part would push the lanes off the first screen, so it goes below them.
-  if (rows.length && listing.length && app.logs) document.querySelector("main")?.after(diagram(app, rows));
-  else if (rows.length) byId("answer-body").append(diagram(app, rows));
-  byId("answer").classList.toggle("has-source", listing.length > 0);
+  byId("answer-body").replaceChildren(reason(app));
+  if (rows.length) document.querySelector("main")?.after(diagram(app, rows));
   byId("answer").hidden = false;
+  // On a small screen the panel is below the drawing, but the answer still comes first.
+  const small = matchMedia(SMALL_SCREEN);
+  const place = () => (small.matches ? document.querySelector("main") : byId("page-failure"))?.prepend(byId("answer"));
+  small.addEventListener("change", place);
+  place();
 }
 
 /** @param {App} app */
@@ -44,30 +47,31 @@ function reason({ result }) {
     ...(result.service?.rows ?? []).flatMap(([label, text]) => part(label, el("p", {}, visible(text)))),
     ...part("cause", answer?.no_cause && el("p", { class: "cause" }, answer.no_cause)),
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
+    ...source(result),
     ...part("where threads wait", result.service?.waits.length ? el("pre", { class: "code" }, result.service.waits.map((line) => visible(line)).join("\n")) : undefined),
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
-    ...(answer?.source?.length ? [] : fields(result)),
     ...part("pause", failure?.pause && el("p", {}, visible(failure.pause.text))),
     ...part("note", failure?.watch_note && el("p", {}, visible(failure.watch_note))),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
+    ...fields(result),
     ...part("setup", result.drawn && el("p", {}, visible(result.drawn))),
     ...part("also seen", failure?.explanation?.also_seen?.length ? el("p", {}, visible(failure.explanation.also_seen.join(". "))) : undefined),
     repeat ? copyable(visible(repeat)) : null);
 }
 
-/** The lines around the wrong step with their values, in a column of their own. @param {import("./load.js").Result} result */
+/** The lines around the wrong step with their values. @param {import("./load.js").Result} result */
 function source(result) {
   const { answer } = result;
   if (!answer?.source?.length) return [];
   const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
     ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
     : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
-  return [el("div", { class: "reason" },
+  return [
     el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows),
     ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))),
-    ...fields(result))];
+  ];
 }
 
 /** The facts about fields. One of a server leads to all changes of that field. @param {import("./load.js").Result} result */
@@ -111,6 +115,7 @@ function diagram(app, events) {
   const causeLine = result.failure?.explanation?.cause_line ?? 0;
   rows.splice(events.filter((event) => event < causeLine).length, 0, ...innerStep(app, servers));
   return el("div", { class: "told" },
+    el("h2", {}, "Key events"),
     el("div", { class: "row names", "aria-hidden": "true" }, names),
     el("ol", {}, ...rows, copyStep(app, servers)));
 }

@@ -6,6 +6,7 @@
 import { draw } from "./draw.js";
 import { Filter } from "./filter.js";
 import { flagsOf, verdictOf } from "./flags.js";
+import { LabelRoom } from "./label_room.js";
 import { Layout } from "./layout.js";
 import { Overview } from "./overview.js";
 import { Past } from "./past.js";
@@ -25,6 +26,7 @@ const BEFORE_FAILURE_NS = 200e6;
 const AFTER_FAILURE_NS = 22e6;
 /** What happened so close to the wrong step is shown with it: a little more than from one heartbeat to the next. */
 const AROUND_CAUSE_NS = 120e6;
+const BEFORE_LONE_STEP_NS = 500e6;
 /** The least that is shown beside it: so much that a message leans. */
 const LEAST_AROUND_NS = 1e6;
 
@@ -57,6 +59,8 @@ export class App {
     this.onSelect = [];
     /** @type {((app: App) => void)[]} Called when the failure's past is shown alone, or no longer. */
     this.onPast = [];
+    /** @type {((app: App) => void)[]} Called when a frame has been drawn. */
+    this.onFrame = [];
     /** @private */
     this.isFrameDue = false;
     this.scale = 1;
@@ -78,7 +82,7 @@ export class App {
     const { ink, theme, model, filter, past, search, flags, selected, states, field, view } = this;
     const layout = new Layout(this.canvas.clientWidth, this.canvas.clientHeight, filter, view, this.scroll);
     this.scroll = layout.scroll;
-    return { ink, layout, theme, model, filter, past, search, flags, selected, states, field, pause: this.result.failure?.pause ?? null };
+    return { ink, layout, labels: new LabelRoom(), theme, model, filter, past, search, flags, selected, states, field, pause: this.result.failure?.pause ?? null };
   }
 
   /**
@@ -141,6 +145,9 @@ export class App {
     const close = [line, ...lines].map((each) => this.model.at[each - 1]).filter((each) => Math.abs(each - at) < reach);
     const pause = this.result.failure?.pause?.trace_line ?? 0;
     if (pause > 0 && pause <= this.model.count) close.push(this.model.at[pause - 1]);
+    // A wrong step with no key event shortly before it would leave the drawing empty. Then the last moments before it help.
+    const before = this.flags.filter((flag) => flag.what === "moment" && flag.at < at && at - flag.at < BEFORE_LONE_STEP_NS);
+    if (Math.min(...close) === at) close.push(...before.map((flag) => flag.at));
     const [first, last] = [Math.min(...close), Math.max(...close, stepAt ?? 0)];
     const room = Math.max((last - first) / 4, LEAST_AROUND_NS);
     this.view.show(first - room, last + room);
@@ -199,6 +206,7 @@ export class App {
     // Where all lanes fit, a finger that moves up or down scrolls the page, as anywhere else on it.
     this.canvas.style.touchAction = scene.layout.scrollable ? "none" : "pan-y";
     this.overview.draw();
+    for (const listener of this.onFrame) listener(this);
   }
 
   /** @private */

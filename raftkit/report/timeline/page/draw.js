@@ -4,21 +4,22 @@
 
 import { drawAxis, drawGrid } from "./draw_axis.js";
 import { drawCalls } from "./draw_calls.js";
-import { drawField } from "./draw_field.js";
+import { drawField, reserveField } from "./draw_field.js";
 import { drawHeadings } from "./draw_headings.js";
-import { drawLanes, drawLaneTexts } from "./draw_lanes.js";
+import { drawCommitLabels, drawLanes, drawLaneTexts } from "./draw_lanes.js";
 import { drawMarks } from "./draw_marks.js";
-import { drawMessages } from "./draw_messages.js";
+import { drawMessageLabels, drawMessages } from "./draw_messages.js";
 import { drawPauses } from "./draw_pauses.js";
 import { drawSelection } from "./draw_selection.js";
 import { drawFlags, drawSteps, drawWeather } from "./draw_steps.js";
-import { drawStory } from "./draw_story.js";
+import { drawStory, reserveNumbers } from "./draw_story.js";
 
 /**
  * What a layer draws with.
  * @typedef {object} Scene
  * @property {CanvasRenderingContext2D} ink
  * @property {import("./layout.js").Layout} layout
+ * @property {import("./label_room.js").LabelRoom} labels
  * @property {import("./theme.js").Theme} theme
  * @property {import("./model.js").Model} model
  * @property {import("./filter.js").Filter} filter
@@ -37,16 +38,20 @@ export function draw(scene) {
   const { width, height, left, lanesY } = layout;
   ink.clearRect(0, 0, width, height);
   ink.textBaseline = "middle";
+  reserveNumbers(scene);
+  reserveField(scene);
   clipped(scene, left, lanesY, () => {
     drawWeather(scene, "tint");
     drawGrid(scene);
     drawLanes(scene);
     drawMessages(scene);
     drawMarks(scene);
-    drawLaneTexts(scene);
     drawPauses(scene);
+    drawLaneTexts(scene);
     fadeBehindTheEnd(scene);
     drawCalls(scene);
+    drawMessageLabels(scene);
+    drawCommitLabels(scene);
   });
   clipped(scene, left, 0, () => {
     drawAxis(scene);

@@ -2,6 +2,7 @@
  * The picked field below each server’s bar: a triangle at each change, and a band with the value until the next one.
  */
 
+import { textBox } from "./label_room.js";
 import { fitting, font } from "./pen.js";
 
 /** @typedef {import("./draw.js").Scene} Scene */
@@ -19,6 +20,11 @@ export function drawField(scene) {
   for (const [server, marks] of field?.lanes ?? []) {
     if (layout.laneY.has(server)) drawLane(scene, marks, middle(scene, server));
   }
+}
+
+/** No label may lie under a band. @param {Scene} scene */
+export function reserveField(scene) {
+  for (const [server] of scene.field?.lanes ?? []) scene.labels.reserve(textBox(0, scene.layout.width, middle(scene, server), HEIGHT));
 }
 
 /**

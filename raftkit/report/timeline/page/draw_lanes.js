@@ -6,6 +6,7 @@
  */
 
 import { lowerBound } from "./columns.js";
+import { textBox } from "./label_room.js";
 import { BAR } from "./layout.js";
 import { eachInView, fitting, font, widthOf } from "./pen.js";
 
@@ -30,9 +31,29 @@ export function drawLaneTexts(scene) {
     eachInView(scene, scene.model.spans.roles[server], (span, left, right) => {
       if (span.role !== "down") roleText(scene, span, left, right, y);
     });
-    drawCommits(scene, server, y);
     drawMembers(scene, server, y);
+    drawFaultTags(scene, server, y);
   }
+}
+
+/** @param {Scene} scene */
+export function drawCommitLabels(scene) {
+  for (const server of scene.filter.servers) drawCommits(scene, server, scene.layout.y(server));
+}
+
+/** @param {Scene} scene @param {number} server @param {number} y */
+function drawFaultTags(scene, server, y) {
+  const { down, cut } = scene.model.spans;
+  const crashes = new Set(down[server].map((span) => span.from)); // a crash cuts a server off, too
+  eachInView(scene, down[server], (_, left, right) => tag(scene, "crashed", left, right, y));
+  eachInView(scene, cut[server], (span, left, right) => {
+    if (!crashes.has(span.from)) tag(scene, "disconnected", left, right, y - halfOfFault(scene.layout) + 8);
+  });
+}
+
+/** Half the height of the area that shows a fault. @param {Scene["layout"]} layout */
+function halfOfFault(layout) {
+  return Math.min(layout.laneHeight / 2 - 4, 34);
 }
 
 /** Above the bar: the configuration that the server uses. @param {Scene} scene @param {number} server @param {number} y */
@@ -49,10 +70,8 @@ function drawMembers(scene, server, y) {
 /** @param {Scene} scene @param {number} server @param {number} y */
 function drawFaults(scene, server, y) {
   const { ink, layout, theme, model } = scene;
-  const half = Math.min(layout.laneHeight / 2 - 4, 34);
-  const hasMembers = model.spans.members[server].length > 0; // they take the place of the tags
-  const crashes = new Set(model.spans.down[server].map((span) => span.from)); // a crash cuts a server off, too
-  eachInView(scene, model.spans.cut[server], (span, left, right) => {
+  const half = halfOfFault(layout);
+  eachInView(scene, model.spans.cut[server], (_, left, right) => {
     ink.fillStyle = theme.stripes(ink, theme.colours.down, "", 7, -1);
     ink.globalAlpha = 0.22;
     ink.fillRect(left, y - half, right - left, 2 * half);
@@ -62,7 +81,6 @@ function drawFaults(scene, server, y) {
     ink.strokeRect(left + 0.5, y - half + 0.5, right - left - 1, 2 * half - 1);
     ink.setLineDash([]);
     ink.globalAlpha = 1;
-    if (!crashes.has(span.from) && !hasMembers) tag(scene, "disconnected", left, right, y - half + 8);
   });
   eachInView(scene, model.spans.down[server], (_, left, right) => {
     ink.fillStyle = theme.colours.down;
@@ -71,7 +89,6 @@ function drawFaults(scene, server, y) {
     ink.globalAlpha = 0.9;
     ink.fillRect(left, y - half, 2, 2 * half);
     ink.globalAlpha = 1;
-    tag(scene, "crashed", left, right, hasMembers ? y : y - half + 8);
   });
 }
 
@@ -82,7 +99,7 @@ function tag(scene, word, left, right, y) {
   ink.textAlign = "left";
   const start = Math.max(left, layout.left) + 7;
   const text = fitting(ink, word, right - start - 4);
-  if (!text) return;
+  if (!text || !scene.labels.take(textBox(start, widthOf(ink, text), y))) return;
   ink.fillStyle = theme.colours.paper;
   ink.globalAlpha = 0.8;
   ink.fillRect(start - 3, y - 7, widthOf(ink, text) + 6, 14);
@@ -130,7 +147,7 @@ function roleText(scene, span, left, right, y) {
   const term = span.term === null ? "" : `T${span.term}`;
   const whole = `${term} ${span.role}`.trim();
   const text = widthOf(ink, whole) <= room ? whole : widthOf(ink, term) <= room + 2 ? term : "";
-  if (!text) return;
+  if (!text || !scene.labels.take(textBox(start, widthOf(ink, text), y))) return;
   ink.fillStyle = { leader: colours.leader, candidate: colours.surface, follower: colours.follower, down: "" }[span.role];
   ink.fillRect(start - 3, y - BAR + 2, widthOf(ink, text) + 6, 2 * BAR - 4);
   ink.fillStyle = span.role === "leader" ? colours["on-leader"] : colours.ink;
@@ -162,7 +179,9 @@ function drawCommits(scene, server, y) {
     const text = `commit ${value[i]}`;
     const width = widthOf(ink, text);
     if (x + width > layout.width) break;
-    ink.fillText(next - x > width + 6 ? text : `c${value[i]}`, x, base);
+    const shown = next - x > width + 6 ? text : `c${value[i]}`;
+    if (!scene.labels.take(textBox(x, widthOf(ink, shown), base))) continue;
+    ink.fillText(shown, x, base);
     free = x + (next - x > width + 6 ? width + 8 : ROOM_A_COMMIT);
   }
 }

@@ -6,6 +6,7 @@
  */
 
 import { lowerBound } from "./columns.js";
+import { slantedBoxes } from "./label_room.js";
 import { BAR } from "./layout.js";
 import { DIM } from "./past.js";
 import { font, widthOf } from "./pen.js";
@@ -20,9 +21,8 @@ const FADE_FROM = 250;
 const FAINTEST = 0.4;
 const MOST_DASHED = 120;
 const MOST_LABELS = 60;
-/** Labels keep so far from each other, pixels; each is taken as a few points along its text. */
-const LABEL_DISTANCE = 14;
-const LABEL_POINTS = [-0.45, -0.15, 0.15, 0.45];
+/** How far a label stands above its arrow. */
+const LABEL_LIFT = 8;
 /** How far a message gets that is lost, or that is still under way at the end. */
 const LOST_SHARE = 0.55;
 /** How far a message to nobody is drawn, pixels. */
@@ -66,14 +66,15 @@ export function drawMessages(scene) {
   for (const group of grouped(scene, arrows).values()) drawGroup(scene, group, strength);
   const lit = arrows.filter((arrow) => !scene.past.dimsArrow(arrow));
   drawCrosses(scene, lit.filter((arrow) => arrow.isLost));
-  if (lit.length <= MOST_LABELS) drawLabels(scene, lit);
 }
 
-/** Requests first; a label that would lie on another is left out. @param {Scene} scene @param {Arrow[]} arrows */
-function drawLabels(scene, arrows) {
-  /** @type {{x: number, y: number}[]} */
-  const taken = [];
-  for (const arrow of [...arrows].sort((a, b) => Number(a.isReply) - Number(b.isReply))) label(scene, arrow, taken);
+/** The selected message asks for room first, and then the requests. @param {Scene} scene */
+export function drawMessageLabels(scene) {
+  const lit = (arrowsInView(scene) ?? []).filter((arrow) => !scene.past.dimsArrow(arrow));
+  if (lit.length > MOST_LABELS) return;
+  const selected = scene.selected < 0 ? [] : scene.model.journey(scene.selected);
+  const rank = (/** @type {Arrow} */ arrow) => (selected.includes(arrow.event) ? 0 : 2) + Number(arrow.isReply);
+  for (const arrow of lit.sort((a, b) => rank(a) - rank(b))) label(scene, arrow);
 }
 
 /**
@@ -189,9 +190,8 @@ function drawCrosses(scene, lost) {
  * Along the line, where it is long enough and not too steep to read.
  * @param {Scene} scene
  * @param {Arrow} arrow
- * @param {{x: number, y: number}[]} taken  Where labels are already.
  */
-function label(scene, arrow, taken) {
+function label(scene, arrow) {
   const { ink, theme, model } = scene;
   const { fromX, fromY, toX, toY } = pathOf(scene, arrow);
   const length = Math.hypot(toX - fromX, toY - fromY);
@@ -200,18 +200,22 @@ function label(scene, arrow, taken) {
   font(scene, 10.5);
   const share = widthOf(ink, text) / length;
   if (!text || share > 1 - 16 / length) return;
-  const middle = { x: (fromX + toX) / 2, y: (fromY + toY) / 2 };
-  const points = LABEL_POINTS.map((part) => ({ x: middle.x + (toX - fromX) * share * part, y: middle.y + (toY - fromY) * share * part }));
-  if (points.some((point) => taken.some(({ x, y }) => Math.hypot(x - point.x, y - point.y) < LABEL_DISTANCE))) return;
-  taken.push(...points);
+  const angle = Math.atan2(toY - fromY, toX - fromX) + (toX < fromX ? Math.PI : 0);
+  // The middle of the arrow is best. If that is taken, there may be room nearer to one of its ends.
+  const places = [0, 0.3, -0.3].map((shift) => 0.5 + shift * (1 - share)).map((part) => ({
+    x: fromX + (toX - fromX) * part + LABEL_LIFT * Math.sin(angle),
+    y: fromY + (toY - fromY) * part - LABEL_LIFT * Math.cos(angle),
+  }));
+  const place = places.find(({ x, y }) => scene.labels.take(...slantedBoxes(x, y, share * length, angle)));
+  if (!place) return;
   ink.save();
-  ink.translate(middle.x, middle.y);
-  ink.rotate(Math.atan2(toY - fromY, toX - fromX) + (toX < fromX ? Math.PI : 0));
+  ink.translate(place.x, place.y);
+  ink.rotate(angle);
   ink.textAlign = "center";
   ink.lineWidth = 3;
   ink.strokeStyle = theme.colours.paper;
-  ink.strokeText(text, 0, -7);
+  ink.strokeText(text, 0, 0);
   ink.fillStyle = arrow.isReply ? theme.colours.muted : methodColour(scene, arrow.method);
-  ink.fillText(text, 0, -7);
+  ink.fillText(text, 0, 0);
   ink.restore();
 }

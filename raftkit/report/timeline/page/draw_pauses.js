@@ -3,6 +3,7 @@
  */
 
 import { placedNumbers } from "./draw_story.js";
+import { textBox } from "./label_room.js";
 import { BAR } from "./layout.js";
 import { font, widthOf } from "./pen.js";
 
@@ -43,6 +44,7 @@ function drawLabel(scene, text, server, left, top) {
   font(scene, 10.5, "600");
   const width = widthOf(ink, text) + 6;
   const start = freePlace(layout, numbers, left, width);
+  scene.labels.reserve(textBox(start, width, top - 21));
   ink.fillStyle = theme.colours.paper;
   ink.fillRect(start, top - 28, width, 13);
   ink.fillStyle = theme.colours.bad;

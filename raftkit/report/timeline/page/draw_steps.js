@@ -2,6 +2,7 @@
  * Above the lanes: flags for findings, the network's weather, and the test's steps, nested ones a row below.
  */
 
+import { LabelRoom, textBox } from "./label_room.js";
 import { FLAGS, STEP, WEATHER } from "./layout.js";
 import { eachInView, fitting, font, widthOf } from "./pen.js";
 import { visible } from "./text.js";
@@ -61,9 +62,10 @@ export function drawSteps(scene) {
 
 /** @param {Scene} scene */
 export function drawFlags(scene) {
-  for (const flag of scene.flags) {
+  const row = new LabelRoom(); // the labels of lanes that are scrolled up are hidden here, and take no room
+  for (const flag of scene.flags.toReversed()) { // the failure is the last, and must get its room
     const x = Math.round(scene.layout.x(flag.at));
-    if (flag.what !== "moment" && x > scene.layout.left - 4 && x < scene.layout.width + 4) drawFlag(scene, flag, x);
+    if (flag.what !== "moment" && x > scene.layout.left - 4 && x < scene.layout.width + 4) drawFlag({ ...scene, labels: row }, flag, x);
   }
 }
 
@@ -76,10 +78,11 @@ function drawFlag(scene, flag, x) {
   ink.globalAlpha = isFailure ? 0.9 : 0.5;
   ink.fillRect(x - 0.75, layout.flagsY, 1.5, layout.height);
   ink.globalAlpha = 1;
-  const text = fitting(ink, isFailure ? `✕ ${flag.label}` : `! ${flag.label}`, isFailure ? 180 : 90);
+  const text = fitting(ink, isFailure ? `✕ ${flag.label}` : `! ${flag.label}`, isFailure ? Math.min(260, layout.plotWidth / 2) : 90);
   const width = widthOf(ink, text) + 14;
   const isLeftward = x + width > layout.width;
   const left = isLeftward ? x - width : x;
+  if (!scene.labels.take(textBox(left, width, layout.flagsY + FLAGS / 2))) return;
   ink.beginPath();
   ink.roundRect(left, layout.flagsY + 1, width, FLAGS - 4, isLeftward ? [4, 0, 0, 4] : [0, 4, 4, 0]);
   ink.fill();

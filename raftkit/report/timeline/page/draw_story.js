@@ -2,6 +2,7 @@
  * The moments that led to the failure, on the lanes: each has its number in the panel.
  */
 
+import { textBox } from "./label_room.js";
 import { BAR } from "./layout.js";
 import { font, widthOf } from "./pen.js";
 
@@ -21,6 +22,18 @@ export function drawStory(scene) {
   for (const [server, numbers] of placedNumbers(scene)) {
     for (const number of numbers) drawNumber(scene, number, server);
   }
+}
+
+/** No label may lie under a number. @param {Scene} scene */
+export function reserveNumbers(scene) {
+  for (const [server, numbers] of placedNumbers(scene)) {
+    for (const { at, half } of numbers) scene.labels.reserve(textBox(at - half, 2 * half, numberY(scene.layout, server), SIZE));
+  }
+}
+
+/** @param {Scene["layout"]} layout @param {number} server */
+function numberY(layout, server) {
+  return Math.round(layout.y(server) - Math.min(layout.half(server) - SIZE / 2 - 1, 34)); // or its edge would blur
 }
 
 /** The numbers in view, for each lane from left to right. @param {Scene} scene */
@@ -57,7 +70,7 @@ function makeRoom(numbers, edge) {
 /** @param {Scene} scene @param {Numbered} number @param {number} server */
 function drawNumber({ ink, layout, theme }, { label, half, x, at }, server) {
   const laneY = layout.y(server);
-  const y = laneY - Math.min(layout.half(server) - SIZE / 2 - 1, 34);
+  const y = numberY(layout, server);
   ink.strokeStyle = theme.colours.bad;
   ink.beginPath();
   ink.moveTo(x, laneY - BAR);

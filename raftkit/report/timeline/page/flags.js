@@ -28,7 +28,7 @@ export function verdictOf(model, result) {
 /**
  * @param {Model} model
  * @param {Result} result
- * @returns {Flag[]}  The failure comes last, so that it is drawn over the others.
+ * @returns {Flag[]}  The failure comes last.
  */
 export function flagsOf(model, result) {
   const flags = model.flagged.map((event) => {

@@ -63,7 +63,6 @@ export class Logs {
   /** @private */
   setUp() {
     const { app, slider } = this;
-    document.body.classList.add("watched");
     byId("logs").hidden = false;
     byId("logs-cause").hidden = !this.causeLine;
     byId("logs-cause").addEventListener("click", () => app.showCause());

@@ -16,6 +16,7 @@ import { Model } from "./model.js";
 import { Panel } from "./panel.js";
 import { listenToPointer } from "./pointer.js";
 import { setUpSearch } from "./search_box.js";
+import { setUpStory } from "./story.js";
 import { duration, plural, visible } from "./text.js";
 
 const BUTTON_ZOOM = 2;
@@ -35,6 +36,7 @@ async function start() {
   setUpSearch(app);
   setUpLegend(app);
   setUpAnswer(app);
+  setUpStory(app);
   setUpButtons(app, panel);
   listenToPointer(app, byId("tip"));
   listenToKeys(app);

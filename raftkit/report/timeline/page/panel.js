@@ -14,7 +14,7 @@ export class Panel {
     this.app = app;
     this.tabs = { failure: byId("tab-failure"), event: byId("tab-event") };
     this.pages = { failure: byId("page-failure"), event: byId("page-event") };
-    if (app.failure) this.pages.failure.replaceChildren(...failureContent(app));
+    if (app.failure) this.pages.failure.append(...failureContent(app));
     else byId("tabs").hidden = true;
     for (const name of /** @type {const} */ (["failure", "event"])) {
       this.tabs[name].addEventListener("click", () => this.show(name));
@@ -25,7 +25,7 @@ export class Panel {
 
   /** Another event was selected: that is what one wants to read, unless one follows the failure's story. */
   onSelected() {
-    if (!this.pages.failure.contains(document.activeElement)) this.show("event");
+    if (!document.activeElement?.closest("#page-failure, #story")) this.show("event");
   }
 
   /** @param {"failure" | "event"} name */

@@ -1,10 +1,10 @@
 /**
- * What the answer above the timeline leaves out: expected and observed, the place in the test, the story and the rule.
+ * What the answer leaves out: expected and observed, the place in the test, and the rule.
  */
 
 import { decidedSection } from "./decided.js";
 import { el } from "./dom.js";
-import { micros, moment, visible, visibleLines } from "./text.js";
+import { moment, visible, visibleLines } from "./text.js";
 
 /** @typedef {import("./app.js").App} App */
 
@@ -15,7 +15,6 @@ import { micros, moment, visible, visibleLines } from "./text.js";
 export function failureContent(app) {
   const { result, verdict } = app;
   const failure = result.failure;
-  const kind = result.blame?.title ?? failure?.kind ?? verdict.verdict;
   const where = failure?.where;
   const explanation = failure?.explanation;
   const seen = [
@@ -28,11 +27,10 @@ export function failureContent(app) {
     row(explanation?.source ? visible(explanation.source) : "rule", explanation?.rule),
   ];
   return /** @type {HTMLElement[]} */ ([
-    el("h2", { class: "kind" }, visible(kind)),
+    failure ? null : el("h2", { class: "kind" }, verdict.verdict),
     failure ? null : el("p", { class: "summary" }, visible(verdict.reason)),
     el("dl", { class: "rows" }, ...seen.flat()),
     failure?.details ? details(failure.details) : null,
-    explanation?.moments?.length ? story(app, explanation) : null,
     decidedSection(app),
     pastOnly(app),
     el("dl", { class: "rows" }, ...help.flat()),
@@ -44,22 +42,6 @@ export function failureContent(app) {
 /** @param {string} label @param {string | undefined} text */
 function row(label, text) {
   return text ? [el("dt", {}, label), el("dd", {}, visibleLines(text))] : [];
-}
-
-/**
- * How it came about, each moment a way into the timeline.
- * @param {App} app
- * @param {import("./load.js").Explanation} explanation
- */
-function story(app, { moments, copy_reply: reply }) {
-  const flags = new Map(app.flags.filter((flag) => flag.what === "moment").map((flag) => [flag.label, flag]));
-  const items = moments.map(({ text }, number) => {
-    const flag = flags.get(String(number + 1));
-    if (!flag) return el("li", {}, visible(text));
-    const time = el("span", { class: "time" }, micros(flag.at));
-    return el("li", {}, el("button", { type: "button", onclick: () => app.select(flag.event) }, el("b", {}, flag.label), time, el("span", {}, visible(text))));
-  });
-  return el("section", { class: "story" }, el("h3", {}, "what led to it"), el("ol", { class: "around" }, ...items, reply ? el("li", {}, copyText(reply)) : null));
 }
 
 /** What was tried after the run. @param {import("./load.js").CopyReply} reply */
