@@ -85,11 +85,13 @@ def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
     )  # ``persist`` is empty up to part C
     if len(declared) != 1 or may_be_empty:
         return None
+    _, file, line = declared[0]
+    if program.outline.declaration_around(file, line).name != name:
+        return None  # the statements of a nested function count as those of the function around it
     sites = [program.sites[number] for number in program.functions.get(name, ())]
     body = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
     if not (words := _hollow_text(body, is_proved=is_proved)):
         return None
-    _, file, line = declared[0]
     code = unwritten_code(
         program, name, file, sorted({line, *(site.line for site in body)}), line, f"{name} {words}"
     )

@@ -97,6 +97,24 @@ def test_an_app_is_not_told_to_write_an_applier(tmp_path):
     assert "to the service" not in done.stdout
 
 
+def test_a_candidate_that_waits_for_all_replies_is_told_so(tmp_path):
+    changes = {
+        "        for peer in self.peers:\n            self.tasks.create_task(self.ask_for_vote(peer, request))\n": (
+            "        self.tasks.create_task(self.ask_all(request))\n\n"
+            "    async def ask_all(self, request):\n"
+            "        async def ask(peer):\n"
+            "            await self.ask_for_vote(peer, request)\n"
+            "        await asyncio.gather(*(ask(peer) for peer in self.peers))\n"
+            "        if self.term == request.term and self.role is Role.CANDIDATE:\n"
+            "            self.count_vote(self.address)\n"
+        ),
+        "self.count_vote(peer)": "self.votes.add(peer)",
+    }
+    done, _ = report_of(changed_example(tmp_path, "with_fastapi", changes), "TestReElection2A")
+    assert "count each vote when it comes" in done.stdout
+    assert "hid an exception" not in done.stdout
+
+
 def test_a_class_of_apps_is_graded(tmp_path):
     for name, changes in {"sound": {}, "wrong": NO_MAJORITY, "unplugged": {"current_term": "epoch"}}.items():
         changed_example(tmp_path / "class" / name, "with_grpc", changes)

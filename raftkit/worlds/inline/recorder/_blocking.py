@@ -10,6 +10,7 @@ _BLOCKING = {
     "LocalPeer.call": BlockingKind.CALL,
     "LocalApplyChannel.put": BlockingKind.APPLY,
     "_Clock.sleep": BlockingKind.SLEEP,
+    "AppCall.wait": BlockingKind.OTHER,
     "Condition.wait": BlockingKind.OTHER,
     "Event.wait": BlockingKind.OTHER,
     "Thread.join": BlockingKind.OTHER,
