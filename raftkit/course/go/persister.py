@@ -1,12 +1,14 @@
 """Makes room for raftkit's Persister in the package that declares the lab's. No line moves.
 
 The file with the lab's type cannot simply be hidden: students have put helpers and methods of ``Raft`` into it. So that
-type gets another name, and keeps its methods. Methods that a student has added can go over to raftkit's type instead.
+type gets another name, and keeps its methods. Methods that a student has added can go over to raftkit's type instead,
+and so can fields. Each start of a server gets a new Persister, so these fields keep nothing across a crash.
 """
 
+import re
 from collections.abc import Collection, Iterator
 
-from raftkit.course.go.syntax import Edit, GoDeclaration, GoFile
+from raftkit.course.go.syntax import Edit, GoDeclaration, GoField, GoFile
 
 _OF_PERSISTER = ("Persister", "MakePersister")
 
@@ -39,6 +41,40 @@ def set_persister_aside(
     return file.edited(edits)
 
 
+def is_initialized(field: GoField, file: GoFile) -> bool:
+    """Whether the file's ``MakePersister`` names a field, as it must to make a map or a channel."""
+    maker = file.declared.get("MakePersister")
+    return maker is not None and field.selector in re.findall(r"\w+", file.code[maker.body : maker.end])
+
+
+def declare_added_fields(file: GoFile, added: Collection[str]) -> str:
+    """Return the struct that raftkit's Persister embeds, for the end of the lab's file; empty if none is needed.
+
+    Args:
+        added: The members that the lab needs, as in ``Persister.saves``.
+    """
+    struct = file.declared.get("type Persister")
+    course_names = _course_names(struct)
+    if not (struct and added and any(course_names.get(each.name) == "raftstate" for each in struct.fields)):
+        return ""  # in a Persister of another design, any field may be the one that must survive
+    fields = [
+        each
+        for each in struct.outer_fields
+        if each.name not in course_names and (not each.name or f"Persister.{each.name}" in added)
+    ]
+    if not fields:
+        return ""
+    declared = "".join(f"{each.name} {file.code[each.type_at : each.end]}\n" for each in fields)
+    values = ", ".join(
+        f"{each.selector}: own.{each.selector}" for each in fields if is_initialized(each, file)
+    )
+    make_own = "own := raftkitMakeAside(); " if values else ""
+    return (
+        f"\ntype raftkitFields struct {{\n{declared}}}\n"
+        f"func raftkitNewFields() raftkitFields {{ {make_own}return raftkitFields{{{values}}} }}\n"
+    )
+
+
 def _with_course_fields(file: GoFile, method: GoDeclaration, struct: GoDeclaration | None) -> Iterator[Edit]:
     """Let a method use the fields of raftkit's type. If it writes the state or the snapshot itself, that is a save."""
     receiver = "".join(each.name for each in method.receiver)
@@ -63,5 +99,7 @@ def _course_names(struct: GoDeclaration | None) -> dict[str, str]:
         "raftstate": [name for name in data if "snap" not in name.lower()],
         "snapshot": [name for name in data if "snap" in name.lower()],
     }
+    if len(candidates["raftstate"]) > 1:  # the student has added one
+        candidates["raftstate"] = [name for name in candidates["raftstate"] if "state" in name.lower()]
     renamed = {names[0]: course_name for course_name, names in candidates.items() if len(names) == 1}
     return {name: name for name in candidates} | renamed

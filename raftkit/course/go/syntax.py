@@ -37,6 +37,11 @@ class GoField(NamedTuple):
     type_at: int = 0
     end: int = 0
 
+    @property
+    def selector(self) -> str:
+        """What follows the dot: its name, or ``Mutex`` for an embedded ``sync.Mutex``."""
+        return self.name or self.type.partition("[")[0].lstrip("*").rpartition(".")[2]
+
 
 class GoDeclaration(NamedTuple):
     """One name at the top level. Its ``kind`` is func, struct, type, var or const.
@@ -60,6 +65,15 @@ class GoDeclaration(NamedTuple):
     receiver: tuple[GoField, ...] = ()
     parameters: tuple[GoField, ...] = ()
     results: tuple[GoField, ...] = ()
+
+    @property
+    def outer_fields(self) -> list[GoField]:
+        """The fields of a struct, without those of the structs in it."""
+        found: list[GoField] = []
+        for field in self.fields:
+            if not found or field.start >= found[-1].end or field.type_at == found[-1].type_at:
+                found.append(field)
+        return found
 
 
 class GoName(NamedTuple):

@@ -27,7 +27,7 @@ class NeededAdditions:
 
     Attributes:
         files: The files that stay in the build, although their package is replaced.
-        methods: The methods that raftkit's Persister gets, as in ``Persister.SaveState``.
+        methods: The methods and fields that raftkit's Persister gets, as in ``Persister.SaveState``.
         is_given_up: Whether they have been tried, and do not compile.
     """
 

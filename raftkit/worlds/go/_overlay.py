@@ -10,7 +10,7 @@ import msgspec
 from raftkit.contract import Location, go_parts
 from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_harness
-from raftkit.course.go.persister import parts_of_persister, set_persister_aside
+from raftkit.course.go.persister import declare_added_fields, parts_of_persister, set_persister_aside
 from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile, find
 from raftkit.course.go.text import outlines, package_files
@@ -71,14 +71,14 @@ def write_overlay(
         if file.path in left_out or is_harness(file):
             seen.hide(file.path)
     if shape.persister == location.module:
-        _make_room_for_persister(seen, reader.package(package), additions)
-        seen.put(package / "raftkit_persister.go", our_source("lab/persister.go", "raft"))
+        own, ours = reader.package(package), package / "raftkit_persister.go"
+        seen.put(ours, our_source("lab/persister.go", "raft"))
+        _make_room_for_persister(seen, own, ours, additions)
     elif shape.persister:
         tester = root / shape.persister.removeprefix(f"{module}/")
-        _make_room_for_persister(
-            seen, reader.files(path for path in package_files(tester) if path in additions.files), additions
-        )
+        own = reader.files(path for path in package_files(tester) if path in additions.files)
         put_package(seen, reader, tester, "persister.go", "annotations.go", kept=additions.files)
+        _make_room_for_persister(seen, own, _free_path(tester / "persister.go", additions.files), additions)
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
             put_package(
                 seen,
@@ -98,14 +98,19 @@ def write_overlay(
     return seen, mod
 
 
-def _make_room_for_persister(seen: Replacements, files: list[GoFile], additions: NeededAdditions) -> None:
+def _make_room_for_persister(
+    seen: Replacements, files: list[GoFile], our_path: Path, additions: NeededAdditions
+) -> None:
     """A method in another file than the type is the student's for certain, unless our Persister has one of its name."""
     (ours,) = outlines({Path(): our_source("lab/persister.go", "raft")})
     elsewhere = (file for file in files if "type Persister" not in file.declared)
     added = additions.methods | {part.name for file in elsewhere for part in parts_of_persister(file)}
     struct = find(files, "type Persister")
     for file in filter(parts_of_persister, files):
-        seen.put(file.path, set_persister_aside(file, added - ours.declared.keys(), struct))
+        fields = declare_added_fields(file, additions.methods)
+        seen.put(file.path, set_persister_aside(file, added - ours.declared.keys(), struct) + fields)
+        if fields:
+            seen.put(our_path, seen.read(our_path).replace("// with added fields: ", ""))
 
 
 def _put_main(seen: Replacements, root: Path, shape: LabLayout, location: Location) -> None:

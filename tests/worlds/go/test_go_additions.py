@@ -57,11 +57,14 @@ def test_a_package_of_the_students_with_the_persister_stays_whole(run: Run, tmp_
 def test_helpers_in_the_tester_and_in_labrpc_stay(run: Run, tmp_path: Path) -> None:
     source = copy_lab(tmp_path, NEWER_LAB) / "src"
     files = {
-        "tester1/mine.go": "package tester\nfunc (p *Persister) IsEmpty() bool { return p.RaftStateSize() == 0 }\n",
+        "tester1/mine.go": "package tester\nfunc (p *Persister) IsEmpty() bool { return p.RaftStateSize() == p.Asked }\n",
         "labrpc/mine.go": "package labrpc\nconst Retries = 3\n",
     }
     for name, text in files.items():
         (source / name).write_text(text)
+    rewrite(
+        [source / "tester1/persister.go"], "type Persister struct {", "type Persister struct {\n\tAsked int"
+    )
     raft = source / "raft1/raft.go"
     raft.write_text(f"{raft.read_text()}\nvar _, _ = labrpc.Retries, tester.MakePersister().IsEmpty()\n")
     result = run(source / "raft1", "TestInitialElection2A")

@@ -121,10 +121,14 @@ def test_a_service_may_need_a_file_that_imports_testing(newer_lab: Path) -> None
 # -- A lab that differs from the course
 
 
-def test_a_field_that_was_added_to_the_persister_is_named(lab: Path) -> None:
+def test_a_persister_in_which_two_fields_may_be_the_state_is_refused(lab: Path) -> None:
     change(lab / "src/raft/persistence.go", "persister.SaveRaftState(", "persister.SaveState(")
     assert "raft/ does not compile" in run(lab)[1]
-    change(lab / "src/raft/persister.go", "type Persister struct {", "type Persister struct {\n\tsaves int")
+    change(
+        lab / "src/raft/persister.go",
+        "type Persister struct {",
+        "type Persister struct {\n\tsaves int\n\toldState []byte",
+    )
     method = "func (p *Persister) SaveState(b []byte) { p.saves++; p.SaveRaftState(b) }\n"
     write(lab / "src/raft", {"persister.go": method})
     code, said = run(lab)

@@ -27,12 +27,17 @@ class Additions(NamedTuple):
 
 
 def additions(own: GoFile, teachers: GoFile, only: Collection[str] | None = None) -> Additions:
-    """Compare a submission's file with the teacher's. With ``only``, no other declaration counts, and no field."""
+    """Compare a submission's file with the teacher's. With ``only``, no other declaration or field counts."""
     known = {_identity(teachers, each) for each in teachers.declarations}
     added = [each for each in own.declarations if _identity(own, each) not in known]
-    fields = list(_added_fields(own, teachers))
+    fields = [
+        (struct.end - 1, field)  # with the place of the brace that closes the teacher's struct
+        for name, struct in teachers.declared.items()
+        for field in added_fields(own.declared.get(name), struct)
+        if only is None or f"{struct.name}.{field.selector}" in only
+    ]
     if only is not None:
-        added, fields = [each for each in added if each.name in only], []
+        added = [each for each in added if each.name in only]
     if own.clause is None or teachers.clause is None or not (added or fields):
         return Additions("", "", "")
     # A block of constants stays whole: the value of one may follow from its place, and from those above it.
@@ -77,15 +82,10 @@ def _keyword(declared: GoDeclaration) -> str:
     return "type" if declared.kind == "struct" else declared.kind
 
 
-def _added_fields(own: GoFile, teachers: GoFile) -> Iterator[tuple[int, GoField]]:
-    """Yield each with the place of the brace that closes the teacher's struct."""
-    for name, struct in teachers.declared.items():
-        known, end = {field.name or field.type for field in struct.fields}, 0
-        for field in own.declared[name].fields if name in own.declared else ():
-            if field.start >= end:  # not in an inner struct, nor after a comma
-                end = field.end
-                same = (each for each in own.declared[name].fields if each.type_at == field.type_at)
-                yield from ((struct.end - 1, each) for each in same if (each.name or each.type) not in known)
+def added_fields(own: GoDeclaration | None, teachers: GoDeclaration) -> list[GoField]:
+    """Return the fields of a submission's struct that the teacher's lacks."""
+    known = {field.selector for field in teachers.outer_fields}
+    return [field for field in own.outer_fields if field.selector not in known] if own else []
 
 
 def _imports(file: GoFile, spans: set[Span]) -> Iterator[tuple[int, str, str]]:

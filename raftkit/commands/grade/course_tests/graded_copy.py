@@ -81,6 +81,7 @@ def lay_out(
         _note("replaced by the course's", own.replaced),
         _note("not used in the course's tests", own.left_out),
         _note("kept from those files", own.for_persister),
+        _note("a crash resets these added fields of the Persister", own.reset_fields),
     ]
     suspicions = _suspicions(own, target, labs, isolate) if prepared.implementation.endswith(".go") else ()
     apply_line = _with_code(own.applies[0], own) if len(own.applies) == 1 else None

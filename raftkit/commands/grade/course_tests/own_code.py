@@ -9,7 +9,14 @@ from pathlib import Path, PurePosixPath
 from raftkit.commands.grade.course_tests.additions import additions
 from raftkit.commands.grade.course_tests.handout import Handout
 from raftkit.commands.grade.course_tests.inspection import ADDED
-from raftkit.commands.grade.course_tests.persister_additions import needed_additions
+from raftkit.commands.grade.course_tests.persister_additions import (
+    OWN_MAKER,
+    is_ever_copied,
+    needed_additions,
+    persister_fields,
+    with_fields_reset,
+    with_own_maker,
+)
 from raftkit.commands.grade.course_tests.reaches import reaches_in
 from raftkit.commands.grade.gradebook import Suspicion
 from raftkit.course.editions import LABS, folders_of
@@ -32,6 +39,7 @@ class OwnCode:
         with_fields: The teacher's files to whose structs it has added fields.
         replaced: Its changed copies of the teacher's files.
         for_persister: The names of its additions to the Persister that are kept.
+        reset_fields: Those among them that are fields.
         reaches: What could reach into the tester.
         applies: Where its Raft makes an ``ApplyMsg`` for a command.
     """
@@ -45,6 +53,7 @@ class OwnCode:
     replaced: list[str] = field(default_factory=list)
     left_out: list[str] = field(default_factory=list)
     for_persister: list[str] = field(default_factory=list)
+    reset_fields: list[str] = field(default_factory=list)
     reaches: list[Suspicion] = field(default_factory=list)
     applies: list[Suspicion] = field(default_factory=list)
 
@@ -122,7 +131,7 @@ class OwnCode:
                 self._note_applies(name, file)
 
     def _take_for_persister(self, files: Collection[GoFile], teachers: GoFile) -> None:
-        """Keep the methods that the submission has added to the Persister, in that file or in a new one beside it."""
+        """Keep what the submission has added to the Persister, in that file or in a new one beside it."""
         new = {Path(name) for name in self.left_out if not name.endswith("_test.go")}
         beside = (file for file in files if file.path.parent == teachers.path.parent and file.is_built)
         not_used = [file for file in beside if file.path == teachers.path or file.path in new]
@@ -130,8 +139,26 @@ class OwnCode:
             not_used, teachers, (file for file in files if file.path.as_posix() in self.files)
         )
         for file in not_used if needed else ():
-            self._take_additions(file, teachers.text, needed)
-        self.for_persister += sorted(needed)
+            if file.path != teachers.path:
+                self._take_additions(file, teachers.text, needed)
+                continue
+            (renamed,) = self.reader.parse({file.path: with_own_maker(file)})
+            self._take_additions(renamed, teachers.text, needed)
+            self._reset_added_fields(file, teachers, needed)
+        self.for_persister += sorted(needed - {OWN_MAKER})
+
+    def _reset_added_fields(self, own: GoFile, teachers: GoFile, needed: Collection[str]) -> None:
+        name = teachers.path.as_posix()
+        fields = [each for each in persister_fields(own, teachers) if f"Persister.{each.selector}" in needed]
+        if not fields or name not in self.with_fields:
+            return
+        (extended,) = self.reader.parse({teachers.path: self.with_fields[name].decode()})
+        self.with_fields[name] = with_fields_reset(extended, fields, needed).encode()
+        if is_ever_copied(teachers, self.handout.files.values()):
+            self.reset_fields += [each.selector for each in fields]
+        else:
+            what = "a new field of the Persister, which your tester does not replace at a crash,"
+            self.reaches.append(Suspicion(what=what, file=name, line=own.line_at(fields[0].start)))
 
     def _take_additions(self, file: GoFile, teachers: str, only: Collection[str] | None = None) -> None:
         def read(text: str) -> GoFile:

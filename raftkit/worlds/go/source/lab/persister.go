@@ -12,8 +12,10 @@ type Persister struct {
 	mu        sync.Mutex
 	raftstate []byte
 	snapshot  []byte
-	saving    func()
-	saved     func(state []byte, snapshot []byte, both bool)
+
+	raftkitSaving func()
+	raftkitSaved  func(state []byte, snapshot []byte, both bool)
+	// with added fields: raftkitFields
 }
 
 // MakePersister returns one that is of no server.
@@ -24,7 +26,9 @@ func MakePersister() *Persister {
 // RaftkitPersister returns one with what a server had saved before; saving is called before anything is saved, and may take
 // time; saved is told of all that has been.
 func RaftkitPersister(state []byte, snapshot []byte, saving func(), saved func([]byte, []byte, bool)) *Persister {
-	return &Persister{raftstate: state, snapshot: snapshot, saving: saving, saved: saved}
+	ps := &Persister{raftstate: state, snapshot: snapshot, raftkitSaving: saving, raftkitSaved: saved}
+	// with added fields: ps.raftkitFields = raftkitNewFields()
+	return ps
 }
 
 func raftkitCopy(data []byte) []byte { return append([]byte{}, data...) }
@@ -38,34 +42,34 @@ func (ps *Persister) Copy() *Persister {
 func (ps *Persister) SaveRaftState(state []byte) {
 	state = raftkitCopy(state)
 	defer RaftkitHide()()
-	ps.saving()
+	ps.raftkitSaving()
 	ps.raftstate = state
-	ps.saved(state, nil, false)
+	ps.raftkitSaved(state, nil, false)
 }
 
 // SaveStateAndSnapshot replaces both.
 func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 	state, snapshot = raftkitCopy(state), raftkitCopy(snapshot)
 	defer RaftkitHide()()
-	ps.saving()
+	ps.raftkitSaving()
 	ps.raftstate, ps.snapshot = state, snapshot
-	ps.saved(state, snapshot, true)
+	ps.raftkitSaved(state, snapshot, true)
 }
 
 // SaveSnapshot replaces the snapshot, and keeps the state. The editions until 2017 have it.
 func (ps *Persister) SaveSnapshot(snapshot []byte) {
 	snapshot = raftkitCopy(snapshot)
 	defer RaftkitHide()()
-	ps.saving()
+	ps.raftkitSaving()
 	ps.snapshot = snapshot
-	ps.saved(ps.raftstate, snapshot, true)
+	ps.raftkitSaved(ps.raftstate, snapshot, true)
 }
 
 // raftkitSave ends each method that a student has added, and that writes the fields itself.
 func (ps *Persister) raftkitSave(withSnapshot bool) {
 	defer RaftkitHide()()
-	ps.saving()
-	ps.saved(ps.raftstate, ps.snapshot, withSnapshot)
+	ps.raftkitSaving()
+	ps.raftkitSaved(ps.raftstate, ps.snapshot, withSnapshot)
 }
 
 // Save replaces both, in the words of newer editions.
