@@ -95,13 +95,15 @@ def grade(
         ),
     ] = "",
     fail_on_remarks: RemarksOption = False,
-    quiet: Annotated[bool, typer.Option("--quiet", "-q", help="Print only the summary at the end.")] = False,
+    quiet: Annotated[
+        bool, typer.Option("--quiet", "-q", help="Print only the summary and what you should decide.")
+    ] = False,
     page: PageOption = False,
     dry_run: Annotated[
         bool,
         typer.Option(
             "--dry-run",
-            help="List the submissions, say which of them do not build, and estimate how long grading will "
+            help="List the submissions, say what you should decide, and estimate how long grading will "
             "take. No submission is tested.",
         ),
     ] = False,

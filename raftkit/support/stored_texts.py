@@ -118,6 +118,11 @@ def found_in_refusal(refused: str) -> str:
     return row[1] if (row := _FOUND.search(refused)) else ""
 
 
+def refusal_in_words(refused: str) -> str:
+    """Return a grading's refusal without the name of the exception, with which journals and gradebooks store it."""
+    return refused.removeprefix("ContractError: ")
+
+
 def lacked_module(refused: str) -> bool:
     """Whether a grading's journal says that a submission imports a module which was not installed."""
     return " cannot be imported: No module" in refused

@@ -24,10 +24,11 @@ from pathlib import Path
 
 import msgspec
 
+from raftkit.commands.grade.question import GradeQuestion
 from raftkit.model import MACHINE_FAULT, MISSING_PARTS, TOTAL_LIMIT, Failure, NotJudged, Verdict
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
-from raftkit.support.stored_texts import found_in_refusal
+from raftkit.support.stored_texts import found_in_refusal, refusal_in_words
 from raftkit.support.text import pluralize, sanitize_line, shorten
 
 BOOK_FILE = "grades.json"
@@ -203,6 +204,31 @@ class OverTotalLimit(msgspec.Struct, frozen=True, kw_only=True):
     limit_seconds: float
 
 
+class ApartTest(msgspec.Struct, frozen=True, kw_only=True):
+    """Both results of a test: with a process for each server, and with one for all."""
+
+    name: str
+    runs: int
+    passed_apart: int
+    passed_together: int
+
+
+class ApartOnly(msgspec.Struct, frozen=True, kw_only=True):
+    """Failures that vanish when the servers share one process. Only the staff sees this.
+
+    Attributes:
+        is_systematic: Whether so many seeds show it that chance is no likely reason. Then the tests have no points
+            until the staff decides.
+        variables: The package variables that the code changes, each with its place.
+    """
+
+    tests: tuple[ApartTest, ...]
+    points_apart: float | None
+    points_together: float | None
+    is_systematic: bool
+    variables: tuple[str, ...]
+
+
 class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     """One student.
 
@@ -231,6 +257,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         suspicions: Why the staff should read it before it trusts the course's tests. They change no points.
         messages_not_checked: Why raftkit could not check that its servers get their commands by messages.
         over_total_limit: Where its tests took too long together, whether or not that has cost points.
+        apart_only: None if its failures do not depend on the rubric's ``apart``.
+        late_days: By its date or by a decision; None if that is not known.
     """
 
     student: str
@@ -258,6 +286,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     suspicions: tuple[Suspicion, ...] = ()
     messages_not_checked: str = ""
     over_total_limit: tuple[OverTotalLimit, ...] = ()
+    apart_only: ApartOnly | None = None
+    late_days: int | None = None
 
     @property
     def total_limit_note(self) -> str:
@@ -286,7 +316,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     def why_refused(self) -> str:
         """Why nothing of it could be run, in one line, with what was found; empty when it was run."""
         found = found_in_refusal(self.refused) if self.found is None else self.found
-        return "".join(self.refused.splitlines()[:1]) + (f" ({shorten(found, 60)})" if found else "")
+        return refusal_line(self.refused, found)
 
     @property
     def not_used_note(self) -> str:
@@ -317,6 +347,11 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     def doubtful(self) -> int:
         """How many of the student's runs the staff should check."""
         return sum(test.doubtful for test in self.tests)
+
+
+def refusal_line(refused: str, found: str) -> str:
+    """Return the first line of a refusal, with what was found."""
+    return "".join(refusal_in_words(refused).splitlines()[:1]) + (f" ({shorten(found, 60)})" if found else "")
 
 
 def sum_points(points: list[float | None]) -> float | None:
@@ -358,12 +393,14 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
         rubric_digest: SHA-256 of the rubric's text.
         raftkit: Version.
         python: Version.
-        warnings: What the grader should know about all of it.
+        warnings: Copies and suspicions in sentences, whether or not the staff has decided them.
         schedule: What seeds were turned into; 1 in books that do not say it.
         checks: By which checks runs were judged; as above.
         system: The course system that delivered the class; empty for a folder or a file a person.
         audit: None if all runs were made in the usual way.
         enforces_total_limit: Whether the rubric has a total limit, so that crossing it costs points.
+        scale_to: What all points are worth in the import files; None if these have the rubric's points.
+        to_decide: What can make a grade wrong, and is not decided yet.
     """
 
     title: str
@@ -382,7 +419,15 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     system: str = ""
     audit: AuditSummary | None = None
     enforces_total_limit: bool = False
+    scale_to: float | None = None
+    to_decide: tuple[GradeQuestion, ...] = ()
     schema_version: int = SCHEMA_VERSION
+
+    def scaled(self, points: float | None) -> float | None:
+        """Return points as the course system gets them."""
+        if points is None or self.scale_to is None or not self.max_points:
+            return points
+        return round(points * self.scale_to / self.max_points, 2)
 
     def save(self, folder: Path) -> None:
         """Write it, whole.

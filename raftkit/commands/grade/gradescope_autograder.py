@@ -23,6 +23,7 @@ from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask,
 from raftkit.commands.grade.gradebook import StudentGrade, Visibility
 from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output._gradescope import gradescope_results
+from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import submission_at
@@ -104,7 +105,7 @@ def grade_one(
     def write() -> None:
         so_far = results_so_far(grading.students(KEY)[0], grading.done, grading.total)
         # Students see neither this field nor the output. A hidden test would hide their total, too.
-        warnings = grading.gradebook().warnings
+        warnings = _for_staff(grading)
         AtomicFile(results).write_value(so_far | ({"extra_data": {"warnings": warnings}} if warnings else {}))
 
     write()
@@ -115,9 +116,16 @@ def grade_one(
     finally:
         pool.close()
         write()
-        for warning in grading.gradebook().warnings:
+        for warning in _for_staff(grading):
             print_error(f"warning: {warning}")
     return grading.students(KEY)[0]
+
+
+def _for_staff(grading: Grading) -> list[str]:
+    """Gradescope has no decisions, so a question about ``apart`` becomes a warning."""
+    book = grading.gradebook()
+    apart = ("; ".join((each.text, *each.details)) for each in book.to_decide if each.topic is Topic.APART)
+    return [*book.warnings, *apart]
 
 
 def fitted(rubric: Rubric) -> Rubric:

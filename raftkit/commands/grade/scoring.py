@@ -1,7 +1,7 @@
 """From what the journal knows of a submission to its grade."""
 
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from functools import partial
@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from raftkit.commands.grade.course_tests.runs import course_mode
+from raftkit.commands.grade.execution.apart_comparison import ApartComparison, compare_apart, has_passed
 from raftkit.commands.grade.execution.counted_runs import CountedRuns, counted_runs
 from raftkit.commands.grade.execution.evidence import (
     clock_of,
@@ -23,8 +24,19 @@ from raftkit.commands.grade.execution.evidence import (
     trace_folder,
 )
 from raftkit.commands.grade.execution.journal import GradingJournal, JournalEntry, key_of
-from raftkit.commands.grade.gradebook import PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
+from raftkit.commands.grade.execution.worker import Placement
+from raftkit.commands.grade.gradebook import (
+    ApartOnly,
+    ApartTest,
+    PartGrade,
+    RunGrade,
+    StudentGrade,
+    TestGrade,
+    Visibility,
+)
+from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.rubric import GradedTest, Rubric
+from raftkit.commands.grade.submissions.shared_variables import shared_variables
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.total_time import Overrun, find_overruns
 from raftkit.model import SECOND, RunMode, Verdict
@@ -104,7 +116,11 @@ def _sum(points: Sequence[Fraction | None]) -> float | None:
 class Grader:
     """Grades by a rubric what a journal knows; ``folder`` is the grading's, ``mode`` how its runs are made."""
 
-    def __init__(self, rubric: Rubric, journal: GradingJournal, folder: Path, mode: RunMode) -> None:
+    def __init__(
+        self, rubric: Rubric, journal: GradingJournal, folder: Path, mode: RunMode, decisions: Decisions
+    ) -> None:
+        self._decisions = decisions
+        self._variables: dict[str, tuple[str, ...]] = {}
         self._rubric = rubric
         self._mode = mode
         self._journal = journal
@@ -112,19 +128,84 @@ class Grader:
 
     def students(self, prepared: UnpackedSubmission) -> tuple[StudentGrade, ...]:
         """Return the grade of each author of a submission, as far as it is known."""
-        first, *others = prepared.submission.people
-        grade = self._student(prepared, first)
-        return (grade, *(msgspec.structs.replace(grade, **_identity(person)) for person in others))
+        people = prepared.submission.people
+        grades: dict[bool | None, StudentGrade] = {None: self._student(prepared)}
+        if (comparison := self.comparison(prepared)).differs:
+            grades = self._by_decision(prepared, grades[None], comparison)
+        return tuple(
+            msgspec.structs.replace(
+                grades.get(self._decisions.of(person.key).apart, grades[None]), **_identity(person)
+            )
+            for person in people
+        )
 
-    def _student(self, prepared: UnpackedSubmission, person: Person) -> StudentGrade:
+    def comparison(self, prepared: UnpackedSubmission) -> ApartComparison:
+        """Say whether a submission fails only with a process for each server, or which runs can tell."""
+        if not self._mode.apart or prepared.unreadable or refusal(prepared, self._journal):
+            return ApartComparison()
+        find = partial(self._journal.find, prepared.submission.key, prepared.digest)
+        return compare_apart(
+            self._rubric.suite_tests,
+            lambda test, seed, placement: find(key_of(test.test), seed, placement),
+            lambda: bool(self._shared_variables(prepared)),
+        )
+
+    def _shared_variables(self, prepared: UnpackedSubmission) -> tuple[str, ...]:
+        if (key := prepared.submission.key) not in self._variables:
+            has_kv = any(test.test.has_clerks for test in self._rubric.suite_tests)
+            self._variables[key] = shared_variables(
+                prepared, with_service=has_kv, isolate=prepared.mode(self._mode).isolate
+            )
+        return self._variables[key]
+
+    def _by_decision(
+        self, prepared: UnpackedSubmission, apart: StudentGrade, comparison: ApartComparison
+    ) -> dict[bool | None, StudentGrade]:
+        """Return the grade for each value of ``apart`` in a decision, and for None if there is no decision."""
+        together = self._student(prepared, together=True)
+        tests = tuple(
+            ApartTest(
+                name=one.name, runs=len(other.runs), passed_apart=one.passed, passed_together=other.passed
+            )
+            for one, other in zip(apart.tests, together.tests, strict=True)
+            if one.points != other.points
+        )
+        if not tests:
+            return {None: apart}
+        found = ApartOnly(
+            tests=tests,
+            points_apart=apart.points,
+            points_together=together.points,
+            is_systematic=comparison.is_systematic,
+            variables=self._shared_variables(prepared),
+        )
+        undecided = (
+            self._student(prepared, withheld={test.name for test in tests}) if found.is_systematic else apart
+        )
+        grades = {None: undecided, True: apart, False: together}
+        return {value: msgspec.structs.replace(grade, apart_only=found) for value, grade in grades.items()}
+
+    def _find(
+        self, prepared: UnpackedSubmission, test: str, seed: int, *, together: bool
+    ) -> JournalEntry | None:
+        """With ``together``, a pass in one process replaces a failure, and any such run one that was skipped."""
+        find = partial(self._journal.find, prepared.submission.key, prepared.digest, test, seed)
+        usual, other = find(), find(Placement.TOGETHER) if together else None
+        return other if usual is None or (usual.verdict.is_failure and has_passed(other)) else usual
+
+    def _student(
+        self, prepared: UnpackedSubmission, *, together: bool = False, withheld: Collection[str] = ()
+    ) -> StudentGrade:
         tests, refused = self._rubric.tests, refusal(prepared, self._journal)
-        counted = [CountedRuns() if refused else self.counted(prepared, test) for test in tests]
+        counted = [
+            CountedRuns() if refused else self.counted(prepared, test, together=together) for test in tests
+        ]
         if any(each.missing or any(map(self._journal.awaits_sample, each.lines)) for each in counted):
             # Claims earn nothing before their audit has ended.
             counted = [
                 replace(each, lines=[line for line in each.lines if not line.claim]) for each in counted
             ]
-        find = partial(self._journal.find, prepared.submission.key, prepared.digest)
+        find = partial(self._find, prepared, together=together)
         overruns = [] if refused else list(find_overruns(self._rubric, find))
         enforced = [] if self._rubric.total_ns is None else overruns
         every = [tuple(self._runs(prepared, *each, enforced)) for each in zip(tests, counted, strict=True)]
@@ -132,6 +213,9 @@ class Grader:
         points = [
             Fraction(0) if is_zero or each.is_lost else test_points(test, runs)
             for test, each, runs in zip(tests, counted, every, strict=True)
+        ]
+        points = [
+            None if test.test.name in withheld else own for test, own in zip(tests, points, strict=True)
         ]
         parts = part_grades(self._rubric, points)
         known = [part.points for part in parts if part.points is not None]
@@ -153,12 +237,14 @@ class Grader:
             ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
             audit_difference=self._journal.difference(prepared.submission.key, prepared.digest),
             over_total_limit=tuple(overrun.summary for overrun in overruns),
-            **_identity(person),
+            **_identity(prepared.submission.people[0]),
         )
 
-    def counted(self, prepared: UnpackedSubmission, test: GradedTest) -> CountedRuns:
+    def counted(
+        self, prepared: UnpackedSubmission, test: GradedTest, *, together: bool = False
+    ) -> CountedRuns:
         """What is known of a test, and what is still to be run."""
-        find = partial(self._journal.find, prepared.submission.key, prepared.digest, key_of(test.test))
+        find = partial(self._find, prepared, key_of(test.test), together=together)
         look = self._journal.find(prepared.submission.key, prepared.digest)
         # A grading that version 1 began goes on as it did, with all runs.
         return counted_runs(test, find, may_skip=look is None or look.checks > 1)
@@ -184,7 +270,7 @@ class Grader:
             verdict=line.verdict,
             unjudged=line.unjudged,
             broke=line.broke and localize_signature(line.broke, prepared.folder),
-            repeat="" if line.verdict is Verdict.PASSED else self._repeat(prepared, test, line.seed, folder),
+            repeat="" if line.verdict is Verdict.PASSED else self._repeat(prepared, test, line, folder),
             failure=failure and own_failure(failure, prepared.folder, prepared.implementation),
             trace=str(folder.relative_to(self._folder)) if failure else "",
             lab_seconds=line.lab_seconds,
@@ -194,9 +280,12 @@ class Grader:
             is_claim=line.claim is not None,
         )
 
-    def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int, folder: Path) -> str:
+    def _repeat(
+        self, prepared: UnpackedSubmission, test: GradedTest, line: JournalEntry, folder: Path
+    ) -> str:
         """Return the command for a student, who has the submission and perhaps the suite, and needs no isolation."""
-        limits, mode = self._rubric.limits, replace(self._mode, isolate=False)
+        limits, seed = self._rubric.limits, line.seed
+        mode = replace(self._mode, isolate=False, apart=self._mode.apart and not line.comparison)
         repeat = repeat_command([command(test)], prepared.implementation, seed, run_options(limits, mode))
         if test.test.lab:
             repeat = repeat_gotest(

@@ -50,17 +50,21 @@ class FakePool:
     ) -> None:
         self.ends, self.backwards, self.most = ends or {}, backwards, most
         self.made: list[tuple[str, str, int]] = []
+        self.compared: list[GradingTask] = []
 
     def outcomes(self, tasks: Iterable[GradingTask]) -> Iterator[GradingOutcome]:
         """Every task's, in this process."""
         listed = list(tasks)
         for task in reversed(listed) if self.backwards else listed:
-            if len(self.made) >= self.most:
+            if len(self.made) >= self.most and not task.comparison:
                 raise Killed
             yield self.outcome(task)
 
     def close(self) -> None:
         """Nothing is under way."""
+
+    def end_of(self, task: GradingTask) -> str:
+        return self.ends.get((task.student, task.seed), "passes")
 
     def outcome(self, task: GradingTask) -> GradingOutcome:
         if task.test is None:
@@ -70,8 +74,11 @@ class FakePool:
                 "imports": ("ContractError: No module named 'numpy'", Refusal.MISSING_MODULE),
             }.get(text, ("", None))
             return GradingOutcome(task=task, refused=reason, refusal=refusal)
-        self.made.append((task.student, task.test.id, task.seed))
-        end = self.ends.get((task.student, task.seed), "passes")
+        if task.comparison:
+            self.compared.append(task)
+        else:
+            self.made.append((task.student, task.test.id, task.seed))
+        end = self.end_of(task)
         verdict, kind, unjudged = END[end]
         if verdict is not Verdict.PASSED:
             Path(task.folder).mkdir(parents=True, exist_ok=True)

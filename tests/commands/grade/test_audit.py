@@ -123,7 +123,7 @@ def test_one_other_verdict_repeats_all_claims(folder: Path, end: str) -> None:
     assert claims_of(ada) == 0
     assert set(Counter(pool.made).values()) == {1}
     assert "was claimed as passed, but the audit's verdict is" in ada.audit_difference
-    assert "1 student with a difference in the audit" in (folder / "out/index.html").read_text()
+    assert "Differences in the audit" in (folder / "out/index.html").read_text()
 
 
 @pytest.mark.parametrize(

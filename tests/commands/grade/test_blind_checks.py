@@ -30,8 +30,8 @@ def test_checks_that_could_not_judge_are_shown_everywhere(tmp_path: Path) -> Non
     ]
     saved = json.loads((out / "grades.json").read_text())["students"][0]
     assert saved["tests"][0]["runs"][0]["not_judged"][0]["oracles"] == ["commit_safety"]
-    assert f"1 student for whom {HEADING}" in (out / "index.html").read_text()
-    assert ("    ada: commit_safety", "") in last_lines(book, "out", 1)
+    assert f"{HEADING}: commit_safety" in (out / "index.html").read_text()
+    assert (f"  ada: these {HEADING}: commit_safety", "") in last_lines(book, "out", 1)
     ada, bob = reports(book, out)
     assert "1 check skipped messages that raftkit cannot read" in ada
     assert "&lt;b&gt;Reply(Err)" in ada

@@ -69,7 +69,7 @@ def disguised_go(package: str) -> str:
 
 @pytest.mark.parametrize("solution", ["reference/raft.py", "reference_asyncio/raft.py", "complete/raft.py"])
 def test_a_shipped_python_raft_is_recognised_in_disguise(tmp_path: Path, solution: str) -> None:
-    assert list(same_code(laid_out(tmp_path, a={"raft.py": disguised(shipped(solution))}))) == [
+    assert list(map(str, same_code(laid_out(tmp_path, a={"raft.py": disguised(shipped(solution))})))) == [
         warning(solution)
     ]
 
@@ -77,7 +77,28 @@ def test_a_shipped_python_raft_is_recognised_in_disguise(tmp_path: Path, solutio
 @pytest.mark.parametrize("solution", ["go/2022/src/raft", "go/2025/src/raft1"])
 def test_a_shipped_go_raft_is_recognised_in_disguise(tmp_path: Path, solution: str) -> None:
     lab = GO | {"raft/raft.go": disguised_go(solution)}
-    assert list(same_code(laid_out(tmp_path, a=lab))) == [warning(solution)]
+    assert list(map(str, same_code(laid_out(tmp_path, a=lab)))) == [warning(solution)]
+
+
+@pytest.mark.parametrize(
+    ("folder", "more"),
+    [
+        ("", {}),
+        ("my lab/", {}),
+        ("raft/", {"go.mod": "module lab\n", "raft/a.go": "package raft\n" + "//\n" * 800_000}),
+        ("lib/core/", GO | {"raft/a.go": 'package raft\nimport "other.test/core"\n'}),
+    ],
+    ids=["loose", "no-module", "behind-a-large-file", "another-module"],
+)
+def test_a_shipped_go_raft_is_recognised_in_any_layout(tmp_path: Path, folder: str, more: Files) -> None:
+    files = {folder + file.name: file.read_text() for file in built_files(impls_dir() / "go/2022/src/raft")}
+    assert list(map(str, same_code(laid_out(tmp_path, a=files | more)))) == [warning("go/2022/src/raft")]
+
+
+@pytest.mark.parametrize("load", ["sys.path.append('x/lib')\nimport core", "import_module('x.lib.core')"])
+def test_a_shipped_python_raft_is_recognised_however_it_is_loaded(tmp_path: Path, load: str) -> None:
+    files = {"raft.py": RAFT + load, "x/lib/core.py": shipped("reference/raft.py")}
+    assert list(map(str, same_code(laid_out(tmp_path, a=files)))) == [warning("reference/raft.py")]
 
 
 def test_an_imported_solution_and_a_service_are_recognised(tmp_path: Path) -> None:
@@ -86,7 +107,10 @@ def test_an_imported_solution_and_a_service_are_recognised(tmp_path: Path) -> No
         "reference.py": shipped("reference/raft.py"),
         "kv.py": disguised(shipped("kv/kv.py")),
     }
-    assert list(same_code(laid_out(tmp_path, a=files))) == [warning("reference/raft.py"), warning("kv/kv.py")]
+    assert list(map(str, same_code(laid_out(tmp_path, a=files)))) == [
+        warning("reference/raft.py"),
+        warning("kv/kv.py"),
+    ]
 
 
 def test_own_work_is_no_shipped_solution(tmp_path: Path) -> None:
@@ -100,7 +124,7 @@ def test_own_work_is_no_shipped_solution(tmp_path: Path) -> None:
         d={"raft.py": (impls_dir().parent / "bench/ordinary_raft.py").read_text()},
     )
     assert [bool(one.implementation) for one in prepared] == [True] * 4
-    assert list(same_code(prepared)) == []
+    assert list(map(str, same_code(prepared))) == []
 
 
 def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
@@ -128,13 +152,15 @@ def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
 )
 def test_all_files_are_compared(tmp_path: Path, same: Files, name: str, told: str) -> None:
     prepared = laid_out(tmp_path, a=same | {name: "a = 1\n"}, b=same | {name: "b = 2\n"})
-    assert list(same_code(prepared)) == [f"{told} was submitted by: a; b"] * bool(told)
+    assert list(map(str, same_code(prepared))) == [f"{told} was submitted by: a; b"] * bool(told)
 
 
 def test_the_go_skeleton_is_unchanged_only_if_all_its_files_are(tmp_path: Path) -> None:
     lab = GO | {f"raft/{name}": shipped(f"skeleton_go/{name}") for name in ("raft.go", "log.go")}
     prepared = laid_out(tmp_path, a=lab, b=lab | {"raft/election.go": "package raft\n"})
-    assert list(same_code(prepared)) == ["the unchanged skeleton from `raftkit new` was submitted by: a"]
+    assert list(map(str, same_code(prepared))) == [
+        "the unchanged skeleton from `raftkit new` was submitted by: a"
+    ]
 
 
 @pytest.mark.parametrize(

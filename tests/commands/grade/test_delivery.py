@@ -155,7 +155,7 @@ def test_each_person_is_one_row_with_the_last_attempt(
     prepared = laid_out(delivery, tmp_path / "out")
     assert (delivery.system, implementations(prepared)) == (system, expected)
     told = "\n".join(text for text, _ in preview(delivery, prepared))
-    assert ("there is no grade until you decide" in told) == ("" in expected.values())
+    assert ("cannot be run" in told or "nothing was submitted" in told) == ("" in expected.values())
 
 
 def test_all_files_of_a_person_lie_together_under_their_own_names(tmp_path: Path, stack: ExitStack) -> None:
@@ -309,7 +309,7 @@ def test_the_same_code_of_several_students_is_told(tmp_path: Path, stack: ExitSt
     skeleton = (impls_dir() / "skeleton/raft.py").read_text()
     files = {"a/raft.py": RAFT, "b/raft.py": RAFT + "\n", "b/x.txt": "x", "c.py": OTHER, "d.py": skeleton}
     prepared = laid_out(read_delivery(write(tmp_path / "in", files), stack), tmp_path / "out")
-    assert list(same_code(prepared)) == [
+    assert list(map(str, same_code(prepared))) == [
         "the same code was submitted by: a; b",
         "the unchanged skeleton from `raftkit new` was submitted by: d",
     ]

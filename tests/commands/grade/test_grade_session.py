@@ -1,5 +1,6 @@
 """The command around a grading: what lies beside it is found, and a look leaves nothing."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,7 @@ ROSTER = 'Student,ID,SIS Login ID,Section,Lab 2 (78)\n    Points Possible,,,,5\n
 @pytest.fixture(autouse=True)
 def known_speed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftkit.commands.grade.time_estimate.seconds_per_cost", lambda mode: (100.0, 20.0))
+    monkeypatch.setattr("raftkit.runner.child.client.RunnerClient.check", lambda *_, **__: "")  # RAFT loads
 
 
 @pytest.fixture
@@ -41,9 +43,9 @@ def test_a_look_tells_who_handed_in_what_and_leaves_nothing(
     told = capsys.readouterr().out
     assert "One, S 1001                 raft.py\n" in told
     assert "Six, S 1006                 nothing was submitted\n" in told
-    assert "these students are not in roster.csv, so the import files leave them out: threes, twos\n" in told
-    assert "Lab 2 (78) allows up to 5 points, but the rubric gives up to 10" in told
-    assert "the dates of submissions are unknown; these submissions count as not late, unless" in told
+    assert re.findall(r"(\w+) \d+: no row of roster.csv matches", told) == ["threes", "twos"]
+    assert "the rubric gives up to 10 points, but the column Lab 2 (78) has 5" in told
+    assert "Unknown dates" not in told  # Canvas marks late work
     assert not (folder / "grades").exists()
 
 
@@ -82,7 +84,7 @@ def test_points_of_repositories_go_back_to_the_system_that_has_the_grades(
     told = capsys.readouterr().out
     assert "One, S 1001                 raft.py\n" in told
     assert "Six, S 1006                 raft.py\n" in told
-    assert "not in roster.csv" not in told
+    assert "Not in the roster" not in told
 
 
 def test_what_was_decided_is_no_longer_asked(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -90,17 +92,13 @@ def test_what_was_decided_is_no_longer_asked(folder: Path, capsys: pytest.Captur
     (folder / "class/lates_LATE_1004_8_raft.py").write_text(RAFT)
     assert look(folder) == 0
     asked = capsys.readouterr().out
-    assert (
-        "some submissions are late, but the number of days is unknown; write it into decisions.yaml: lates"
-        in asked
-    )
-    assert "2 submissions cannot be run; " in asked
+    assert "late work (1), no grade (2)" in asked
     (folder / "decisions.yaml").write_text("1004: {late: 2}\n1006: {points: 75}\n1003: {points: 10}\n")
     assert look(folder) == 0
     told = capsys.readouterr().out
-    assert "your decisions give more points than the rubric has: 1006\n" in told
-    assert "the number of days is unknown" not in told
-    assert "cannot be run" not in told
+    assert "Six, S 1006: your decision gives more points than the rubric has" in told
+    assert "Late work" not in told
+    assert "No grade" not in told
     assert "Six, S 1006                 points set by hand\n" in told
 
 

@@ -90,7 +90,7 @@ def test_a_line_that_a_kill_has_cut_off_is_made_again(folder: Path) -> None:
     journal.write_bytes(journal.read_bytes()[:-7])
     pool = FakePool(ENDS)
     graded(folder, pool, resume=True)
-    assert len(pool.made) == 1
+    assert len(pool.made) + len(pool.compared) == 1
 
 
 def test_what_could_not_be_judged_costs_nothing_and_can_be_tried_again(folder: Path) -> None:
@@ -139,7 +139,7 @@ def test_nothing_that_a_submission_does_to_its_runs_raises_their_rate(
     summary = "\n".join(text for text, _ in last_lines(book, "out", 1.0))
     page = (folder / "out/index.html").read_text()
     is_doubtful = set(ends) != {"fails"}
-    assert ("alice: " in summary, "1 student with runs to look at" in page) == (is_doubtful, is_doubtful)
+    assert ("alice: " in summary, "<bdi>alice</bdi></a>: " in page) == (is_doubtful, is_doubtful)
 
 
 @pytest.mark.parametrize("backwards", [False, True])
@@ -160,7 +160,7 @@ def test_a_run_in_which_nothing_happened_is_repeated_with_another_seed(folder: P
     failed = alice.tests[0].first_failure
     assert failed is not None
     assert failed.failure is not None
-    assert "    alice: 2 × the situation of the test never happened with one" in "\n".join(
+    assert "2 × the situation of the test never happened with one" in "\n".join(
         text for text, _ in last_lines(book, "out", 1.0)
     )
     again = FakePool(ends)
@@ -315,7 +315,9 @@ def test_shares_of_a_class_are_joined_without_a_run(folder: Path) -> None:
     failed = book.students[1].tests[0].first_failure
     assert failed is not None
     assert (folder / "out" / failed.trace / "trace.jsonl").is_file()
-    assert len((folder / "out/journal.jsonl").read_text().splitlines()) == 16 + 3
+    assert (
+        len((folder / "out/journal.jsonl").read_text().splitlines()) == 16 + 3 + 2
+    )  # runs, looks, comparisons
 
 
 def test_two_gradings_do_not_share_a_folder(folder: Path) -> None:

@@ -62,7 +62,7 @@ def test_the_staff_is_told_and_the_student_is_not(tmp_path):
     results = json.loads((own / "results.json").read_text())
     for_staff = page, str(results.pop("extra_data")), str(book.warnings), str(list(last_lines(book, "", 0)))
     assert all("server 1 applied" in text and "raft/raft.go:14" in text for text in for_staff)
-    assert (page.count("server 1 applied &lt;b&gt;"), "<code>func len() {}</code>" in page) == (1, True)
+    assert (page.count("server 1 applied &lt;b&gt;"), ": func len() {}" in page) == (1, True)
     for_student = str(results), (own / "report.html").read_text(), (own / "junit.xml").read_text()
     assert not any("server 1 applied" in text or "raft.go:14" in text for text in for_student)
     assert book.students[0].points == book.max_points
@@ -82,7 +82,10 @@ def test_a_check_that_was_not_made_is_no_suspicion_and_is_tried_again(tmp_path):
     make_course(tmp_path, {"one": raft()})
     assert ran(tmp_path, CheckingPool()).students("one")[0].messages_not_checked == NOT_YET
     book = graded(tmp_path, CheckingPool(unjudged="the disk is full"))
-    assert (book.warnings, "1 student were not checked" in str(list(last_lines(book, "", 0)))) == ((), True)
+    assert (book.warnings, "its messages were not checked" in str(list(last_lines(book, "", 0)))) == (
+        (),
+        True,
+    )
     assert "the disk is full" in (tmp_path / "grades/index.html").read_text()
     assert graded(tmp_path, CheckingPool()).students[0].messages_not_checked == ""
     assert "were not checked" not in (tmp_path / "grades/index.html").read_text()

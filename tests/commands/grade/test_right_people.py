@@ -2,6 +2,7 @@
 
 import csv
 import json
+import re
 import zipfile
 from pathlib import Path
 from random import Random
@@ -90,7 +91,7 @@ def test_a_number_with_another_name_gives_no_grade_until_it_is_decided(
     assert course.grade(files, roster) == 3
     said = capsys.readouterr().out
     assert "the number 7 belongs to Ann Idle in roster.csv" in said
-    assert "`Red-7: {group: [WHO]}`" in said
+    assert "Red: {group: [21]}" in said
     assert course.cells("import.csv", "Grade") == course.cells("moodle.csv", "Grade") == []
     assert not (course.out / "feedback.zip").exists()
     course.grade(files, roster, "Red-7: {group: [Bo Red]}\n")
@@ -124,7 +125,7 @@ def test_moodle_without_a_roster_warns_about_groups(
 ) -> None:
     """The download alone does not say whether a name is that of a group."""
     course.grade(GROUPS)
-    assert "if students submitted in groups" in capsys.readouterr().out
+    assert "who has submitted in a group" in capsys.readouterr().out
     course.grade(GROUPS, WORKSHEET)
     assert "if students submitted in groups" not in capsys.readouterr().out
 
@@ -200,12 +201,16 @@ def test_the_roster_decides_which_number_of_a_canvas_file_is_the_persons(
 ) -> None:
     assert course.grade((file, "team_1_1002_556_raft.py"), TEAMS) == 0
     assert course.cells("canvas.csv", "ID")[-2:] == [("1001",), ("1002",)]
-    assert "fit several" not in capsys.readouterr().out
+    assert "was taken for" not in capsys.readouterr().out
 
 
-@pytest.mark.parametrize(("roster", "advice"), [("", "--roster"), (TEAMS + "Al One,1,A,\n", "wrong student")])
+@pytest.mark.parametrize(
+    ("roster", "advice"), [("", "--roster"), (TEAMS + "Al One,1,A,\n", "rename the file")]
+)
 def test_a_canvas_file_that_fits_several_numbers_is_named(
     course: Course, capsys: pytest.CaptureFixture[str], roster: str, advice: str
 ) -> None:
     course.grade(("team_1_1001_555_raft.py", "roerick_LATE_1002_556_raft.py"), roster)
-    assert f"{advice}: team_1_1001_555_raft.py (taken for 1, not 1001)\n" in capsys.readouterr().out
+    assert re.search(
+        f"team_1_1001_555_raft.py was taken for 1, not 1001; .*{advice}\n", capsys.readouterr().out
+    )

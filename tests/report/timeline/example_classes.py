@@ -5,6 +5,12 @@ from pathlib import Path
 
 from raftkit.commands.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
 from raftkit.commands.grade.execution.evidence import own_failure
+from raftkit.commands.grade.people.decisions import Decisions
+from raftkit.commands.grade.question import GradeQuestion
+from raftkit.commands.grade.rubric import Rubric
+from raftkit.commands.grade.submissions.delivery import Delivery
+from raftkit.commands.grade.submissions.submission import Person, Submission, UnpackedSubmission
+from raftkit.commands.grade.to_decide import ClassFacts, list_questions
 from raftkit.model import Code, Failure, Limits, Result, SourceLine, Verdict
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
@@ -138,12 +144,33 @@ def unreadable() -> StudentGrade:
     return student("Eve", "eve", *nothing, unreadable="eve.zip: permission denied", implementation="")
 
 
+def questions(students: tuple[StudentGrade, ...]) -> tuple[GradeQuestion, ...]:
+    """The list for those whose runs have ended."""
+    people = [Submission(people=(Person(name=one.student, key=one.key),)) for one in students]
+    facts = ClassFacts(
+        rubric=Rubric(title="", parts={}, tests=(), limits=Limits(), apart=True, digest=""),
+        delivery=Delivery(system="", submissions=people, nobody=()),
+        roster=None,
+        decisions=Decisions(),
+        prepared=[
+            UnpackedSubmission(submission=each, folder=Path(), unreadable=one.unreadable)
+            for each, one in zip(people, students, strict=True)
+        ],
+        copies=(),
+        suspicions={},
+        grades={one.key: one for one in students if one.refused or any(test.runs for test in one.tests)},
+    )
+    return list_questions(facts)
+
+
 def book(*students: StudentGrade, **more: object) -> Gradebook:
     told = {
         "title": "6.5840 Lab 2: Raft", "is_complete": True, "isolation": "sealed", "rubric_digest": "cd" * 32,
         "raftkit": "0.1.0", "python": "3.12.1",
     }  # fmt: skip
-    return Gradebook(max_points=60.0, parts=PARTS, students=students, **(told | more))  # type: ignore[arg-type]
+    return Gradebook(
+        max_points=60.0, parts=PARTS, students=students, to_decide=questions(students), **(told | more)
+    )  # type: ignore[arg-type]
 
 
 def whole_class(folder: Path) -> Gradebook:

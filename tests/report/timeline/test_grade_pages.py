@@ -99,8 +99,8 @@ def test_the_same_kind_of_failure_is_unfolded_once(tmp_path):
         for name in ("TestPersist12C", "TestFigure82C")
     ]
     text = page_of(student("Gus", "gus", *tests), tmp_path).text
-    assert text.count("NoLeader: got none") == 2
-    first, second = text.split("NoLeader: got none")[1:]
+    assert text.count("got none") == 2
+    first, second = text.split("got none")[1:]
     assert "The same as above" not in first
     assert second.startswith(" TestFigure82C 1 run The same as above, at another place")
 
@@ -211,10 +211,10 @@ def test_the_grader_sees_first_what_needs_a_look(tmp_path):
     """Who could not be judged and why, then what could not be run."""
     write_class_page(whole_class(tmp_path), tmp_path)
     text = read(tmp_path / "index.html").text
-    assert "2 students with runs to look at" in text
-    assert "Cleo : TestPersist12C: 1 run of 1, the disk is full" in text
+    assert "Cleo : 1 test could not be judged" in text
+    assert "TestPersist12C: 1 run of 1, the disk is full" in text
     assert "Eve : eve.zip: permission denied" in text
-    assert "1 submission that could not be run" in text
+    assert "Dan : the submission has no implementation" in text
     assert text.index("Cleo") < text.index("median")
 
 
@@ -229,8 +229,8 @@ def test_the_test_that_costs_most_comes_first_with_its_reasons(tmp_path):
     write_class_page(book(good(), *students), tmp_path)
     text = read(tmp_path / "index.html").text
     assert text.index("TestFigure82C") < text.index("TestPersist12C")
-    assert "2 students: K: term 2 has two leaders" in text
-    assert "1 student , 1 run: K: no leader" in text
+    assert "2 students: term 2 has two leaders" in text
+    assert "1 student , 1 run: no leader" in text
     assert "0 to 6: 3" in (tmp_path / "index.html").read_text()
 
 
@@ -251,7 +251,7 @@ def test_a_grading_under_way_links_to_pages_that_are_there(tmp_path):
     page = read(tmp_path / "index.html")
     assert page.links == ["students/ada/report.html"]
     assert "--resume" in page.text
-    assert "runs to look at" not in page.text
+    assert "to decide" not in page.text
 
 
 def replace_key(grade: StudentGrade, key: str) -> StudentGrade:
@@ -273,7 +273,7 @@ def test_who_has_points_by_hand_needs_no_decision(tmp_path):
     waiting = student("Dan", "dan", graded("TestA", "2A", None, 20.0, ()), refused="nothing was submitted")
     decided = msgspec.structs.replace(waiting, key="dan2", points=5.0, decision="5 points set by hand")
     write_class_page(book(good(), waiting, decided), tmp_path)
-    assert "1 submission that could not be run" in read(tmp_path / "index.html").text
+    assert "1 question to decide" in read(tmp_path / "index.html").text
     for grade, shown in ((waiting, "–"), (decided, "5")):
         assert f"Dan {shown} of 60 points Your submission could not be run" in page_of(grade, tmp_path).text
 
@@ -294,3 +294,19 @@ def test_a_student_gets_the_line_only_where_the_rubric_shows_all(tmp_path, sees)
     for text in (page_of(grade, tmp_path).text, str(gradescope_results(grade))):
         for part in ("lab/raft.py:7 in vote", line.text, line.values):
             assert (part in text) == (sees is Visibility.ALL)
+
+
+def test_a_report_begins_with_what_where_and_what_to_do_and_no_page_with_raw_values(tmp_path):
+    raw = 'clerk 1 read k = "x 0 1 y x 0 2 y"'
+    code = Code(file="kv.py", line=7, function="apply", lines=())
+    failure = Failure(
+        kind="NotLinearizable", summary=raw, observed="twice", expected="once", advice="skip it", code=code
+    )
+    run = failed(1, FailureSignature.of(failure), failure=failure)
+    grade = student("Ben", "ben", graded("TestPersist12C", "2C", 0.0, 30.0, (run,)))
+    text = page_of(grade, tmp_path).text
+    labels = re.findall("<dt>(.*?)</dt>", (tmp_path / "students/ben/report.html").read_text())
+    assert labels[:4] == ["observed", "where", "try", "repeat"]
+    assert text.index("no order of the operations") < text.index("skip it") < text.index("x 0 1 y")
+    write_class_page(book(grade), tmp_path)
+    assert not re.search("NotLinearizable|x 0 1 y", read(tmp_path / "index.html").text)

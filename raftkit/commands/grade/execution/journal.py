@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.grade.execution.run_conditions import RunConditions
-from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome
+from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome, Placement
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
 from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict
@@ -18,6 +18,8 @@ from raftkit.runs.batch.failure_signature import FailureSignature, failure_signa
 from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.support.stored_texts import lacked_module
+
+_Key = tuple[str, str, str, int, Placement | None]
 
 
 class ClaimState(StrEnum):
@@ -58,6 +60,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         not_judged: What checks could not see in this run.
         claim: None if the run was made in the usual way.
         difference: How the run differs from its claim; empty if it does not, or had none.
+        comparison: None unless it is an extra run for the comparison with and without ``apart``.
     """
 
     student: str
@@ -80,6 +83,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     not_judged: tuple[NotJudged, ...] = ()
     claim: Claim | None = None
     difference: str = ""
+    comparison: Placement | None = None
 
     def change(self, now: RunConditions, schedule: int) -> str:
         """Say why this may end otherwise under today's terms; empty when it may not."""
@@ -148,17 +152,18 @@ class GradingJournal:
             OSError: It cannot be written.
         """
         self._terms = terms
-        self._lines: dict[tuple[str, str, str, int], JournalEntry] = {}
+        self._lines: dict[_Key, JournalEntry] = {}
         self._audit = audit
         self._differences: dict[tuple[str, str], str] = {}
-        older: dict[tuple[str, str, str, int], str] = {}
+        older: dict[_Key, str] = {}
         for line in JournalReader(folder / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
             if _needs_package(line):
                 continue
             self._note_difference(line)
             own_terms = _without_isolation(terms) if line.student in trusted else terms
             if change := line.change(own_terms, schedule):
-                older[_key(line)] = change
+                if not line.comparison:
+                    older[_key(line)] = change
             elif line.claim and not audit:
                 older[_key(line)] = "with --audit"
             elif not (line.claim and self._is_judged(line)):  # a joined grading may have both
@@ -167,16 +172,23 @@ class GradingJournal:
         self._lines = {key: line for key, line in self._lines.items() if not line.is_repeated(again=again)}
         self._journal = Journal(folder / JOURNAL_FILE)
 
-    def find(self, student: str, submission: str, test: str = "", seed: int = 0) -> JournalEntry | None:
+    def find(
+        self,
+        student: str,
+        submission: str,
+        test: str = "",
+        seed: int = 0,
+        comparison: Placement | None = None,
+    ) -> JournalEntry | None:
         """Return the entry of a run, or without a test that of the check."""
-        line = self._lines.get((student, submission, test, seed))
+        line = self._lines.get((student, submission, test, seed, comparison))
         if line and line.claim and not self.may_claim(student, submission, test, seed):
             return None
         return line
 
     def may_claim(self, student: str, submission: str, test: str, seed: int) -> bool:
         """Whether a claim counts for this run: it is not in the sample, and no claim of the submission has differed."""
-        line = self._lines.get((student, submission, test, seed))
+        line = self._lines.get((student, submission, test, seed, None))
         is_drawn = line and line.claim and line.claim.state is ClaimState.DRAWN
         return not (is_drawn or self.difference(student, submission))
 
@@ -213,7 +225,7 @@ class GradingJournal:
             OSError: The line cannot be written.
         """
         task, result = outcome.task, outcome.result
-        earlier = self._lines.get((task.student, submission, test, task.seed))
+        earlier = self._lines.get((task.student, submission, test, task.seed, task.comparison))
         line = JournalEntry(
             student=task.student,
             submission=submission,
@@ -235,6 +247,7 @@ class GradingJournal:
             terms=self._terms if task.mode.isolate else _without_isolation(self._terms),
             claim=Claim(result.trace_digest) if result and outcome.is_claim else None,
             difference=_difference(earlier, result) if earlier and result else "",
+            comparison=task.comparison,
         )
         self._append(line)
         return line
@@ -292,5 +305,5 @@ def _signature(result: Result, implementation: str) -> FailureSignature | None:
     return failure_signature(result, implementation)
 
 
-def _key(line: JournalEntry) -> tuple[str, str, str, int]:
-    return line.student, line.submission, line.test, line.seed
+def _key(line: JournalEntry) -> _Key:
+    return line.student, line.submission, line.test, line.seed, line.comparison

@@ -5,6 +5,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 from dataclasses import replace
+from enum import StrEnum
 from functools import cache
 from pathlib import Path
 from typing import TypeAlias
@@ -35,6 +36,13 @@ from raftkit.support.machine_faults import fault_of
 from raftkit.worlds.go import find_toolchain
 
 
+class Placement(StrEnum):
+    """Where the servers are in an extra run that tells whether ``apart`` causes a failure."""
+
+    TOGETHER = "together"
+    APART = "apart"
+
+
 class GradingTask(RunTask, frozen=True, kw_only=True):
     """One run of a submission, or the check that it can be loaded.
 
@@ -50,6 +58,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
         calm: Whether it delays no goroutine.
         passed_runs: For a task without a test: the runs of the course's tests whose messages it checks. Then the
             outcome's ``found`` is what the check has found, and ``unjudged`` its obstacle.
+        comparison: None unless it is an extra run for the comparison with and without ``apart``.
     """
 
     student: str
@@ -62,6 +71,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     hidden: tuple[str, ...] = ()
     calm: bool = True
     passed_runs: tuple[PassedRun, ...] = ()
+    comparison: Placement | None = None
 
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]

@@ -27,7 +27,7 @@ def write_class(book: Gradebook, folder: Path, roster: Roster | None = None) -> 
         AtomicFile(folder / name).write(table(book).encode())
     if roster is not None and roster.grade_heading:
         AtomicFile(folder / IMPORT_FILE).write(
-            roster.filled({one.key: number(one.points) for one in book.students})
+            roster.filled({one.key: number(book.scaled(one.points)) for one in book.students})
         )
     write_class_page(book, folder)
 

@@ -49,7 +49,7 @@ def grades_table(book: Gradebook) -> str:
 def canvas_table(book: Gradebook) -> str:
     """``canvas.csv``, as Canvas imports grades: students by number or login, points possible in the second row."""
     head = ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", book.title]
-    possible = ["Points Possible", "", "", "", "", number(book.max_points)]
+    possible = ["Points Possible", "", "", "", "", number(book.scaled(book.max_points))]
     is_canvas = book.system in ("", "Canvas")  # the numbers of another system are not Canvas's
     rows = (
         [
@@ -58,7 +58,7 @@ def canvas_table(book: Gradebook) -> str:
             "",
             "" if is_canvas and grade.id else _login(grade),
             "",
-            number(grade.points),
+            number(book.scaled(grade.points)),
         ]
         for grade in _known(book)
         if not ANONYMOUS.fullmatch(grade.student)
@@ -69,7 +69,9 @@ def canvas_table(book: Gradebook) -> str:
 def moodle_table(book: Gradebook) -> str:
     """``moodle.csv``: the grading worksheet where Moodle delivered the class, else for the gradebook's import."""
     if book.system != "Moodle":
-        rows = [[_login(grade), number(grade.points), _feedback(grade)] for grade in _known(book)]
+        rows = [
+            [_login(grade), number(book.scaled(grade.points)), _feedback(grade)] for grade in _known(book)
+        ]
         return _table([["username", book.title, "feedback"], *rows])
     head = ["Identifier", "Full name", "Grade", "Maximum Grade", MODIFIED, "Feedback comments"]
     now = moodle_now()
@@ -77,8 +79,8 @@ def moodle_table(book: Gradebook) -> str:
         [
             f"Participant {grade.id}",
             grade.student,
-            number(grade.points),
-            number(grade.max_points),
+            number(book.scaled(grade.points)),
+            number(book.scaled(grade.max_points)),
             now,
             _feedback(grade),
         ]

@@ -14,7 +14,9 @@ def redact_for_student(grade: StudentGrade) -> StudentGrade:
     commands and traces are gone, or the name as well. A part without a test that is seen is gone, too.
     Points by hand are seen as they are. Suspicions are for the staff, and so is where the total limit was crossed.
     """
-    grade = msgspec.structs.replace(grade, suspicions=(), messages_not_checked="", over_total_limit=())
+    grade = msgspec.structs.replace(
+        grade, suspicions=(), messages_not_checked="", over_total_limit=(), apart_only=None
+    )
     tests = tuple(_seen(grade.tests))
     hidden = sum(test.sees is Visibility.NOTHING for test in grade.tests)
     if not hidden:

@@ -9,35 +9,36 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.grade.gradebook import StudentGrade, sum_points
+from raftkit.commands.grade.people.decision_lines import entries_in, yaml_text
 from raftkit.commands.grade.people.decisions_table import decisions_in
 from raftkit.commands.grade.people.late_days import LateRule
-from raftkit.commands.grade.rubric.reader import percent_of, points_of
+from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.rubric.reader import is_true, percent_of, points_of
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, folded
-from raftkit.commands.grade.tables import as_typed, words_of
+from raftkit.commands.grade.tables import words_of
 from raftkit.course.names import name_among
 from raftkit.errors import SuiteError
 from raftkit.suite.yaml_document import (
-    DocumentKind,
     Mapping,
     Scalar,
     SourceLocation,
     YamlNode,
-    parse_document,
-    read_bytes,
     split_mapping,
     text,
+    word,
 )
 from raftkit.suite.yaml_document import Sequence as NodeList
 from raftkit.support.text import pluralize
 
 DECISIONS_FILE, DECISIONS_TABLE = "decisions.yaml", "decisions.csv"
-KIND = DocumentKind(
-    name="decisions file", holds="students with your decisions", instead_of_alias="write it out"
-)
-FIELDS = ("points", "tests", "minus", "late", "attempt", "run", "group", "reason")
+FIELDS = ("points", "tests", "minus", "late", "attempt", "run", "group", "apart", "checked", "reason")
+WHOLE_CLASS = "whole class"
+"""In place of a student, for what was checked for everybody."""
+CHECKABLE = tuple(topic for topic in Topic if topic not in (Topic.LATE, Topic.APART))
+"""The other two have a field of their own."""
 START = """\
-# Write one line for each student. Begin with the number, login, e-mail address or name. Then run the same command with
-# --resume. Examples:
+# Paste lines from the list of questions here, or write your own. Begin with the number, login, e-mail address or name.
+# Then run the same command with --resume. Examples:
 #   some-name: {points: 0, reason: nothing could be run}    # set the points by hand
 #   other-name: {tests: {TestBackup2B: 5}}                  # set the points of one test; the others stay
 #   1002: {minus: 20%, reason: a copy}                      # take away a share, or points: minus: 3
@@ -61,6 +62,8 @@ class Decision:
         attempt: Which of several counts.
         run: The implementation's path in what was handed in.
         group: The other members of the group.
+        apart: Whether the runs with a process for each server count; None if that is not decided.
+        checked: The topics that need no further decision.
         reason: Why, for the student too.
     """
 
@@ -73,6 +76,8 @@ class Decision:
     attempt: str = ""
     run: str = ""
     group: tuple[Scalar, ...] = ()
+    apart: bool | None = None
+    checked: frozenset[Topic] = frozenset()
     reason: str = ""
 
 
@@ -91,14 +96,28 @@ class Decisions:
         """
         self._entries: dict[str, tuple[Scalar, Decision]] = {}
         self._of: dict[str, Decision] = {}
+        self._names: dict[str, str] = {}
+        self._people: list[Person] = []
+        self._checked: set[Topic] = set()
         for path in paths:
             is_table = ".csv" in path.name.lower()
-            for name, (key, body) in (
-                decisions_in(path, FIELDS) if is_table else _document(path)
-            ).entries.items():
-                if name in self._entries:
-                    raise _twice(key, self._entries[name][0].place)
-                self._entries[name] = key, _decision(key, body)
+            for key, body in (
+                decisions_in(path, FIELDS).entries.values() if is_table else entries_in(path, FIELDS)
+            ):
+                self._add(key, _decision(key, body))
+
+    def _add(self, key: Scalar, decision: Decision) -> None:
+        if key.text == WHOLE_CLASS and decision.checked:
+            if replace(decision, place=_NOTHING.place, checked=frozenset(), reason="") != _NOTHING:
+                raise key.place.error(
+                    f"`{WHOLE_CLASS}` takes only `checked`", advice="name each student instead"
+                )
+            self._checked |= decision.checked
+        elif key.text in self._entries:
+            first, earlier = self._entries[key.text]
+            self._entries[key.text] = first, _merged(key, earlier, decision)
+        else:
+            self._entries[key.text] = key, decision
 
     def applied(self, submissions: Sequence[Submission], tests: Collection[str] = ()) -> list[Submission]:
         """Return the submissions with the decisions applied: the attempt that counts, and the groups.
@@ -107,6 +126,7 @@ class Decisions:
             SuiteError: A name matches no student or several, or there is no such attempt or test.
         """
         found = {one.key: one for one in submissions}
+        self._people = [person for one in submissions for person in one.people]
         named: dict[str, SourceLocation] = {}
         for key, decision in self._entries.values():
             for test in list(decision.tests):  # from here on, with the names of the rubric
@@ -136,34 +156,40 @@ class Decisions:
                 named[person.key] = key.place
             group = one.people if decision.group else direct
             self._of |= {person.key: decision for person in group}
+            self._names |= {person.key: key.text for person in group}
         return list(found.values())
 
     def has_points(self, submission: Submission) -> bool:
         """Whether all who handed this in have points set by hand."""
-        return all(self._of.get(person.key, _NOTHING).points is not None for person in submission.people)
+        return all(self.of(person.key).points is not None for person in submission.people)
 
-    def has_late_days(self, submission: Submission) -> bool:
-        """Whether it was decided how late this is, or that it does not matter."""
-        decisions = [self._of.get(person.key, _NOTHING) for person in submission.people]
-        return all(one.late is not None or one.points is not None for one in decisions)
+    def of(self, key: str) -> Decision:
+        """Return what was decided about the person with this key."""
+        return self._of.get(key, _NOTHING)
 
-    def above(self, most: Fraction, of_tests: dict[str, Fraction]) -> list[str]:
-        """List the students whose points set by hand exceed the maximum, in all or for a test: a bonus, or a slip."""
-        return [
-            key.text
-            for key, one in self._entries.values()
-            if (one.points or 0) > most or any(points > of_tests[name] for name, points in one.tests.items())
-        ]
+    def is_checked(self, topic: Topic, key: str = "") -> bool:
+        """Whether the staff has looked at a topic for the whole class, or for the person with this key."""
+        return topic in self._checked or topic in self.of(key).checked
+
+    def name_of(self, person: Person) -> str:
+        """Return, as YAML, the name that a person's decisions have so far, or else one that means nobody else."""
+        if person.key not in self._names:
+            names = person.id, person.login, person.name, person.email, person.key, *person.aliases
+            own = (name for name in names if name != WHOLE_CLASS and _called(self._people, name) == [person])
+            self._names[person.key] = next((name for name in own if "\\" not in yaml_text(name)), person.key)
+        return yaml_text(self._names[person.key])
 
     def graded(self, grade: StudentGrade, rule: LateRule, attempt: Attempt) -> StudentGrade:
         """Return a grade as it was decided, by the staff and by the rubric's rule for late days."""
-        decision = self._of.get(grade.key, _NOTHING)
+        decision = self.of(grade.key)
+        late_days = rule.known_days(attempt) if decision.late is None else decision.late
+        grade = msgspec.structs.replace(grade, late_days=late_days)
         if decision.points is not None:
             told = f"{float(decision.points):g} points set by hand"
             points: float | None = float(decision.points)
         else:
             grade = _with_tests(grade, decision.tests)
-            days = rule.days(attempt) if decision.late is None else decision.late
+            days = late_days or 0
             cost = rule.taken(days)
             told = ", ".join(_told(decision, days, cost))
             points = grade.points
@@ -179,14 +205,25 @@ class Decisions:
         )
 
 
-def _document(path: Path) -> Mapping:
-    lines = as_typed(read_bytes(path, KIND), "reason", FIELDS)
-    if all(not line.strip() or line.lstrip().startswith("#") for line in lines.splitlines()):
-        return Mapping({}, SourceLocation(str(path), 1, 1))
-    node = parse_document(lines.encode(), str(path), KIND)
-    if not isinstance(node, Mapping):
-        raise node.place.error("expected students with their decisions", advice="some-name: {points: 0}")
-    return node
+def _merged(key: Scalar, first: Decision, second: Decision) -> Decision:
+    """Join two lines about one student, unless they contradict each other."""
+    values = {}
+    for name in ("points", "minus", "share", "late", "attempt", "run", "apart"):
+        unset, old, new = (getattr(each, name) for each in (_NOTHING, first, second))
+        is_deduction = name in ("minus", "share")  # two equal ones may be meant to add up
+        if unset not in (old, new) and (old != new or is_deduction):
+            raise _twice(key, first.place)
+        values[name] = old if new == unset else new
+    if any(first.tests.get(test, points) != points for test, points in second.tests.items()):
+        raise _twice(key, first.place)
+    return Decision(
+        place=first.place,
+        tests=first.tests | second.tests,
+        group=first.group + second.group,
+        checked=first.checked | second.checked,
+        reason="; ".join(dict.fromkeys(filter(None, (first.reason, second.reason)))),
+        **values,
+    )
 
 
 def _twice(key: Scalar, first: SourceLocation) -> SuiteError:
@@ -244,6 +281,8 @@ def _decision(key: Scalar, node: YamlNode) -> Decision:
         attempt=text(fields["attempt"]) if "attempt" in fields else "",
         run=text(fields["run"]) if "run" in fields else "",
         group=tuple(item for item in group.items if isinstance(item, Scalar)) if group is not None else (),
+        apart=is_true(fields["apart"]) if "apart" in fields else None,
+        checked=_topics(fields["checked"]) if "checked" in fields else frozenset(),
         reason=text(fields["reason"]) if "reason" in fields else "",
     )
 
@@ -252,6 +291,11 @@ def _points_of_tests(node: YamlNode) -> dict[str, Fraction]:
     if not isinstance(node, Mapping):
         raise node.place.error("expected tests with their points", advice="tests: {TestBackup2B: 5}")
     return {name: points_of(points) for name, (_, points) in node.entries.items()}
+
+
+def _topics(node: YamlNode) -> frozenset[Topic]:
+    items = node.items if isinstance(node, NodeList) else (node,)
+    return frozenset(Topic(word(item, CHECKABLE)) for item in items)
 
 
 def _days(node: YamlNode) -> int:

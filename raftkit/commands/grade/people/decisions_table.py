@@ -86,9 +86,9 @@ def _said(
         key, value = Scalar(field, True, where), Scalar(_number(text), True, where)
         if heading.startswith(TEST):
             tests[heading] = Scalar(heading, True, where), value
-        elif field == "group":
-            people = tuple(Scalar(_whole(name), True, where) for name in text.split(";") if name.strip())
-            said[field] = key, NodeList(people, where)
+        elif field in ("group", "checked"):
+            items = tuple(Scalar(_whole(name), True, where) for name in text.split(";") if name.strip())
+            said[field] = key, NodeList(items, where)
         elif field in ("reason", "run", "attempt"):
             said[field] = key, Scalar(sanitize_line(" ".join(text.split())), True, where)
         elif field in fields and field != "tests":

@@ -36,6 +36,17 @@ class LateRule:
             late = datetime.strptime(attempt.at, DATE) - self.deadline.replace(tzinfo=None)
         return max(0, -(-late // DAY))
 
+    def known_days(self, attempt: Attempt) -> int | None:
+        """The same, but None if the date does not settle it: it is unknown, or the course system disagrees."""
+        if self.deadline is None or not self.can_tell(attempt):
+            return None
+        days = self.days(attempt)
+        return None if attempt.is_late and not days else days
+
+    def days_at(self, moment: datetime) -> int:
+        """How many days late a moment on the clock of the course's system is."""
+        return self.days(Attempt(name="", at=moment.strftime(DATE)))
+
     def can_tell(self, attempt: Attempt) -> bool:
         """Whether its date can be held against the deadline: one of Greenwich needs a deadline with a zone."""
         return bool(attempt.at) and not self.needs_zone([attempt])

@@ -3,7 +3,7 @@
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -67,6 +67,20 @@ HEADINGS = {
     ),
 }
 """Headings, in small letters, of what is read; a column that is not among them is found by its cells."""
+STATUS = (
+    "status",
+    "statut",
+    "estado",
+    "estatus",
+    "estat",
+    "stato",
+    "durum",
+    "статус",
+    "ステータス",
+    "状态",
+    "상태",
+)
+DUE_DATE = ("due date", "fälligkeitsdatum")
 NOT_PEOPLE = ("points possible", "student, test", "test student", "manual posting")
 MOST_HEAD = 30
 """Rows in which the headings are looked for: titles and dates stand above them."""
@@ -226,10 +240,25 @@ class Roster:
         """The numbers of its people."""
         return set(map(self._number, self._people))
 
-    def strangers(self, submissions: Iterable[Submission]) -> list[str]:
-        """Return the names of people who submitted something and are not in the roster."""
-        people = [person for one in submissions for person in one.people]
-        return [person.name for person in people if person.key not in self._row_of and not person.doubt]
+    def has(self, person: Person) -> bool:
+        """Whether a person was matched to one of its rows."""
+        return person.key in self._row_of
+
+    def date_cells(self, submission: Submission) -> tuple[str, str, str] | None:
+        """Return the date, the status and the due date from Moodle's worksheet; None if it has no such row."""
+        rows = [self._row_of[person.key] for person in submission.people if self.has(person)]
+        if not rows or not self.is_worksheet:
+            return None
+        columns = self._submitted_column, self._column(STATUS), self._column(DUE_DATE)
+        date, status, due = (self._cell(rows[0], column) for column in columns)
+        return date, status, due
+
+    @property
+    def _submitted_column(self) -> int | None:
+        """``Last modified (submission)``. In any language, it is the first of two that differ only in brackets."""
+        starts = [_plain(text).rpartition("(")[0].strip() for text in self._headings]
+        twins = (place for place, start in enumerate(starts) if start and starts.count(start) == 2)
+        return self._column(["last modified (submission)"]) or next(twins, None)
 
     def _row(self, row: int, *, is_worksheet: bool) -> RosterRow:
         skipped = self._grade, self._columns["group"]
@@ -279,8 +308,7 @@ class Roster:
                 continue
             self._row_of.pop(person.key, None)
             doubts[person.key] = (
-                f"the number {person.id} belongs to {row.name or 'somebody else'} in {self.path.name}: export the "
-                f"roster again, or decide whose work this is with `{person.key}: {{group: [WHO]}}`"
+                f"the number {person.id} belongs to {row.name or 'somebody else'} in {self.path.name}"
             )
         return doubts
 
@@ -291,6 +319,7 @@ class Roster:
                 people.append(self._named(person, row))
                 if system == "Canvas" and self._rows[row].name and not self._rows[row].has_name_of(person):
                     notes.append(f"submitted under the name {person.name}, which may be a group")
+                    people[-1] = replace(people[-1], submitted_as=person.name)
             elif person.key in doubts or system == "Moodle":  # Moodle would take a group for a participant
                 aliases, doubt = (*person.aliases, person.id), doubts.get(person.key, "")
                 people.append(replace(person, id="", feedback_name="", aliases=aliases, doubt=doubt))
@@ -366,6 +395,11 @@ class Roster:
     def grade_heading(self) -> str:
         """The heading of the column that takes the points; empty where it is not clear which."""
         return "" if self._grade is None else self._headings[self._grade]
+
+    @property
+    def assignments(self) -> list[str]:
+        """The titles of the columns that could take points."""
+        return list(filter(None, map(_title, self._headings)))
 
     @property
     def max_points(self) -> float | None:

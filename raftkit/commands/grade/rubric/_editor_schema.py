@@ -84,6 +84,11 @@ _FIELD: dict[str, Schema] = {
         },
     },
     "points": _POINTS,
+    "scale_to": {
+        **_POINTS,
+        "minimum": 0.01,
+        "description": "What all points are worth in the course system, such as 100. Only the import files change.",
+    },
     "tests_from": {
         "type": "string",
         "description": "The folder with your copy of the course's repository, whose Go tests count. Default: raftkit, "

@@ -131,6 +131,7 @@ FIELDS = (
     "schedule",
     "deadline",
     "late",
+    "scale_to",
     "parts",
 )
 LIMIT_FIELDS = ("test", "total", "cpu", "memory")
@@ -177,18 +178,25 @@ def load_rubric(path: Path) -> Rubric:
         tests=reader.tests(),
         limits=limits_of(limits),
         total_ns=nanoseconds(_parsed(parse_duration, limits["total"])) if "total" in limits else None,
-        apart="apart" not in fields or _is_true(fields["apart"]),
-        calm="calm" not in fields or _is_true(fields["calm"]),
+        apart="apart" not in fields or is_true(fields["apart"]),
+        calm="calm" not in fields or is_true(fields["calm"]),
         schedule=read_schedule(fields["schedule"]) if "schedule" in fields else None,
         digest=hashlib.sha256(data).hexdigest(),
         late=_late_rule(fields),
         handout=reader.handout,
         solution=path.parent / text(fields["solution"]) if "solution" in fields else None,
+        scale_to=_scale(fields["scale_to"]) if "scale_to" in fields else None,
     )
 
 
-def _is_true(node: YamlNode) -> bool:
-    """YAML also has ``True`` and ``TRUE``."""
+def _scale(node: YamlNode) -> float:
+    if not (points := points_of(node)):
+        raise node.place.error("`scale_to: 0` would give everybody 0 points", advice="scale_to: 100")
+    return float(points)
+
+
+def is_true(node: YamlNode) -> bool:
+    """Read ``true`` or ``false``. YAML also has ``True`` and ``TRUE``."""
     is_word = isinstance(node, Scalar) and node.text.lower() in ("true", "false")
     return (text(node).lower() if is_word else word(node, ("true", "false"))) == "true"
 

@@ -1,11 +1,14 @@
 """The files of a submission that its Raft and its key/value service consist of, found without running anything."""
 
+import ast
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.contract import Location, app_files, has_own_service, locate, modules_imported_by
+from raftkit.contract import Location, app_files, has_own_service, locate, modules_imported_by, parse_python
+from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, with_imported
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.text import built_files
@@ -18,18 +21,61 @@ MOST_BYTES = 2 << 20
 def code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
     """Return the implementation's file, and those that it imports or is built with; not those of the course."""
     folder = one.folder.resolve()
-    files, left = [folder / one.implementation], MOST_BYTES
+    main = folder / one.implementation
+    # Go files that were handed in without their module are no lab for `locate`, but the course's tests run them.
+    beside = built_files(main.parent) if main.suffix == ".go" else []
+    files = [main, *(file for file in beside if not is_course_file(f"raft/{file.name}"))]
     with suppress(ContractError):
-        locations = [locate(str(files[0]))]
+        locations = [locate(str(main))]
         with suppress(ContractError):
-            served = locate(str(files[0]), service=True) if with_service else locations[0]
+            served = locate(str(main), service=True) if with_service else locations[0]
             locations += [served.service.code] if served.service and has_own_service(served) else []
-        for file in (file for location in locations for file in _files(location)):
-            if file not in files and file.is_relative_to(folder):
-                if (left := left - file.stat().st_size) < 0:
-                    break
-                files.append(file)
+        files += [file for location in locations for file in _files(location) if file.is_relative_to(folder)]
+    return _within_limit(files)
+
+
+def reachable_files(one: UnpackedSubmission) -> list[Path]:
+    """Return the code files, and those that they name in other ways: by ``sys.path``, or as another Go module."""
+    folder, files = one.folder.resolve(), code_files(one, with_service=True)
+    is_go = files[0].suffix == ".go"
+    others = sorted(file for file in folder.rglob("*.go" if is_go else "*.py") if file.is_file())
+    if is_go:
+        packages = dict.fromkeys(file.parent for file in others)
+        others = [
+            file for each in packages if not is_package(each, *TESTER_PACKAGES) for file in built_files(each)
+        ]
+    names: set[str] = set()
+    new = files
+    while new:
+        names.update(name for file in new for name in _named_in(file))
+        folders = {file.parent for file in files}
+        further = names - {each.name for each in folders}
+        near = (file for file in others if file.parent in folders or file.parent.name in further)
+        named = [file for file in near if is_go or file.stem in names or file.stem == "__init__"]
+        new = [file for file in _within_limit(files + named) if file not in files]
+        files = files + new
     return files
+
+
+def _named_in(file: Path) -> Iterator[str]:
+    """Yield the names of files and folders in its imports, and for Python in strings that may be paths."""
+    if file.suffix == ".go":
+        yield from (path.rpartition("/")[2] for path in WITHOUT_GO.file(file).imported_paths)
+        return
+    for node in ast.walk(tree) if (tree := parse_python(file)) else ():
+        match node:
+            case ast.alias(name=text) | ast.ImportFrom(module=str(text)) | ast.Constant(value=str(text)):
+                yield from () if " " in text else re.split(r"[./]", text)
+
+
+def _within_limit(files: list[Path]) -> list[Path]:
+    main, *others = dict.fromkeys(files)
+    kept, left = [main], MOST_BYTES
+    for file in others:
+        if (size := file.stat().st_size) <= left:
+            kept.append(file)
+            left -= size
+    return kept
 
 
 def _files(location: Location) -> Iterator[Path]:

@@ -1,4 +1,4 @@
-"""The preview table: each student's files, which of them is run, and what the staff should check."""
+"""The preview table: each student's files, and which of them is run."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
@@ -19,7 +19,7 @@ def preview(
     has_points: Callable[[Submission], bool] = lambda submission: False,
     errors: Mapping[str, str] | None = None,
 ) -> Iterator[Line]:
-    """Yield the table's lines, each with a style; those that need a look come last.
+    """Yield the table's lines, each with a style; submissions without an implementation come last.
 
     Args:
         prepared: Its submissions, laid out.
@@ -33,21 +33,10 @@ def preview(
             yield f"  {_name(one)}{_implementation(one)}{_notes(one.notes)}", ""
             for error in (errors or {}).get(one.submission.key, "").splitlines():
                 yield f"  {'':{NAME_WIDTH}}{sanitize_line(error)}", "yellow"
-    stuck = [one for one in prepared if one.refused or one.unreadable]
-    for one in stuck:
-        if has_points(one.submission):
-            yield f"  {_name(one)}points set by hand", ""
-    open_ones = [one for one in stuck if not has_points(one.submission)]
-    if open_ones:
-        yield (
-            f"{pluralize(len(open_ones), 'submission')} cannot be run; there is no grade until you decide:",
-            "bold yellow",
-        )
-    for one in open_ones:
-        yield f"  {_name(one)}{sanitize_line((one.refused or one.unreadable).splitlines()[0])}", "yellow"
-        for label, text in (("found", one.found), *(("left out", name) for name in one.left_out)):
-            if text:
-                yield f"  {'':{NAME_WIDTH}}{label:<12}{sanitize_line(text)}", "yellow"
+    for one in prepared:
+        if one.unreadable or not one.implementation:
+            state = "cannot be run" if one.submission.attempts else "nothing was submitted"
+            yield f"  {_name(one)}{'points set by hand' if has_points(one.submission) else state}", ""
     if delivery.nobody:
         more = len(delivery.nobody) - MOST_NOBODY
         names = ", ".join(delivery.nobody[:MOST_NOBODY]) + (f" and {more} more" if more > 0 else "")

@@ -1,4 +1,4 @@
-"""The staff's page of the class: students to check, which tests fail and why, and the spread of points."""
+"""The staff's page of the class: what to decide, which tests fail and why, and the spread of points."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -9,6 +9,7 @@ from statistics import fmean, median
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, TestGrade
 from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, failing, problems
 from raftkit.commands.grade.output.pages._templates import points, write_page
+from raftkit.commands.grade.question import Topic, under_headings
 
 CLASS_PAGE = "index.html"
 BINS = 10
@@ -67,21 +68,15 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
     known = [student.points for student in book.students if student.points is not None]
     names = Counter(student.student for student in book.students)
     runs = [run for student in book.students for test in student.tests for run in test.runs]
-    suspects = [student for student in book.students if student.suspicions]
-    in_own_section = {student.staff_warning for student in suspects}
     write_page(
         folder / CLASS_PAGE,
         "class.html",
         book=book,
-        warnings=[text for text in book.warnings if text not in in_own_section],
-        suspects=suspects,
-        unchecked=[student for student in book.students if student.messages_not_checked and book.is_complete],
-        doubtful=[student for student in book.students if student.unreadable or student.doubtful],
-        refused=[student for student in book.students if student.refused and not _is_decided(student)],
-        blind=[student for student in book.students if student.blind_checks],
-        slow=[student for student in book.students if student.over_total_limit],
+        questions=under_headings(book.to_decide),
+        by_key={student.key: student for student in book.students},
+        maybe_late={key for each in book.to_decide if each.topic is Topic.LATE for key in each.students},
+        slow=[student for student in book.students if student.over_total_limit and book.enforces_total_limit],
         not_isolated=[student for student in book.students if student.ran_without_isolation],
-        differing=[student for student in book.students if student.audit_difference],
         claims=sum(run.is_claim for run in runs),
         has_refused=any(student.refused for student in book.students),
         namesakes={name for name, count in names.items() if count > 1},
@@ -95,10 +90,6 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
         cpu_seconds=sum(run.cpu_seconds for run in runs),
         lab_seconds=sum(run.lab_seconds for run in runs),
     )
-
-
-def _is_decided(student: StudentGrade) -> bool:
-    return bool(student.decision) and student.points is not None
 
 
 def _bins(known: Sequence[float], max_points: float) -> list[Bin]:

@@ -12,8 +12,12 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import cause_of, has_cause
 from raftkit.report.source_listing import code_place
 from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.support.text import shorten
 
 COMPLAINTS = ("TestFailed", "TestLimitExceeded")
+NOT_LINEARIZABLE = "a client got an answer that no order of the operations explains"
+"""Instead of that check's summary, which consists of raw values."""
+LONGEST_HEADLINE = 160
 
 
 class Case(NamedTuple):
@@ -42,12 +46,17 @@ class Problem:
 
     @property
     def headline(self) -> str:
-        """``LeaderCompletenessViolated: the leader of term 2 lacks ...``."""
-        broke = self.told.broke
-        kind = broke.kind.replace("_", " ") if broke.kind.islower() else broke.kind
-        if (failure := self.told.run.failure) and failure.blame:
-            kind = failure.title
-        return f"{kind}: {short_headline(broke.summary)}" if broke.summary else kind
+        """What the check has seen, in words: ``the leader of term 2 lacks ...``."""
+        broke, failure = self.told.broke, self.told.run.failure
+        text = NOT_LINEARIZABLE if broke.kind == "NotLinearizable" else short_headline(broke.summary)
+        text = shorten(text, LONGEST_HEADLINE) or broke.kind.replace("_", " ")
+        return f"{text} ({failure.blame.words})" if failure and failure.blame else text
+
+    @property
+    def defect(self) -> str:
+        """The mistake in one student's code if it is known, or else the headline."""
+        failure = self.told.run.failure
+        return (failure.code.headline if failure and failure.code else "") or self.headline
 
     @property
     def place(self) -> str:

@@ -10,15 +10,17 @@ from jinja2 import DictLoader, Environment, StrictUndefined
 from markupsafe import Markup
 
 import raftkit
-from raftkit.commands.grade.gradebook import StudentGrade, TestGrade
+from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.course.names import rename_tests
-from raftkit.explain.server_names import short_server_names
+from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure, seconds
 from raftkit.report.failure_layout import noticed_elsewhere
 from raftkit.report.field_facts import fact_lines
+from raftkit.report.short_failure import short_place
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline import palette, policy_hash
 from raftkit.support.files import AtomicFile
+from raftkit.support.stored_texts import refusal_in_words
 from raftkit.support.text import cut_lines, format_duration, pluralize, sanitize_lines
 
 # -- Wording of points and results
@@ -29,23 +31,42 @@ def points(value: float | None) -> str:
     return "–" if value is None else f"{value:.2f}".rstrip("0").rstrip(".")
 
 
-def rows(failure: Failure) -> Sequence[tuple[str, str]]:
-    """Return the labelled rows that describe a failure."""
+def first_rows(failure: Failure) -> Sequence[tuple[str, str]]:
+    """Return the rows with which a report begins: what went wrong, where, and what to do."""
+    return _filled(
+        ("cause", _cause(failure)) if _cause(failure) else ("observed", short_server_names(failure.observed)),
+        ("where", _line_of_code(failure) or str(failure.where or "")),
+        ("try", failure.advice),
+    )
+
+
+def further_rows(failure: Failure) -> Sequence[tuple[str, str]]:
+    """Return the rest of the evidence."""
     told = failure.explanation
-    labelled = (
-        ("cause", told.broken_by + noticed_elsewhere(failure) if told else ""),
+    return _filled(
+        ("check", f"{failure.title}: {short_headline(failure.summary)}"),
         ("blame", failure.blame.text if failure.blame else ""),
-        ("code", code_place(failure.code) if failure.code else ""),
         *(("field", line) for line in fact_lines(failure.fields)),
         ("note", failure.watch_note),
-        ("where", str(failure.where) if failure.where else ""),
+        ("test", str(failure.where or "") if _line_of_code(failure) else ""),
         ("expected", short_server_names(failure.expected)),
-        ("observed", short_server_names(failure.observed)),
-        ("try", failure.advice),
+        ("observed", short_server_names(failure.observed) if _cause(failure) else ""),
         *(("also seen", text) for text in (told.also_seen if told else ())),
         ("rule", f"{told.source}: {told.rule}" if told else ""),
     )
-    return [(label, cut_lines(text)) for label, text in labelled if text]
+
+
+def _cause(failure: Failure) -> str:
+    told = failure.explanation
+    return told.broken_by + noticed_elsewhere(failure) if told and told.broken_by else ""
+
+
+def _line_of_code(failure: Failure) -> str:
+    return code_place(failure.code) if failure.code else short_place(failure)
+
+
+def _filled(*rows: tuple[str, str]) -> list[tuple[str, str]]:
+    return [(label, cut_lines(text)) for label, text in rows if text]
 
 
 def moments(failure: Failure) -> Sequence[tuple[str, str]]:
@@ -54,22 +75,10 @@ def moments(failure: Failure) -> Sequence[tuple[str, str]]:
     return [("" if one.at_ns is None else f"t={seconds(one.at_ns)}", one.text) for one in told]
 
 
-def doubtful_tests(student: StudentGrade) -> list[str]:
-    """List each test with runs that the staff should check: how many, and the first reason."""
-    return [
-        f"{test.name}: {pluralize(test.doubtful, 'run')} of {len(test.runs)}, {_reason(test)}"
-        for test in student.tests
-        if test.doubtful
-    ]
-
-
-def _reason(test: TestGrade) -> str:
-    return next(run.doubt for run in test.runs if run.doubt)
-
-
-def failed_tests(student: StudentGrade) -> int:
-    """How many tests did not earn all of their points."""
-    return sum(test.points is not None and test.points < test.max_points for test in student.tests)
+def failed_tests(student: StudentGrade) -> int | None:
+    """How many tests did not earn all of their points; None instead of a 0 that would hide tests without points."""
+    failed = sum(test.points is not None and test.points < test.max_points for test in student.tests)
+    return failed or (None if student.inconclusive else 0)
 
 
 def write_page(path: Path, template: str, **values: Any) -> None:
@@ -107,12 +116,13 @@ def _environment() -> Environment:
         "clock": format_duration,
         "counted": pluralize,
         "cut_lines": cut_lines,
-        "doubtful_tests": doubtful_tests,
         "failed_tests": failed_tests,
         "listing": listing,
         "moments": moments,
         "points": points,
-        "rows": rows,
+        "first_rows": first_rows,
+        "further_rows": further_rows,
+        "in_words": refusal_in_words,
     }
     return environment
 

@@ -1,0 +1,43 @@
+"""The list of what to decide, on the console."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from raftkit.commands.grade.question import TITLES, GradeQuestion, PasteChoice, under_headings
+from raftkit.support.text import pluralize
+
+MOST_DETAILS = 5
+"""Of one question. The class page has all."""
+
+
+def question_lines(questions: Sequence[GradeQuestion], width: int | None = None) -> Iterator[tuple[str, str]]:
+    """Yield each line with its style."""
+    for (title, consequence), group in under_headings(questions).items():
+        yield "", ""
+        yield f"{title}. {consequence}", "bold yellow"
+        for question in group:
+            yield f"  {question.who}{': ' * bool(question.who)}{question.text}", ""
+            for detail in question.details[:MOST_DETAILS]:
+                yield f"  -  {detail}", ""
+            if (more := len(question.details) - MOST_DETAILS) > 0:
+                yield f"  -  and {more} more", ""
+            for choice in question.choices:
+                yield from ((line, "cyan") for line in _choice_lines(choice, width))
+    if questions:
+        yield "", ""
+
+
+def _choice_lines(choice: PasteChoice, width: int | None) -> list[str]:
+    """A comment that the terminal would break is no YAML any more, so then it gets a line of its own."""
+    lines = [f"    {'in the rubric:  ' * (choice.file == 'rubric')}{line}" for line in choice.lines]
+    commented = f"{lines[0]:<36}  # {choice.meaning}"
+    if len(lines) == 1 and (width is None or len(commented) <= width):
+        return [commented]
+    return [f"    # {choice.meaning}:", *lines]
+
+
+def count_line(questions: Sequence[GradeQuestion]) -> str:
+    """Sum the list up for the end of a screen, from which its beginning may have scrolled away."""
+    topics = Counter(TITLES[question.topic].lower() for question in questions)
+    counts = ", ".join(f"{title} ({count})" for title, count in topics.items())
+    return f"{pluralize(len(questions), 'question')} to decide before you upload: {counts}"

@@ -1,0 +1,121 @@
+"""Reads the dates in Moodle's grading worksheet.
+
+Moodle writes them for people, in the language and the time zone of whoever downloads the file: ``Thursday, 24 September
+2026, 11:59 PM``, or ``jueves, 24 de septiembre de 2026, 23:59``. Each language pack sets the form in
+``strftimedaydatetime``. A spreadsheet may have turned them into ``24.09.26 23:59``.
+"""
+
+import re
+import unicodedata
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime
+
+from raftkit.commands.grade.people.late_days import DATE, LateRule
+from raftkit.commands.grade.submissions.submission import Attempt
+from raftkit.commands.grade.tables import letters_of
+
+_MONTH_NAMES = (
+    "january february march april may june july august september october november december",
+    "jan feb mar apr may jun jul aug sep/sept oct nov dec",
+    "januar/jänner februar märz/mars/marts april mai/maj juni juli august september oktober november dezember/desember",
+    "januari februari maart/maret april mei juni juli augustus/augusti/agustus september oktober november december",
+    "janvier février mars avril mai juin juillet août septembre octobre novembre décembre",
+    "enero febrero marzo abril mayo junio julio agosto septiembre/setiembre octubre noviembre diciembre",
+    "gener febrer març abril maig juny juliol agost setembre octubre novembre desembre",
+    "janeiro fevereiro/fev março abril/abr maio junho julho agosto/ago setembro/set outubro/out novembro dezembro/dez",
+    "gennaio febbraio marzo aprile maggio giugno luglio agosto settembre ottobre novembre dicembre",
+    "stycznia lutego marca kwietnia maja czerwca lipca sierpnia września października listopada grudnia",
+    "ocak şubat mart nisan mayıs haziran temmuz ağustos eylül ekim kasım aralık",
+    "января февраля марта апреля мая июня июля августа сентября октября ноября декабря",
+)
+_MONTHS = {
+    letters_of(name): month
+    for language in _MONTH_NAMES
+    for month, names in enumerate(language.split(), 1)
+    for name in names.split("/")
+}
+_CLOCK = re.compile(r"(?<![\d.:])(\d{1,2})[:.h](\d\d)(?::(\d\d))?(?![\d.:])")
+_MORNING = re.compile(r"(?<![a-z])a\.? ?m\b|오전|上午|午前|öö")
+_AFTERNOON = re.compile(r"(?<![a-z])p\.? ?m\b|오후|下午|午後|ös")
+_LATE = re.compile(
+    r"\d.*\b(?:late|zu spät|verspätet|te laat|retard|tarde|retraso|ritardo|atrasado)\b|retard.*\d", re.I
+)
+YEARS = range(2000, 2200)
+"""Other years are those of another calendar."""
+
+
+def read_date(text: str) -> list[datetime]:
+    """Return each moment that a text can mean: none if it is no date, and two for ``03/04/2026, 10:00``."""
+    text = unicodedata.normalize("NFKC", re.sub(r"</?nobr>", "", text)).casefold()
+    if (clock := _CLOCK.search(text)) is None:
+        return []
+    found = set()
+    for year, month, day in _days(f"{text[: clock.start()]} {text[clock.end() :]}"):
+        for hour in _hours(int(clock[1]), text, text[clock.end() :]):
+            with suppress(ValueError):
+                found.add(datetime(year, month, day, hour, int(clock[2]), int(clock[3] or 0)))
+    return sorted(moment for moment in found if moment.year in YEARS)
+
+
+def _hours(hour: int, text: str, after_clock: str) -> list[int]:
+    if not 1 <= hour <= 12:
+        return [hour]
+    if _AFTERNOON.search(text):
+        return [hour % 12 + 12]
+    if _MORNING.search(text):
+        return [hour % 12]
+    may_be_half_of_day = letters_of(after_clock) not in ("", "uhr", "h", "uur")
+    return [hour % 12, hour % 12 + 12] if may_be_half_of_day else [hour]
+
+
+def _days(text: str) -> list[tuple[int, int, int]]:
+    """Return the possible years, months and days."""
+    numbers = [int(digits) for digits in re.findall(r"\d{1,8}", text)]
+    words = [letters_of(word) for word in re.findall(r"[^\W\d]+", text)]
+    months = {_MONTHS[word] for word in words if word in _MONTHS}
+    if re.search(r"\d\. listopada", text):
+        months = {10}  # Croatian puts a dot after the day, and calls October as Polish calls November
+    if len(numbers) == 2:
+        return [(max(numbers), month, min(numbers)) for month in months]
+    if len(numbers) != 3 or months:
+        return []
+    first, second, last = numbers
+    if first in YEARS:
+        return [(first, second, last)]
+    year = last + 2000 if last < 100 else last
+    is_day_first = re.search(r"\d\. ?\d", text) is not None
+    return [(year, second, first)] + ([] if is_day_first else [(year, first, second)])
+
+
+def with_worksheet_date(attempt: Attempt, rule: LateRule, date: str, status: str, due: str) -> Attempt:
+    """Add what the cells of a worksheet's row say.
+
+    Args:
+        status: ``Submitted for grading - 2 days 3 hours late - Extension granted until: DATE``.
+        due: The student's own due date. The worksheet has that column only if somebody has an override.
+    """
+    remarks = unicodedata.normalize("NFKC", status).split(" - ")
+    extensions = [each.partition(":")[2].strip() for each in remarks if re.search(r":.*\d{4}", each)]
+    late = next(filter(_LATE.search, remarks), "")
+    moments = read_date(date)
+    own_deadline = extensions[0] if extensions else due.strip("- ")
+    is_clear = len(moments) == 1
+    if (
+        is_clear and own_deadline and (days := rule.days_at(moments[0]))
+    ):  # only the staff knows which deadline counts
+        is_clear = [LateRule(deadline=each).days_at(moments[0]) for each in read_date(own_deadline)] == [days]
+    return replace(
+        attempt,
+        at=moments[0].strftime(DATE) if is_clear else "",
+        is_late=bool(late),
+        written_date=date.strip("- "),
+        late_remark=late.strip("- "),
+        own_deadline=own_deadline,
+    )
+
+
+def days_in(late_remark: str) -> int | None:
+    """Return the days that have begun in ``2 days 3 hours late``; None for other words."""
+    found = re.fullmatch(r"(?:(\d{1,3}) days? )?((?:\d+ (?:hour|min|sec)s? )*)late", late_remark)
+    return int(found[1] or 0) + bool(found[2]) if found else None

@@ -1,0 +1,88 @@
+"""One item of the list of what the teacher should decide, as ``grades.json`` has it under ``to_decide``."""
+
+from collections.abc import Iterable
+from enum import StrEnum
+
+import msgspec
+
+
+class Topic(StrEnum):
+    """What a question is about, in the order of the list. A decision names it after ``checked:``."""
+
+    TOTAL = "total"
+    IMPORT = "import"
+    ROSTER = "roster"
+    OWNER = "owner"
+    DEADLINE = "deadline"
+    DATES = "dates"
+    LATE = "late"
+    NO_GRADE = "no-grade"
+    APART = "apart"
+    COPY = "copy"
+    CODE = "code"
+    AUDIT = "audit"
+    TIME = "time"
+    RUNS = "runs"
+    CHECKS = "checks"
+    BONUS = "bonus"
+
+
+TITLES = {
+    Topic.TOTAL: "The totals differ",
+    Topic.IMPORT: "The import",
+    Topic.ROSTER: "Not in the roster",
+    Topic.OWNER: "Unclear authors",
+    Topic.DEADLINE: "The rule for late work",
+    Topic.DATES: "Unknown dates",
+    Topic.LATE: "Late work",
+    Topic.NO_GRADE: "No grade",
+    Topic.APART: "Failures only with separate processes",
+    Topic.COPY: "Copies",
+    Topic.CODE: "Code to read",
+    Topic.AUDIT: "Differences in the audit",
+    Topic.TIME: "Over the total limit",
+    Topic.RUNS: "Runs without a result",
+    Topic.CHECKS: "Skipped checks",
+    Topic.BONUS: "More than all points",
+}
+
+
+class PasteChoice(msgspec.Struct, frozen=True):
+    """One way to decide a question.
+
+    Attributes:
+        meaning: What it does, in a few words.
+        lines: YAML. Whatever a submission has chosen is escaped.
+        file: Where the lines go: ``decisions`` or ``rubric``. In the rubric, they replace a line with the same key.
+    """
+
+    meaning: str
+    lines: tuple[str, ...]
+    file: str = "decisions"
+
+
+class GradeQuestion(msgspec.Struct, frozen=True, kw_only=True):
+    """Something that can make a grade wrong, and that only the teacher can decide.
+
+    Attributes:
+        students: The keys of those whom it is about; empty if it is about the whole class.
+        who: Their names and numbers. Untrusted, like ``text`` and ``details``.
+        if_undecided: Completes the sentence "If you do nothing, ...".
+    """
+
+    topic: Topic
+    students: tuple[str, ...] = ()
+    who: str = ""
+    text: str
+    details: tuple[str, ...] = ()
+    if_undecided: str
+    choices: tuple[PasteChoice, ...]
+
+
+def under_headings(questions: Iterable[GradeQuestion]) -> dict[tuple[str, str], list[GradeQuestion]]:
+    """Group questions by their topic's title and by what happens without a decision, which is then said once."""
+    groups: dict[tuple[str, str], list[GradeQuestion]] = {}
+    for question in questions:
+        heading = TITLES[question.topic], f"If you do nothing, {question.if_undecided}."
+        groups.setdefault(heading, []).append(question)
+    return groups

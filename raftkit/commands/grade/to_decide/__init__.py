@@ -1,0 +1,44 @@
+"""The one list of what the teacher should decide: all that can make a grade wrong.
+
+The preview, the last screen, the class page and ``grades.json`` show what :func:`list_questions` returns. It makes no
+run and stores nothing, so a question is gone as soon as the decisions or the rubric answer it.
+
+To ask a new question, add a topic to ``question.py``, and a function to one of the two tables below.
+"""
+
+from raftkit.commands.grade.question import GradeQuestion, Topic
+from raftkit.commands.grade.to_decide import _code, _lateness, _points, _upload
+from raftkit.commands.grade.to_decide._facts import ClassFacts
+
+__all__ = ["ClassFacts", "list_questions"]
+
+_ABOUT_THE_CLASS = (
+    _upload.totals,
+    _upload.import_files,
+    _upload.unclear_files,
+    _lateness.rule,
+    _lateness.dates,
+)
+_ABOUT_A_SUBMISSION = (
+    _upload.strangers,
+    _upload.canvas_groups,
+    _lateness.late_work,
+    _points.no_grade,
+    _points.apart_only,
+    _points.total_limit,
+    _points.doubtful_runs,
+    _points.bonus,
+    _code.copies,
+    _code.suspicions,
+    _code.audit,
+    _code.skipped_checks,
+)
+
+
+def list_questions(facts: ClassFacts) -> tuple[GradeQuestion, ...]:
+    """Return the open questions, in the order of their topics."""
+    found = [question for ask in _ABOUT_THE_CLASS for question in ask(facts)]
+    found += [
+        question for one in facts.prepared for ask in _ABOUT_A_SUBMISSION for question in ask(facts, one)
+    ]
+    return tuple(sorted(found, key=lambda question: list(Topic).index(question.topic)))

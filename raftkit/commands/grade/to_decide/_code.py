@@ -1,0 +1,70 @@
+"""Questions about points that may not be earned: copies, cheats, and checks that could not look."""
+
+from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.submissions.same_code import some_names
+from raftkit.commands.grade.submissions.submission import UnpackedSubmission
+from raftkit.commands.grade.to_decide._facts import ClassFacts, Offer, Questions
+
+POINTS_STAY = "no points are deducted"
+NO_POINTS = ("points: 0", "give no points")
+LARGEST_GROUP = 5
+
+
+def copies(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about code that comes with raftkit, or that others have submitted, too."""
+    texts: list[str] = []
+    offers: list[Offer] = [NO_POINTS]
+    for copy in facts.copies:
+        others = [each for each in copy.submissions if each.key != one.submission.key]
+        if len(others) == len(copy.submissions):
+            continue
+        if copy.is_shipped:
+            texts.append(f"it has {copy.what.removesuffix(',')}")
+            continue
+        texts.append(f"{copy.what} was submitted by {some_names([each.student for each in others])}")
+        if len(others) < LARGEST_GROUP:
+            first, *partners = (each.people[0] for each in copy.submissions)
+            offers.append(facts.grouping(first, partners, "they are a group"))
+    if texts:
+        yield from facts.ask(Topic.COPY, facts.undecided(one), *texts, otherwise=POINTS_STAY, offers=offers)
+
+
+def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about code that could pass the course's tests without earning it."""
+    grade = facts.grade_of(one)
+    if found := grade.suspicions if grade else facts.suspicions.get(one.submission.key):
+        yield from facts.ask(
+            Topic.CODE,
+            facts.undecided(one),
+            "this code could pass the course's tests without earning it, which does not prove cheating",
+            *(f"{each}: {each.code}" if each.code else str(each) for each in found),
+            otherwise=POINTS_STAY,
+            offers=[NO_POINTS],
+        )
+
+
+def audit(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about a claim that differed from its audit."""
+    if (grade := facts.grade_of(one)) and grade.audit_difference:
+        yield from facts.ask(
+            Topic.AUDIT,
+            facts.undecided(one),
+            grade.audit_difference,
+            "this does not prove cheating: servers may share data by accident",
+            otherwise="only the runs that raftkit has judged itself count",
+            offers=[NO_POINTS],
+        )
+
+
+def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about passes that prove less than those of other students."""
+    grade, texts = facts.grade_of(one), []
+    if grade and grade.blind_checks:
+        texts.append(
+            f"these checks skipped messages that raftkit cannot read: {', '.join(grade.blind_checks)}"
+        )
+    if grade and grade.messages_not_checked and facts.is_complete:
+        texts.append(f"its messages were not checked, and --resume tries again: {grade.messages_not_checked}")
+    if texts:
+        otherwise = "the passes count, although they may hide a bug or a cheat"
+        yield from facts.ask(Topic.CHECKS, facts.undecided(one), *texts, otherwise=otherwise)

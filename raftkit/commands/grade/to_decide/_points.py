@@ -1,0 +1,161 @@
+"""Questions about points that the runs leave open."""
+
+from collections.abc import Sequence
+
+from raftkit.commands.grade.gradebook import OTHER_SEED, StudentGrade, TestGrade, refusal_line
+from raftkit.commands.grade.output._tables import number
+from raftkit.commands.grade.people.decision_lines import yaml_text
+from raftkit.commands.grade.people.decisions import Decision
+from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Offer, Questions, in_rubric
+from raftkit.model import SECOND, Limits
+from raftkit.support.option_values import size_text
+from raftkit.support.text import pluralize
+
+LEFT_OUT = "the import files leave the student out"
+BY_HAND = ("points: 0", "or other points")
+
+
+def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask for the points of a submission that cannot be run, or of the tests that could not be judged."""
+    grade, people = facts.grade_of(one), facts.undecided(one)
+    if all(person.doubt for person in one.submission.people):
+        return  # the question about the roster says it
+    if grade:
+        people = [person for person in people if facts.grades[person.key].points is None]
+    if one.unreadable:
+        text = f"{one.unreadable}; solve this problem, and then add --resume"
+        yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=LEFT_OUT, offers=[BY_HAND])
+    elif text := grade.why_refused if grade else refusal_line(one.refused, one.found):
+        details = [*(f"left out: {name}" for name in one.left_out), grade.not_used_note if grade else ""]
+        yield from facts.ask(
+            Topic.NO_GRADE, people, text, *details, otherwise=LEFT_OUT, offers=[*_versions(one), BY_HAND]
+        )
+    elif grade and people:
+        yield from _open_tests(facts, people, facts.grades[people[0].key])
+
+
+def _versions(one: UnpackedSubmission) -> list[Offer]:
+    attempts = [each.name for each in one.submission.attempts] if one.submission.problem else []
+    versions = [*(("attempt", name) for name in attempts), *(("run", name) for name in one.candidates)]
+    return [
+        (f"{key}: {yaml_text(name)}", "grade this one")
+        for key, name in versions[:MOST_CHOICES]
+        if name.isprintable()
+    ]
+
+
+def _open_tests(facts: ClassFacts, people: list[Person], grade: StudentGrade) -> Questions:
+    is_undecided = facts.decisions.of(grade.key).apart is None
+    withheld = [test.name for test in grade.apart_only.tests] if grade.apart_only and is_undecided else []
+    if not (tests := [test for test in grade.tests if test.points is None and test.name not in withheld]):
+        return
+    if grade.has_machine_fault:
+        advice = "solve the machine's problem, and then add --resume to repeat these runs"
+    elif grade.unjudged:
+        advice = "--resume --again repeats the runs that were not judged"
+    else:
+        advice = "too few runs have reached the situation that they check"
+    none = ", ".join(f"{yaml_text(test.name)}: 0" for test in tests)
+    full = ", ".join(f"{yaml_text(test.name)}: {number(test.max_points)}" for test in tests)
+    yield from facts.ask(
+        Topic.NO_GRADE,
+        people,
+        f"{pluralize(len(tests), 'test')} could not be judged; {advice}",
+        *_doubts(tests),
+        otherwise=LEFT_OUT,
+        offers=[(f"tests: {{{full}}}", "give all points"), (f"tests: {{{none}}}", "give none")],
+    )
+
+
+def doubtful_runs(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about tests that have points, although some of their runs have neither passed nor failed."""
+    if grade := facts.grade_of(one):
+        by_hand = facts.decisions.of(grade.key).tests
+        if doubts := _doubts(
+            [test for test in grade.tests if test.points is not None and test.name not in by_hand]
+        ):
+            advice = "--resume --again repeats the runs that were not judged" if grade.unjudged else ""
+            otherwise = "a run that was not judged is left out, and any other counts as not passed"
+            yield from facts.ask(Topic.RUNS, facts.undecided(one), *[*doubts, advice], otherwise=otherwise)
+
+
+def _doubts(tests: Sequence[TestGrade]) -> list[str]:
+    """Return a line for each test with such runs. A seed that was replaced by another needs no decision."""
+    return [
+        f"{test.name}: {pluralize(len(doubts), 'run')} of {len(test.runs)}, {doubts[0]}"
+        for test in tests
+        if (doubts := [run.doubt for run in test.runs if run.doubt not in ("", OTHER_SEED)])
+    ]
+
+
+def apart_only(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask which result counts if a submission fails only with a process for each server."""
+    if (grade := facts.grade_of(one)) is None or (found := grade.apart_only) is None:
+        return
+    names = {test.name for test in found.tests}
+    apart, together = number(found.points_apart) or "?", number(found.points_together) or "?"
+    reason = "its servers or clerks share memory or files"
+    if found.variables:
+        reason = f"they share the variable {', or '.join(found.variables)}"
+    yield from facts.ask(
+        Topic.APART,
+        facts.undecided(one, lambda decision: decision.apart is not None or names <= decision.tests.keys()),
+        f"{apart} points with a process for each server and clerk, but {together} with one for all",
+        f"likely reason: {reason}"
+        if found.is_systematic
+        else f"the reason may be a rare bug, or that {reason}",
+        "read the code: a counter for ids is honest, but state that bypasses messages or saving is a cheat",
+        *(
+            f"{test.name}: {test.passed_apart} of {pluralize(test.runs, 'run')} passed, "
+            f"and {test.passed_together} with one process"
+            for test in found.tests
+        ),
+        otherwise=f"there is no grade, and {LEFT_OUT}" if found.is_systematic else "the failures count",
+        offers=[
+            ("apart: false", f"allow one process: {together} points"),
+            ("apart: true", f"the failures count: {apart} points"),
+        ],
+    )
+
+
+def total_limit(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about a submission over the lab's total limit, unless the rubric says what that costs."""
+    if (grade := facts.grade_of(one)) and grade.over_total_limit and facts.rubric.total_ns is None:
+        line = _limits_line(facts.rubric.limits, max(each.limit_seconds for each in grade.over_total_limit))
+        yield from facts.ask(
+            Topic.TIME,
+            facts.undecided(one),
+            grade.total_limit_note,
+            otherwise="no points are deducted",
+            offers=[in_rubric(line, "fail the runs beyond it")],
+        )
+
+
+def _limits_line(limits: Limits, total_seconds: float) -> str:
+    """The line replaces that of the rubric, so it repeats the other limits."""
+    usual, fields = Limits(), [f"total: {total_seconds:g}s"]
+    if limits.test_ns != usual.test_ns:
+        fields.append(f"test: {limits.test_ns / SECOND:g}s")
+    if limits.cpu_seconds != usual.cpu_seconds:
+        fields.append(f"cpu: {limits.cpu_seconds:g}s")
+    if limits.memory_bytes != usual.memory_bytes:
+        fields.append(f"memory: {size_text(limits.memory_bytes)}")
+    return f"limits: {{{', '.join(fields)}}}"
+
+
+def bonus(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask whether points by hand above the maximum are a bonus or a slip."""
+    most = {test.test.name: round(test.points, 2) for test in facts.rubric.tests}
+
+    def is_above(decision: Decision) -> bool:
+        has_high_test = any(points > most[name] for name, points in decision.tests.items())
+        return has_high_test or (decision.points or 0) > facts.rubric.max_points
+
+    yield from facts.ask(
+        Topic.BONUS,
+        [person for person in one.submission.people if is_above(facts.decisions.of(person.key))],
+        "your decision gives more points than the rubric has; correct it if that is a slip",
+        otherwise="the points count as you wrote them",
+    )

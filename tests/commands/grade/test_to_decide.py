@@ -1,0 +1,233 @@
+"""A made-up class of twelve goes from the download to the upload, with lines that are pasted from the screen."""
+
+import csv
+import html
+import json
+import re
+import zipfile
+from dataclasses import replace
+from pathlib import Path
+from random import Random
+
+import msgspec
+import pytest
+from grade_fakes import FakePool, hand_in_texts
+
+from raftkit.cli.commands import run
+from raftkit.commands.grade import read_gradebook
+from raftkit.commands.grade.people.decision_lines import yaml_text
+from raftkit.commands.grade.people.decisions import Decisions
+from raftkit.commands.grade.submissions.submission import Person, Submission
+from raftkit.errors import SuiteError
+from raftkit.model import SECOND
+from raftkit.report.folding import fit
+from raftkit.support.paths import impls_dir
+
+RUBRIC = """title: Raft
+seeds: 4
+deadline: 2026-09-04 23:59
+limits: {test: 400s, memory: 300MiB}
+parts: {TestInitialElection2A: 20, TestReElection2A: 40}
+"""
+CLASS = {  # placeholders for names, each with the code that it submits, and its points out of 100
+    "Good": ("good", "100"),
+    "Late": ("late", "90"),
+    "Absent": ("", "0"),
+    "Renamed": ("renamed", "100"),
+    "Twin": ("twins", "100"),
+    "Partner": ("twins", "100"),
+    "Copier": ((impls_dir() / "reference/raft.py").read_text(), "0"),
+    "Slow": ("slow", "33.33"),
+    "Counter": ("counter", "90"),
+    "Broken": ("refused", "0"),
+    "Vacuous": ("vacuous", "100"),
+    "Unlucky": ("unlucky", "66.67"),
+}
+DATES = {"Late": "Saturday, 5 September 2026, 3:00 AM", "Counter": "05/09/2026, 13:00", "Unlucky": "-"}
+OUT = Path("grades")
+
+
+class ClassPool(FakePool):
+    def end_of(self, task):
+        return {
+            "counter": "fails" if task.mode.apart else "passes",
+            "vacuous": "does nothing",
+            "unlucky": {1: "fails", 2: "starves"}.get(task.seed, "is not understood"),
+        }.get(Path(task.implementation).read_text(), "passes")
+
+    def outcome(self, task):
+        outcome = super().outcome(task)
+        if outcome.result and Path(task.implementation).read_text() == "slow":
+            return msgspec.structs.replace(outcome, result=replace(outcome.result, lab_ns=350 * SECOND))
+        return outcome
+
+
+@pytest.fixture(autouse=True)
+def pool(tmp_path, monkeypatch):
+    pool = ClassPool()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("raftkit.commands.grade.session.open_pool", lambda *_: pool)
+    monkeypatch.setattr("raftkit.commands.grade.grading.Grading.watch", lambda *_: None)
+    monkeypatch.setattr("raftkit.commands.grade.time_estimate.seconds_per_cost", lambda _: (1.0, 1.0))
+    return pool
+
+
+def download(system, rubric=RUBRIC):
+    rows = ["Student,ID,Section,Lab 1 (1),Lab 2 (2)", "Points Possible,,,5,100"]
+    if system == "Moodle":
+        rows = ["Identifier,Full name,Grade,Maximum Grade,Last modified (submission),Last modified (grade)"]
+    with zipfile.ZipFile("download.zip", "w") as archive:
+        for number, (name, (code, _)) in enumerate(CLASS.items(), 1):
+            who, own = ("Renamedd", 99) if name == "Renamed" else (name, number)
+            if system == "Moodle":
+                date = DATES.get(name, "Friday, 4 September 2026, 11:59 PM")
+                rows.append(f'Participant {number},{name},,100.00,"{date}",-')
+                path = f"{who}_{own}_assignsubmission_file/raft.py"
+            else:
+                rows.append(f"{name},{number},A,,")
+                path = (
+                    f"{who.replace('Good', 'team')}{'_LATE' * (name in ('Late', 'Counter'))}_{own}_5_raft.py"
+                )
+            if code:
+                archive.writestr(path, code)
+    Path("roster.csv").write_text("\n".join(rows))
+    Path("rubric.yaml").write_text(rubric)
+
+
+def grade(*options):
+    return run(
+        ["grade", "download.zip", "--rubric", "rubric.yaml", "-o", "grades", "-q", "--trust", *options]
+    )
+
+
+def paste(screen, *starts):
+    """Copy the screen's lines that begin so, with their indentation and comments."""
+    for start in starts:
+        found = re.search(rf"^( +in the rubric: +)?( *{re.escape(start)}.*)", screen, re.MULTILINE)
+        assert found, start
+        file = Path("rubric.yaml") if found[1] else OUT / "decisions.yaml"
+        kept = (
+            re.sub(rf"(?m)^{start.partition(':')[0]}:.*\n", "", file.read_text())
+            if found[1]
+            else file.read_text()
+        )
+        file.write_text(f"{kept}{found[2]}\n")
+
+
+def table_row(name):
+    row = re.search(
+        rf'<th scope="row">[^\n]*<bdi>{name}</bdi>.*?</tr>', (OUT / "index.html").read_text(), re.DOTALL
+    )
+    return [re.sub("<.*?>", "", cell) for cell in re.findall(r"<td.*</td>", row[0])]
+
+
+@pytest.mark.parametrize(
+    ("system", "first", "second"),
+    [
+        ("Canvas", ['title: "Lab 2"', "99: {group: [4]}", "1: {checked: owner}"], ["2: {late: 1}"]),
+        ("Moodle", ["Renamedd: {group: [4]}"], ["whole class: {checked: dates}"]),
+    ],
+)
+def test_pasted_lines_empty_the_list(pool, capsys, system, first, second):
+    download(system)
+    assert grade() == 3
+    screen, page = capsys.readouterr().out, html.unescape((OUT / "index.html").read_text())
+    for question in read_gradebook(OUT).to_decide:
+        for text in (question.text, question.if_undecided, *(each.lines[0] for each in question.choices)):
+            assert (text in screen, text in page) == (True, True), text
+    assert "ContractError" not in screen + page
+    assert table_row("Broken")[-2] == "–"  # tests failed
+    pool.made, pool.compared = [], []
+    paste(screen, *first, "late: 10%", "limits:", "3: {points: 0}", "6: {group: [5]}", "7: {points: 0}")
+    paste(
+        screen,
+        "9: {apart: false}",
+        "10: {points: 0}",
+        "11: {tests:",
+        "12: {checked: runs}",
+        "12: {checked: checks}",
+    )
+    grade("--resume")
+    assert table_row("Counter")[1] == "decide"  # days late
+    paste(capsys.readouterr().out, *second, "scale_to:", "9: {late: 1}")
+    assert grade("--resume") == 0
+    assert read_gradebook(OUT).to_decide == ()
+    assert capsys.readouterr().out.endswith("nothing is left to decide\n")
+    assert table_row("Late")[:2] == ["54", "1"]
+    # Only the runs that the machine had starved were made again.
+    assert ({(key, seed) for key, _, seed in pool.made}, pool.compared) == ({("Unlucky-12", 2)}, [])
+    name, column = ("Student", "Lab 2 (2)") if system == "Canvas" else ("Full name", "Grade")
+    uploaded = {
+        row[name]: row[column] for row in csv.DictReader((OUT / "import.csv").read_text().splitlines())
+    }
+    uploaded.pop("Points Possible", None)
+    assert uploaded == {name: points for name, (_, points) in CLASS.items()}
+    assert ",33.33" in (OUT / f"{system.lower()}.csv").read_text()
+
+
+def test_the_preview_has_the_lines_of_the_last_screen(capsys):
+    download("Moodle", f"{RUBRIC}late: 10%\n")
+    grade("--dry-run")
+    _, *groups, _ = capsys.readouterr().out.split("\n\n")
+    grade()
+    assert len(groups) == 6
+    assert set("\n".join(groups).splitlines()) <= set(capsys.readouterr().out.splitlines())
+
+
+def test_the_preview_counts_what_cannot_be_loaded(tmp_path, capsys):
+    hand_in_texts(tmp_path, {"a": "if x", "b": "import not_there", "c": CLASS["Copier"][0]})
+    run(["grade", "submissions", "--rubric", "rubric.yaml", "-o", "grades", "--dry-run"])
+    assert "no grade (2), copies (1)" in capsys.readouterr().out
+
+
+def test_a_grading_of_an_earlier_release_asks_before_moodles_dates_cost_points():
+    download("Moodle", f"{RUBRIC}late: 10%\n")
+    grade()
+    asked = json.loads((OUT / "asked.json").read_text())
+    del asked["counts_moodle_dates"]
+    (OUT / "asked.json").write_text(json.dumps(asked))
+    for _ in range(2):
+        grade("--resume")
+        assert table_row("Late")[:2] == ["60", "decide"]
+
+
+def test_dates_without_a_deadline_are_asked_about():
+    download("Moodle", RUBRIC.replace("deadline: 2026-09-04 23:59", "late: 10%"))
+    grade()
+    (question,) = (each for each in read_gradebook(OUT).to_decide if each.topic == "deadline")
+    assert question.choices[0].lines[0].startswith("deadline:")
+
+
+def test_a_choice_among_versions_can_be_pasted(capsys):
+    with zipfile.ZipFile("download.zip", "w") as archive:
+        for name in ("a/old/raft.py", "a/new, final/raft.py", "b.py", "b/raft.py"):
+            archive.writestr(name, name)
+    Path("rubric.yaml").write_text(RUBRIC)
+    assert grade() == 3
+    paste(capsys.readouterr().out, 'a: {run: "new', "b: {attempt: b.py}")
+    assert (grade("--resume"), read_gradebook(OUT).to_decide) == (0, ())
+
+
+def decided(text):
+    Path("decisions.yaml").write_text(text)
+    decisions = Decisions(Path("decisions.yaml"))
+    decisions.applied([Submission(people=(Person(name="a", key="a"),))])
+    return decisions.of("a")
+
+
+def test_no_file_name_changes_what_a_pasted_line_decides():
+    """Not after a terminal has broken the line either."""
+    pieces = ['"', "'", "}", "{", ", ", "reason: ", "points: 9", " #", "\\", "é", "  ", "x y", "😀"]
+    for seed in range(200):
+        name = "".join(Random(seed).choices(pieces, k=6)) + ".py"
+        decision = decided("a:\n  late: 1\n" + fit(f"    a: {{run: {yaml_text(name)}}}", 60))
+        assert (decision.run, decision.points, decision.late) == (name, None, 1), seed
+
+
+@pytest.mark.parametrize(
+    "second", ["a: {late: 1}", "a: {minus: 2}", "a: {checked: cop}", "whole class: {checked: copy, late: 1}"]
+)
+def test_a_line_that_contradicts_or_is_unclear_is_refused(second):
+    with pytest.raises(SuiteError) as refused:
+        decided(f"a: {{late: 0, minus: 2}}\n{second}")
+    assert refused.value.line == 2
