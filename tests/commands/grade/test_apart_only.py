@@ -8,6 +8,7 @@ from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade import read_gradebook, redact_for_student
+from raftkit.commands.grade.output import write_student
 from raftkit.support.paths import impls_dir
 
 ALL = range(100)
@@ -43,6 +44,8 @@ def test_who_is_asked_about(tmp_path, code, apart, together, points, is_asked, e
     assert (book.students[0].points, len(pool.compared), book.is_complete) == (points, extra_runs, True)
     assert [each.topic for each in book.to_decide] == ["apart"] * is_asked
     assert redact_for_student(book.students[0]).apart_only is None
+    write_student(book.students[0], "", tmp_path / "out")
+    assert ("its own process" in (tmp_path / "out/students/a/report.html").read_text()) == (points is None)
 
 
 def test_an_interrupted_comparison_goes_on_and_covers_skipped_runs(tmp_path):

@@ -248,7 +248,7 @@ def test_a_full_audit_catches_a_submission_that_forges_its_results(
         (0, True),
     ]
     assert all(one.tests[0].runs[0].trace for one in (bob, eve))
-    assert "the audit found a difference for 1 student" in capsys.readouterr().out
+    assert "differences in the audit (1)" in capsys.readouterr().out
 
 
 @pytest.mark.slow

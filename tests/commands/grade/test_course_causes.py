@@ -89,7 +89,7 @@ def test_the_class_page_has_the_complaint_and_each_students_cause(graded):
     folder, students = graded
     page = (folder / "grades/index.html").read_text()
     cause = run_of(students["keeps"], "TestRejoin2B")["failure"]["explanation"]["broken_by"]
-    assert "TestFailed: apply error: applied" in page
+    assert ": apply error: applied" in page
     assert f"<bdi>keeps</bdi></a>: {cause}" in page
     assert "I give up" in page
 

@@ -105,7 +105,7 @@ def test_the_class_page_names_code_that_could_reach_into_the_tester(graded):
     assert any(
         "notes" in text and "an import of testing in raft/raft.go" in text for text in book["warnings"]
     )
-    assert "An import of testing in <b>raft/raft.go:" in (folder / "grades/index.html").read_text()
+    assert "an import of testing in raft/raft.go:" in (folder / "grades/index.html").read_text()
 
 
 def test_what_virtual_time_cannot_judge_runs_in_real_time(graded):

@@ -135,6 +135,7 @@ def test_pasted_lines_empty_the_list(pool, capsys, system, first, second):
     for question in read_gradebook(OUT).to_decide:
         for text in (question.text, question.if_undecided, *(each.lines[0] for each in question.choices)):
             assert (text in screen, text in page) == (True, True), text
+    assert screen.count("is this student's") == 2
     assert "ContractError" not in screen + page
     assert table_row("Broken")[-2] == "–"  # tests failed
     pool.made, pool.compared = [], []
@@ -147,7 +148,8 @@ def test_pasted_lines_empty_the_list(pool, capsys, system, first, second):
         "12: {checked: runs}",
         "12: {checked: checks}",
     )
-    grade("--resume")
+    paste(screen, "6: {group: [5]}")  # both twins have this choice
+    assert grade("--resume") == 0
     assert table_row("Counter")[1] == "decide"  # days late
     paste(capsys.readouterr().out, *second, "scale_to:", "9: {late: 1}")
     assert grade("--resume") == 0

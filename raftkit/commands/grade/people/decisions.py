@@ -219,7 +219,7 @@ def _merged(key: Scalar, first: Decision, second: Decision) -> Decision:
     return Decision(
         place=first.place,
         tests=first.tests | second.tests,
-        group=first.group + second.group,
+        group=tuple({name.text: name for name in first.group + second.group}.values()),
         checked=first.checked | second.checked,
         reason="; ".join(dict.fromkeys(filter(None, (first.reason, second.reason)))),
         **values,

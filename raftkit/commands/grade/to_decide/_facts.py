@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from raftkit.commands.grade.gradebook import StudentGrade, Suspicion
 from raftkit.commands.grade.people.decisions import CHECKABLE, WHOLE_CLASS, Decision, Decisions
@@ -29,7 +30,7 @@ def label(person: Person) -> str:
     return sanitize_line(f"{person.name} {person.id or person.login}")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True)
 class ClassFacts:
     """All that the questions follow from.
 
@@ -48,6 +49,18 @@ class ClassFacts:
     suspicions: Mapping[str, Sequence[Suspicion]]
     grades: Mapping[str, StudentGrade] = field(default_factory=dict)
     is_complete: bool = False
+
+    @cached_property
+    def strangers(self) -> set[Person]:
+        """Those who are not in the roster, unless the staff has said whose work theirs is."""
+        found: set[Person] = set()
+        for people in (one.submission.people for one in self.prepared):
+            unknown = [person for person in people if self.roster and not self.roster.has(person)]
+            if len(unknown) == len(people) or not any(
+                self.decisions.of(person.key).group for person in people
+            ):
+                found.update(unknown)
+        return found
 
     def grade_of(self, one: UnpackedSubmission) -> StudentGrade | None:
         """Return the grade of its first author, if its runs have ended."""

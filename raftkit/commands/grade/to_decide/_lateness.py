@@ -27,7 +27,10 @@ def rule(facts: ClassFacts) -> Questions:
         offer = in_rubric("late: 10%", "or another deduction for each day")
     elif late.deadline and late.needs_zone(one.attempt for one in submissions):
         text = f"{facts.delivery.system} gives times in UTC, but the deadline has no time zone"
-        offer = in_rubric(f"deadline: {late.deadline.astimezone():%Y-%m-%d %H:%M %z}", "this machine's zone")
+        offer = in_rubric(
+            f"deadline: {late.deadline.astimezone():%Y-%m-%d %H:%M %z}",
+            "instead of its deadline; the zone is this machine's",
+        )
     elif late.deadline is None and any(one.attempt.at or one.attempt.written_date for one in submissions):
         text = "the submissions have dates, but the rubric has no `deadline:`"
         offer = in_rubric("deadline: YYYY-MM-DD 23:59", "fill in the day")

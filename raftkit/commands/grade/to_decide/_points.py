@@ -22,15 +22,20 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     grade, people = facts.grade_of(one), facts.undecided(one)
     if all(person.doubt for person in one.submission.people):
         return  # the question about the roster says it
-    if grade:
+    otherwise = LEFT_OUT
+    if grade and grade.refused and grade.points == 0 and not grade.decision:
+        otherwise = "it gets 0 points, as in the release with which this grading began"
+    elif grade:
         people = [person for person in people if facts.grades[person.key].points is None]
     if one.unreadable:
         text = f"{one.unreadable}; solve this problem, and then add --resume"
         yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=LEFT_OUT, offers=[BY_HAND])
     elif text := grade.why_refused if grade else refusal_line(one.refused, one.found):
         details = [*(f"left out: {name}" for name in one.left_out), grade.not_used_note if grade else ""]
+        if not one.submission.attempts and facts.strangers:
+            details.append("first see whether work that is not in the roster is this student's")
         yield from facts.ask(
-            Topic.NO_GRADE, people, text, *details, otherwise=LEFT_OUT, offers=[*_versions(one), BY_HAND]
+            Topic.NO_GRADE, people, text, *details, otherwise=otherwise, offers=[*_versions(one), BY_HAND]
         )
     elif grade and people:
         yield from _open_tests(facts, people, facts.grades[people[0].key])
@@ -129,7 +134,7 @@ def total_limit(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             facts.undecided(one),
             grade.total_limit_note,
             otherwise="no points are deducted",
-            offers=[in_rubric(line, "fail the runs beyond it")],
+            offers=[in_rubric(line, "enforce it; this replaces any `limits`")],
         )
 
 

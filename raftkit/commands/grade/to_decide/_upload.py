@@ -51,7 +51,7 @@ def import_files(facts: ClassFacts) -> Questions:
             otherwise="there is no import.csv",
             offers=[
                 in_rubric(
-                    f"title: {json.dumps(sanitize_line(title), ensure_ascii=False)}", "fill this column"
+                    f"title: {json.dumps(sanitize_line(title), ensure_ascii=False)}", "instead of its title"
                 )
                 for title in titles
             ],
@@ -76,9 +76,7 @@ def strangers(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     roster, people = facts.roster, one.submission.people
     if roster is None:
         return
-    if any(map(roster.has, people)) and any(facts.decisions.of(person.key).group for person in people):
-        return  # the staff has said whose work it is
-    for person in (person for person in people if not roster.has(person)):
+    for person in (person for person in people if person in facts.strangers):
         absent = _absent(facts)
         known = " ".join((label(person), *person.aliases))
         likely = _most_alike(known, list(absent))[:MOST_OWNERS] if one.submission.attempts else []

@@ -45,10 +45,18 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         problems=[(problem, _is_told_before(found[:place], problem)) for place, problem in enumerate(found)],
         drawn=_draw(found, folder, page.with_name(TIMELINE)),
         timeline=TIMELINE,
+        fails_only_apart=_fails_only_apart(grade, seen),
         unchecked=UncheckedSummary(run.not_judged for test in seen.tests for run in test.runs).lines(),
         handed_in=_main_files(seen),
         sure_points=sum(test.points or 0 for test in seen.tests),
     )
+
+
+def _fails_only_apart(grade: StudentGrade, seen: StudentGrade) -> bool:
+    """Whether the report shows a failure that the student's own `raftkit test` would not have."""
+    found = grade.apart_only
+    names = {test.name for test in found.tests} if found and found.is_systematic else set()
+    return any(test.name in names and test.first_failure for test in seen.tests)
 
 
 def _main_files(grade: StudentGrade) -> list[tuple[str, str]]:
