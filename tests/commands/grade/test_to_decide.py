@@ -90,7 +90,7 @@ def download(system, rubric=RUBRIC):
                 )
             if code:
                 archive.writestr(path, code)
-    Path("roster.csv").write_text("\n".join(rows))
+    Path("roster.csv").write_text("\n".join(rows).replace("Participant 2", "Participant\u00a02"))
     Path("rubric.yaml").write_text(rubric)
 
 

@@ -190,7 +190,7 @@ class Roster:
     def is_worksheet(self) -> bool:
         """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
         found = [_PARTICIPANT.fullmatch(self._cell(row, self._columns["id"] or 0)) for row in self._people]
-        words = [match["word"] for match in found if match]
+        words = [match["word"].strip() for match in found if match]
         return 2 * len(words) > len(found) and len(set(words)) == 1  # a row may have been added by hand
 
     @property
