@@ -26,7 +26,10 @@ _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b|import[ \t]+([
 
 def is_app_adapter(file: Path) -> bool:
     """Whether a file imports ``AppAdapter``."""
-    return file.suffix == ".py" and _BASE_CLASS.search(read_text(file).lstrip("\ufeff")) is not None
+    return (
+        file.suffix == ".py"
+        and _BASE_CLASS.search(read_text(file).lstrip("\ufeff").replace("\r", "\n")) is not None
+    )
 
 
 def declared_cluster_size(adapter: Path) -> int | None:

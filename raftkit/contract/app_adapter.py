@@ -90,14 +90,17 @@ class AppAdapter:
     def grpc(self, method: str, /, **fields: Any) -> Any:
         """Call a unary method of this server, with a request that has these fields, and return its reply.
 
-        If two services have such a method, write ``"KeyValue/Put"``.
+        If two services have such a method, write ``"KeyValue/Put"``. A failed call raises ``ConnectionError``.
         """
         return self._raftkit.grpc(method, fields)
 
     def http(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None
     ) -> HttpAnswer:
-        """Send a request to this server. A body of text or bytes is sent as it is, and any other as JSON."""
+        """Send a request to this server. A body of text or bytes is sent as it is, and any other as JSON.
+
+        If the app has no such path, or does not take such a body, this raises ``ConnectionError``.
+        """
         return self._raftkit.http(method, path, body, headers or {})
 
     def find(self, name: str) -> Any:

@@ -65,7 +65,7 @@ def check_location(location: Location) -> None:
 def _as_app(location: Location) -> ContractError | None:
     """A program's ``raft.py`` lacks raftkit's methods, or reads ``sys.argv`` at its top. Neither is what to mend."""
     project = location.roots[-1]
-    if "raftkit" in imported_names(read_text(location.path)):
+    if location.is_app or "raftkit" in imported_names(read_text(location.path)):
         return None
     return app_without_adapter(project.parent if project.name in ("raft", "src") else project)
 
