@@ -20,7 +20,7 @@ _RPC = re.compile(r"\brpc\s+(\w+)\s*\(\s*([\w.]+)\s*\)")
 _ROUTE = re.compile(r"""[._](post|put|route)\(\s*["'](/[\w/<>{}:.-]*)["']""")
 _OF_CLIENTS = re.compile("client|command|put|set|submit|propose|write|kv|key", re.IGNORECASE)
 _TEMPLATE = '''\
-"""Connects this project's Raft to raftkit. `raftkit docs apps` lists what else an adapter can say."""
+"""Connects this project's Raft to raftkit. `raftkit docs library#apps` says what else can be set."""
 
 from raftkit.contract.app_adapter import AppAdapter
 

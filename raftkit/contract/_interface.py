@@ -198,7 +198,7 @@ def _check_app_adapter(cls: type[AppAdapter], file: str) -> None:
         message = "cluster_size must be a plain number in the adapter's file: raftkit reads it before it runs any code"
         errors.append(ContractError(message, where=where, wanted="cluster_size = 5"))
     if errors:
-        raise all_mismatches(cls.__name__, errors, where=where, advice="see `raftkit docs apps`")
+        raise all_mismatches(cls.__name__, errors, where=where, advice="see `raftkit docs library#apps`")
     check_names(cls, file=file)
 
 

@@ -27,7 +27,6 @@ RUN_HERE = ("debugging.md", "go.md", "isolation.md", "race.md", "results.md", "s
 READ_BY = {
     "CONTRIBUTING.md": "end_to_end/wheel/test_wheel.py",
     "README.md": "end_to_end/docs/test_pages.py",
-    "apps.md": "worlds/app/test_app_commands.py",
     "contract.md": "end_to_end/docs/test_pages.py",
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
     "found.md": "worlds/go/test_go_libraries.py",

@@ -16,7 +16,7 @@ from raftkit.worlds.inline.app._getters import TITLES, StateReading
 from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 
 SHOWN = 12
-_PAGE = "`raftkit docs apps`"
+_PAGE = "`raftkit docs library#apps`"
 _OTHER_NETWORKS = (
     f"raftkit runs unary gRPC and plain HTTP, with the packages that {_PAGE} lists. "
     "For any other network, write an Adapter: `raftkit docs library`"
