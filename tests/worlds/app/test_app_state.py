@@ -45,6 +45,16 @@ def test_a_sound_app_passes(child, tmp_path, style):
     assert len(result.warnings) == (style == "a busy main thread")
 
 
+def test_a_request_that_hangs_holds_up_no_later_term(child, tmp_path):
+    """The only server stands again after it has left its first client waiting for ever."""
+    accept = '        with self.lock:\n            if self.role != "leader":'
+    hang = "        if self.current_term == 1:\n            time.sleep(3); self.role = 'follower'; time.sleep(999)\n"
+    result = run_steps(
+        child, changed_example(tmp_path, "with_grpc", {accept: hang + accept}), AGREE, servers=1
+    )
+    assert result.verdict is Verdict.PASSED
+
+
 def test_the_result_names_what_was_read(child, tmp_path):
     result = run_steps(child, changed_example(tmp_path, "with_grpc", *STYLES["a getter"]), AGREE)
     assert result.app_variables == (

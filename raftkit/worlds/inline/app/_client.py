@@ -32,7 +32,7 @@ class AppClient:
     def __init__(self, server: "AppServer") -> None:
         self._server, self._kernel = server, server.world.kernel
         self._offers = 0
-        self._overdue: set[str] = set()
+        self._overdue: dict[str, int] = {}  # words whose requests hang, each with the term of its offer
         self._answer = "nothing"
         self._has_appended = False
 
@@ -41,11 +41,11 @@ class AppClient:
         server = self._server
         term, leads = server.state.get_state()
         # Behind a request that hangs, each of a test's fifty commands would take all of its patience.
-        if not leads or self._overdue:
+        if not leads or term in self._overdue.values():
             return -1, term, False
         self._offers += 1
         word = word_of(command, int(f"{self._offers}{server.incarnation:03}{server.number:02}"))
-        if (appended := self._offer(word)) is not None:
+        if (appended := self._offer(word, term)) is not None:
             self._has_appended = True
             return appended.index, appended.term, True
         term_now, leads = server.state.get_state()
@@ -53,12 +53,12 @@ class AppClient:
             server.report(_mistakes.word_not_in_log(self._answer), is_certain=False)
         return -1, term_now, False
 
-    def _offer(self, word: str) -> Appended | None:
+    def _offer(self, word: str, term: int) -> Appended | None:
         kernel, task, found = self._kernel, self._kernel.current, list[Appended]()
         assert task is not None
 
         def resume() -> None:
-            self._overdue.discard(word)
+            self._overdue.pop(word, None)
             if task.waits_for is _IN_THE_LOG:
                 kernel.wake(task)
 
@@ -78,7 +78,7 @@ class AppClient:
             kernel.park(_IN_THE_LOG, QUEUED_NS)
             self._server.state.awaited.pop(word, None)
         elif not found:
-            self._overdue.add(word)
+            self._overdue[word] = term
         return found[0] if found else None
 
     def _submit(self, word: str) -> None:
