@@ -84,9 +84,7 @@ def refuse_lacking(edition: Edition, test: Test, schedule: int) -> None:
         summary = "this test needs snapshots, which raftkit cannot ask an app to take"
         raise RunFailed.of(NO_SNAPSHOTS, summary, verdict=Verdict.NOT_APPLICABLE)
     if edition.cluster_size not in (None, test.servers):
-        summary = (
-            f"this test has {test.servers} servers, but the adapter's cluster_size is {edition.cluster_size}"
-        )
+        summary = f"this test has {test.servers} servers, but the app always has {edition.cluster_size}"
         raise RunFailed.of(OTHER_SIZE, summary, verdict=Verdict.NOT_APPLICABLE)
     if part := declared_missing(edition, test, schedule):
         raise RunFailed.of(
