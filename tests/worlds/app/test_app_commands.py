@@ -122,7 +122,7 @@ def test_a_class_of_apps_is_graded(tmp_path):
     done = run_raftkit("grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "-j1", cwd=tmp_path)
     rows = (line.split(",") for line in (tmp_path / "grades/grades.csv").read_text().splitlines()[1:])
     assert {name: points for name, points, *_ in rows} == {"sound": "10", "unplugged": "", "wrong": "0"}
-    assert "the same" not in done.stdout  # only their adapters are equal
+    assert "same implementation" not in done.stdout  # only their adapters are equal
 
 
 def test_a_package_that_is_too_old_is_refused(tmp_path):
