@@ -1,7 +1,7 @@
 """Heartbeats and election timeouts (§5.2): who must send, who must wait, and who must begin an election."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import pairwise, takewhile
 from typing import NamedTuple
@@ -204,20 +204,19 @@ def no_election(history: History) -> Iterator[Finding]:
 
 def _last_timer_reset(life: Life) -> Place | None:
     """Return the last place at which a server could rightly restart its election timer."""
-    state = life.state_at(END)
-    if state.role == CANDIDATE:
+    if life.state_at(END).role == CANDIDATE:
         return life.last_write(Field.TERM, END)
-    return next((mark for mark in reversed(life.emitted) if _may_reset_timer(mark, state.term)), life.born)
+    return next((mark for mark in reversed(life.emitted) if _may_reset_timer(mark)), life.born)
 
 
-def _may_reset_timer(place: TraceMark, term: int | None) -> bool:
+def _may_reset_timer(place: TraceMark) -> bool:
     """Whether a message shows a reason to wait: a granted vote, a request of the leader, or a request of its own."""
     event, call = place.event, place.call
     if type(event) is not RpcReplied:
         return type(event) is RpcSent
     if call is None:
         return True  # a request that is not the paper's may be any reason
-    return call.accepts(event.reply) is not False if call.is_vote_request else call.term == term
+    return call.accepts(event.reply) is not False if call.is_vote_request else call.term == place.state.term
 
 
 def _no_election(history: History, reset: Place) -> Finding:
@@ -232,26 +231,39 @@ def _no_election(history: History, reset: Place) -> Finding:
     if role == LEADER:
         text += f". Its {history.name(Field.ROLE)} has been leader since it started"
         return replace(finding, text=text, advice="start every server as a follower")
-    if (reply := _last_of_steady_old_requests(reset)) and (restart := _timer_restart(history, reply)):
+    old = _last_of_steady_replies(reset, _answers_old_term)
+    if old and (restart := _timer_restart(history, old)):
         text += f". Requests of an old term kept restarting its timer, the last one {restart.place.when}"
         advice = "do not restart the election timer for a request of an old term"
         return replace(finding, text=text, step=restart, advice=advice)
-    if reply:
+    refusal = _last_of_steady_replies(reset, _refuses_vote)
+    if refusal and (restart := _timer_restart(history, refusal)):
+        text += f". It kept refusing votes, and the last refusal restarted its timer {restart.place.when}"
+        advice = "restart the election timer for a RequestVote only if the vote is granted"
+        return replace(finding, text=text, step=restart, advice=advice)
+    if old:
         return replace(finding, text=f"{text}, while requests of an old term kept coming")
     if role == CANDIDATE:
         return replace(finding, advice="let a candidate start a new election, too, when its timeout ends")
     return finding
 
 
-def _last_of_steady_old_requests(since: Place) -> TraceMark | None:
-    """Return a server's last reply to a request of an older term, if these came often enough to hold its timer back."""
+def _answers_old_term(place: TraceMark) -> bool:
+    """Whether a server replies here to a request whose term is older than its own at that moment."""
+    return place.replied is not None and place.replied.term < (place.state.term or 0)
+
+
+def _refuses_vote(place: TraceMark) -> bool:
+    return place.replied is not None and place.replied.is_vote_request and not _may_reset_timer(place)
+
+
+def _last_of_steady_replies(since: Place, is_of_kind: Callable[[TraceMark], bool]) -> TraceMark | None:
+    """Return a server's last reply of a kind, if such requests came often enough to hold its timer back."""
     life = since.life
-    term = life.state_at(END).term or 0
-    marks = life.emitted_between(since.at_ns, life.end_ns)
-    old = [mark for mark in marks if mark.replied and mark.replied.term < term]
-    times_ns = [since.at_ns, *(mark.at_ns for mark in old), life.end_ns]
+    replies = [mark for mark in life.emitted_between(since.at_ns, life.end_ns) if is_of_kind(mark)]
+    times_ns = [since.at_ns, *(mark.at_ns for mark in replies), life.end_ns]
     is_steady = all(later - earlier < LONGEST_TIMEOUT_NS for earlier, later in pairwise(times_ns))
-    return old[-1] if old and is_steady else None
+    return replies[-1] if replies and is_steady else None
 
 
 def _timer_restart(history: History, reply: TraceMark) -> Taken | None:
