@@ -2,8 +2,9 @@
 
 Clerks that take their ids from a package's counter do, and so do servers that cheat through shared memory. So a failed
 seed runs again with all servers in one process. But that is another run, and a rare bug often passes it by chance. The
-difference counts as systematic only if one test fails apart with five seeds, and passes together with each of at least
+difference counts as systematic only if one test fails apart with five seeds, and fails together with none of at least
 ten. A bug that does not depend on the processes shows this pattern in less than 1 % of its tests, whatever its rate is.
+A run without a verdict is no failure, so five of the runs together must also have passed.
 
 The runs are asked for step by step. An ordinary bug ends the comparison after one or a few runs.
 """
@@ -68,16 +69,17 @@ def compare_apart(
 
 
 def _compare_test(test: GradedTest, failed: list[int], find: FindRun) -> ApartComparison:
+    """Ask for runs apart until enough have failed, and then for runs together until one fails or all are made."""
     following = ((max(test.seeds) + step) % SEED_BOUND for step in range(1, LEAST_SEEDS + 1))
     seeds = list(islice(dict.fromkeys([*failed, *test.seeds, *following]), max(LEAST_SEEDS, len(test.seeds))))
     apart = {seed: find(test, seed, None) or find(test, seed, Placement.APART) for seed in seeds}
     together = {seed: find(test, seed, Placement.TOGETHER) for seed in seeds}
-    lacking = LEAST_FAILED - sum(map(_has_failed, apart.values()))
-    unknown = [seed for seed in seeds if apart[seed] is None]
-    if lacking > len(unknown) or any(map(_has_failed, together.values())):
+    failures_needed = LEAST_FAILED - sum(map(_has_failed, apart.values()))
+    untried = [seed for seed in seeds if apart[seed] is None]
+    if failures_needed > len(untried) or any(map(_has_failed, together.values())):
         return ApartComparison()
-    if lacking > 0:
-        return ApartComparison([(test, unknown[0], Placement.APART)])
+    if failures_needed > 0:
+        return ApartComparison([(test, untried[0], Placement.APART)])
     missing = [(test, seed, Placement.TOGETHER) for seed in seeds if together[seed] is None]
     made = len(seeds) - len(missing)  # each step doubles them, and the first failure ends it
     is_systematic = not missing and sum(map(has_passed, together.values())) >= LEAST_FAILED

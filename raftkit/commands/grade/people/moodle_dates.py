@@ -100,11 +100,7 @@ def with_worksheet_date(attempt: Attempt, rule: LateRule, date: str, status: str
     late = next(filter(_LATE.search, remarks), "")
     moments = read_date(date)
     own_deadline = extensions[0] if extensions else due.strip("- ")
-    is_clear = len(moments) == 1
-    if (
-        is_clear and own_deadline and (days := rule.days_at(moments[0]))
-    ):  # only the staff knows which deadline counts
-        is_clear = [LateRule(deadline=each).days_at(moments[0]) for each in read_date(own_deadline)] == [days]
+    is_clear = len(moments) == 1 and not _depends_on_deadline(moments[0], rule, own_deadline)
     return replace(
         attempt,
         at=moments[0].strftime(DATE) if is_clear else "",
@@ -113,6 +109,14 @@ def with_worksheet_date(attempt: Attempt, rule: LateRule, date: str, status: str
         late_remark=late.strip("- "),
         own_deadline=own_deadline,
     )
+
+
+def _depends_on_deadline(moment: datetime, rule: LateRule, own_deadline: str) -> bool:
+    """Whether late work may have other late days by the student's own deadline. Only the staff knows which counts."""
+    if not own_deadline or not (days := rule.days_at(moment)):
+        return False
+    own_days = [LateRule(deadline=each).days_at(moment) for each in read_date(own_deadline)]
+    return own_days != [days]
 
 
 def days_in(late_remark: str) -> int | None:
