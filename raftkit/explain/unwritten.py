@@ -50,7 +50,7 @@ class Requirement:
             any, it is the function that builds the leader's requests.
         statement: One for a field, function, type or text in a statement that meets it, in the words of the contract
             or the paper.
-        library_call: One for a method of the contract whose call meets it. A function of the lab's own is not that.
+        contract_call: One for a method of the contract whose call meets it. A function of the lab's own is not that.
     """
 
     name: str
@@ -60,12 +60,12 @@ class Requirement:
     words: str
     functions: tuple[str, ...] = ()
     statement: str = ""
-    library_call: str = ""
+    contract_call: str = ""
 
     @property
     def is_met_by_a_statement(self) -> bool:
         """If not, the function is the contract's own, and counts as written once it uses any field of the server."""
-        return bool(self.statement or self.library_call)
+        return bool(self.statement or self.contract_call)
 
 
 def _stands_still(history: RunHistory, failure: Failure, since: Event) -> bool:
@@ -279,7 +279,7 @@ REQUIREMENTS = (
         # `startElection`, and not `resetElectionTimer`; else the `ticker` of the handout, or `Make`.
         functions=("^(?!.*(time|reset|postpone)).*(elect|campaign)", "tick", "^(make|init)$"),
         statement="requestvote",
-        library_call="^call(async)?$",
+        contract_call="^call(async)?$",
     ),
     Requirement(
         name="no_vote",
@@ -331,7 +331,7 @@ REQUIREMENTS = (
         words="applies nothing yet",
         functions=("appl", "^(make|init)$"),  # `applier`; or the constructor, which gets the channel
         statement="commandvalid|commandindex",
-        library_call="^apply$",
+        contract_call="^apply$",
     ),
     Requirement(
         name="no_save",
@@ -340,7 +340,7 @@ REQUIREMENTS = (
         task="Figure 2, State: save current_term, voted_for and the log before a message depends on them",
         words="saves nothing yet",
         functions=SAVING_FUNCTIONS[:2],
-        library_call="^save(raftstate|stateandsnapshot)?$",  # those of all editions
+        contract_call="^save(raftstate|stateandsnapshot)?$",  # those of all editions
     ),
     Requirement(
         name=RESTORE,

@@ -9,6 +9,7 @@ from packages import LAB, needs_go
 from raftkit.cli.commands import run
 from raftkit.model import Clock, RunMode
 from raftkit.support.processes import stats
+from raftkit.worlds import go
 from raftkit.worlds.go import _go_command, _toolchain, library_mark, toolchain_for, use_version, why_chosen
 
 pytestmark = needs_go
@@ -20,7 +21,7 @@ each_command = pytest.mark.parametrize("command", ["test", "gotest", "stress -n 
 def run_lab(command, tmp_path, monkeypatch):
     """Run a test as if nothing had been built yet. A cache that is really empty would cost a minute."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("raftkit.worlds.go.library_mark", lambda *_: tmp_path / "mark")
+    monkeypatch.setattr(go, "library_mark", lambda *_: tmp_path / "mark")
     return lambda *more: run([*command.split(), "TestInitialElection2A", "--impl", str(LAB), "-j1", *more])
 
 

@@ -73,7 +73,7 @@ def _meets(program: Program, site: Site, requirement: Requirement) -> bool:
         if call.method and not (call.owner.form is Form.RECEIVER and program.outline.named(call.callee))
     ]
     is_named = mentions(requirement.statement, [*program.words(site), *filled])
-    return is_named or mentions(requirement.library_call, library_calls)
+    return is_named or mentions(requirement.contract_call, library_calls)
 
 
 def _has_restored(history: History) -> bool:
