@@ -6,8 +6,6 @@ from typing import NamedTuple
 
 from raftkit.model._time import SECOND
 
-SLOW_SCHEDULE = 4
-"""The first schedule that has them."""
 SLOWNESS = "slow_places"
 """The kind of their fault."""
 INCONCLUSIVE = "Inconclusive"

@@ -27,6 +27,7 @@ from raftkit.model import (
     OracleSet,
     RunMode,
     comes_last,
+    schedules,
 )
 from raftkit.pytest_plugin.suite_files import names_suites
 from raftkit.runs.options import RUN_OPTIONS
@@ -71,7 +72,7 @@ _CHOICES: dict[str, dict[str, Any]] = {
     "--clock": {"choices": [each.value for each in Clock], "default": Clock.VIRTUAL.value},
     "--disk": {"choices": [each.value for each in DiskModel], "default": DiskModel.KILL.value},
     "--clock-factor": {"type": int, "metavar": "N", "default": 1},
-    "--schedule": {"type": int, "choices": range(1, SCHEDULE + 1), "default": SCHEDULE},
+    "--schedule": {"type": int, "choices": schedules.KNOWN_SCHEDULES, "default": SCHEDULE},
 }
 _USUAL_LIMITS = {
     "--test-limit": "120s",

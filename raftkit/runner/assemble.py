@@ -9,6 +9,7 @@ from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions, SnapshotSizes
 from raftkit.contract import DataModel
 from raftkit.errors import RunFailed
+from raftkit.model import schedules
 from raftkit.runner import progress
 from raftkit.runner.go_lab import edition_for
 from raftkit.runner.make_world import make_world
@@ -40,7 +41,7 @@ def assemble_test(
         servers=test.servers,
         unreliable=test.network == "unreliable",
         steady=test.network == "steady",
-        rough=test.schedule_in(request.mode.schedule) > 1 and test.may_be_rough,
+        rough=schedules.ROUGH_NETWORK.is_in(test.schedule_in(request.mode.schedule)) and test.may_be_rough,
         network_salt=request.network_salt,
         timeouts=test.timeouts,
         voters=test.voters,

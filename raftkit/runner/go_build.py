@@ -8,7 +8,7 @@ from pathlib import Path
 
 from raftkit.contract import Location
 from raftkit.course.go.unsent_fields import unsent_fields
-from raftkit.model import Clock, RunMode
+from raftkit.model import Clock, RunMode, schedules
 from raftkit.runner import progress
 from raftkit.runner.go_lab import declared_names, edition_for
 from raftkit.runner.isolation import hidden_with_runs, shared_watch
@@ -71,12 +71,13 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
         process = start(
             program, location.roots[0], seed, clock, limits, watch, schedule=schedule, is_watched=is_watched
         )
+        keeps_dates = not schedules.GO_OUTPUT_WITHOUT_DATES.is_in(schedule)
         if is_watched:
-            return WatchedGoWorld(process, sources, keeps_dates=schedule < 3)
+            return WatchedGoWorld(process, sources, keeps_dates=keeps_dates)
         if race:
             assert isinstance(process, GoProcess), "--race with --isolate has been refused"
-            return RaceGoWorld(process, location.roots[0], keeps_dates=schedule < 3)
-        return GoWorld(process, keeps_dates=schedule < 3)
+            return RaceGoWorld(process, location.roots[0], keeps_dates=keeps_dates)
+        return GoWorld(process, keeps_dates=keeps_dates)
 
     return make
 

@@ -17,6 +17,7 @@ from raftkit.model import (
     OptionalParts,
     RunMode,
     Verdict,
+    schedules,
 )
 from raftkit.suite import Test
 
@@ -49,7 +50,9 @@ def declared_missing(edition: Edition, test: Test, schedule: int = SCHEDULE) -> 
         return SNAPSHOTS
     if SAVING not in edition.missing:
         return ""
-    is_left_out_with_its_part = schedule < 5 and test.part in _PARTS_WITH_SAVING
+    is_left_out_with_its_part = (
+        not schedules.TESTS_WITHOUT_SAVING.is_in(schedule) and test.part in _PARTS_WITH_SAVING
+    )
     return SAVING if test.needs_persister or test.takes_snapshots or is_left_out_with_its_part else ""
 
 

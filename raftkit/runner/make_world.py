@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, cast
 
 from raftkit.contract import locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
-from raftkit.model import Clock
+from raftkit.model import Clock, schedules
 from raftkit.runner import progress
 from raftkit.runner.go_lab import edition_for
 from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watch
@@ -54,7 +54,9 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
             make = _program_worlds(request)
         if is_apart:
             # The course's tester has all clerks in its process, so a lab may number them with a package variable.
-            has_clerks_together = language is GO and not mode.apart and schedule >= 4
+            has_clerks_together = (
+                language is GO and not mode.apart and schedules.CLERKS_TOGETHER.is_in(schedule)
+            )
             world = PerServerWorld(
                 lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule)),
                 first_clerk=test.servers if has_clerks_together else None,

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 
 from raftkit.errors import RunFailed
-from raftkit.model import Configuration, Failure, NotJudged, OracleSet, Quorum, Remark, RunMode
+from raftkit.model import Configuration, Failure, NotJudged, OracleSet, Quorum, Remark, RunMode, schedules
 from raftkit.oracles import (
     OF_MEMBERS,
     ORACLES,
@@ -64,13 +64,13 @@ class OracleRunner:
         self._trace = trace
         self._mode = mode
         schedule = test.schedule_in(mode.schedule)
-        self._warns_at_once = schedule > 1
+        self._warns_at_once = schedules.REMARKS.is_in(schedule)
         """Schedule 1 repeats traces that were recorded before there were remarks."""
         self._oracles = {
             name: make()
             for name, make in ORACLES.items()
             if mode.oracles is OracleSet.ALL
-            and make.first_schedule <= schedule
+            and make.came_with.is_in(schedule)
             and name not in test.not_judged_by
             and (test.voters is not None or name not in OF_MEMBERS)
             and (test.judged_by == "all" or make.judges_safety)

@@ -12,9 +12,8 @@ from random import Random
 from raftkit.cluster import Slowness
 from raftkit.cluster.clerks import PATIENCE_NS
 from raftkit.contract.languages import Ability
-from raftkit.model import Clock, Failure, Verdict
+from raftkit.model import Clock, Failure, Verdict, schedules
 from raftkit.model.failure_kinds import Trait, has_trait, is_unsafe
-from raftkit.model.slow_places import SLOW_SCHEDULE
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import seed_for_servers
 from raftkit.suite import Test
@@ -33,7 +32,7 @@ def may_be_slow(request: RunRequest, test: Test) -> bool:
     """Whether some seeds of a test have slow places."""
     return (
         test.slow_places
-        and test.schedule_in(request.mode.schedule) >= SLOW_SCHEDULE
+        and schedules.SLOW_PLACES.is_in(test.schedule_in(request.mode.schedule))
         and request.mode.clock is Clock.VIRTUAL
         and Ability.SLOW_PLACES in request.location.language.can
     )
@@ -43,7 +42,7 @@ def seed_of_places(request: RunRequest, test: Test) -> int | None:
     """Return the number from which the world draws its slow places; None if this run has none."""
     if request.is_never_slow or not may_be_slow(request, test):
         return None
-    random = Random(seed_for_servers(f"{request.seed}/{test.id}/slow places", SLOW_SCHEDULE))
+    random = Random(seed_for_servers(f"{request.seed}/{test.id}/slow places", schedules.SLOW_PLACES.since))
     return random.getrandbits(62) if random.random() < SHARE else None
 
 

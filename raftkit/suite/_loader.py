@@ -6,7 +6,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
 
-from raftkit.model import NEEDS, SCHEDULE
+from raftkit.model import NEEDS, SCHEDULE, schedules
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
@@ -321,7 +321,7 @@ def _whole_number(node: YamlNode) -> int:
 
 def read_schedule(node: YamlNode) -> int:
     """Read the number of a schedule that this version has."""
-    if not isinstance(node, Scalar) or node.quoted or node.text not in map(str, range(1, SCHEDULE + 1)):
+    if not isinstance(node, Scalar) or node.quoted or node.text not in map(str, schedules.KNOWN_SCHEDULES):
         raise node.place.error(
             f"expected a number from 1 to {SCHEDULE} for `schedule`, found {describe(node)}"
         )

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.model import Configuration, OptionalParts
+from raftkit.model import Configuration, OptionalParts, schedules
 
 
 class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
@@ -37,7 +37,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     network: str
     service: str
     deviations: int | None = None
-    schedule: int = 1
+    schedule: int = schedules.FIRST_SCHEDULE
     clerks: int = 0
     data_model: str = ""
     max_raft_state: int = -1

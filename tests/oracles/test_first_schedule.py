@@ -7,6 +7,7 @@ import pytest
 from raftkit.commands.gotest.tracing.judging import Judge
 from raftkit.errors import RunFailed
 from raftkit.model import SCHEDULE, Quorum, RunMode
+from raftkit.model.schedules import ScheduleChange
 from raftkit.oracles import ORACLES
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.suite import Test as SuiteTest
@@ -30,11 +31,11 @@ TEST = SuiteTest(id="", part="", title="", suite="", line=0, servers=3, steps=()
 def test_an_oracle_states_its_first_schedule_and_a_new_one_joins_no_released_schedule(name):
     released = [schedule for schedule, names in RELEASED.items() if name in names]
     allowed = released or range(max(RELEASED) + 1, SCHEDULE + 1)
-    assert vars(ORACLES[name]).get("first_schedule") in allowed, 'see "Add a check" in CONTRIBUTING.md'
+    assert vars(ORACLES[name])["came_with"].since in allowed, 'see "Add a check" in CONTRIBUTING.md'
 
 
 class NewOracle:
-    first_schedule = SCHEDULE + 1
+    came_with = ScheduleChange(SCHEDULE + 1)
     judges_safety = True
     needs = ()
     reads = (Warned,)

@@ -8,7 +8,7 @@ messages are later, and some replies come after whole terms.
 
 Which messages the weather meets follows from a stream of its own: with the same seed, everything else stays as it is.
 
-These numbers belong to what a seed means: to change one, raise ``model.SCHEDULE``, and keep the old
+These numbers belong to what a seed means: to change one, add a row to ``model/schedules.py``, and keep the old
 number for runs of an older schedule.
 """
 

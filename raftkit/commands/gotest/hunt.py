@@ -10,8 +10,7 @@ The place of a seed in its hunt decides, so that neither ``-j``, ``--resume`` no
 from dataclasses import replace
 
 from raftkit.commands.gotest.deciding_run import SeedRunner
-from raftkit.commands.gotest.timing import HUNT_SCHEDULE
-from raftkit.model import Clock, OracleSet, RunMode
+from raftkit.model import Clock, OracleSet, RunMode, schedules
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.spec import BatchSpec
 
@@ -35,7 +34,7 @@ def checked_modes(mode: RunMode, place: int) -> list[RunMode]:
     """Return the modes in which a hunt repeats the seed at a place."""
     checked = replace(mode, checks_rules=True)
     modes = [checked] if _is_chosen(place, EARLY_CHECKS, CHECK_EVERY) else []
-    may_be_slow = mode.harsh or (mode.schedule >= HUNT_SCHEDULE and not mode.calm)
+    may_be_slow = mode.harsh or (schedules.HUNTS.is_in(mode.schedule) and not mode.calm)
     if may_be_slow and _is_chosen(place, EARLY_SLOW_RUNS, SLOW_RUN_EVERY):
         modes.append(replace(checked, harsh=True))
     return list(dict.fromkeys(modes))

@@ -32,7 +32,7 @@ from raftkit.course import tester_functions
 from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import is_course_file
 from raftkit.course.go.syntax import GoDeclaration, GoFile
-from raftkit.model import RunMode
+from raftkit.model import RunMode, schedules
 from raftkit.worlds.go import Replacements, put_slow_places
 from raftkit.worlds.go.loop_turns import (
     LOOPS,
@@ -45,12 +45,6 @@ from raftkit.worlds.go.loop_turns import (
     with_calls,
 )
 
-FIRST_SCHEDULE = 3
-"""Under earlier schedules, only the lab's own sleeps take time."""
-REAL_MACHINE_SCHEDULE = 4
-"""It adds ``source/timing/real_machine.go``, and time for the messages of the included labs."""
-HUNT_SCHEDULE = 5
-"""Every program can have slow places, also in the tests that measure. Traces show what killed Rafts still say."""
 _WRAPPED = ("time.Sleep", "time.Since", "runtime.ReadMemStats")
 """How a tester waits and measures."""
 
@@ -64,8 +58,8 @@ def add_timing(
         files: Those of the module that the test program is made of, and Porcupine's.
         has_daemons: Whether the tester means to start its servers as processes.
     """
-    own_files, has_real_machine = [], mode.schedule >= REAL_MACHINE_SCHEDULE
-    has_places = mode.harsh or mode.schedule >= HUNT_SCHEDULE
+    own_files, has_real_machine = [], schedules.REAL_MACHINE.is_in(mode.schedule)
+    has_places = mode.harsh or schedules.HUNTS.is_in(mode.schedule)
     for file in files:
         folder = file.path.parent
         if folder.name.partition("@")[0] == "porcupine" or not file.path.is_relative_to(root):
@@ -91,7 +85,7 @@ def add_timing(
         seen.put(root / TIMING / "harsh.go", (SOURCE / "harsh" / "harsh.go").read_text("utf-8"))
         slow_files = [file for file in own_files if not is_course_file(file.relative_to(root).as_posix())]
         facts += f"\n\n{own_files_variable(slow_files, root, 'slowFiles')}"
-        facts += f"\n\nconst slowsEveryTest = {json.dumps(mode.schedule >= HUNT_SCHEDULE)}"
+        facts += f"\n\nconst slowsEveryTest = {json.dumps(schedules.HUNTS.is_in(mode.schedule))}"
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 

@@ -25,7 +25,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.grade.question import GradeQuestion
-from raftkit.model import MACHINE_FAULT, MISSING_PARTS, TOTAL_LIMIT, Failure, NotJudged, Verdict
+from raftkit.model import MACHINE_FAULT, MISSING_PARTS, TOTAL_LIMIT, Failure, NotJudged, Verdict, schedules
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import found_in_refusal, refusal_in_words
@@ -414,7 +414,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     raftkit: str
     python: str
     warnings: tuple[str, ...] = ()
-    schedule: int = 1
+    schedule: int = schedules.FIRST_SCHEDULE
     checks: int = 1
     system: str = ""
     audit: AuditSummary | None = None

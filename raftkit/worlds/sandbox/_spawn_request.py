@@ -6,7 +6,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.contract import DataModel, Location, Service
-from raftkit.model import Instrumentation, Limits
+from raftkit.model import Instrumentation, Limits, schedules
 
 ADDRESS_FACTOR = 4
 """Address space that a world may add, in times of its memory limit: growth in small steps is measured."""
@@ -84,7 +84,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     cpu_seconds: int
     instrument: Instrumentation = Instrumentation.BUDGET
     deviations: int | None = None
-    schedule: int = 1
+    schedule: int = schedules.SCHEDULE
     tools: list[str] | None = None
     command: Command | None = None
     service: tuple[PythonFile, ...] = ()
@@ -132,7 +132,7 @@ def spawn_request_for(
     *,
     instrument: Instrumentation = Instrumentation.BUDGET,
     deviations: int | None = None,
-    schedule: int = 1,
+    schedule: int = schedules.SCHEDULE,
 ) -> SpawnRequest:
     """Order a world for an implementation; with an empty seed, only a look at its shape.
 

@@ -4,9 +4,8 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Container, Sequence
 from dataclasses import dataclass
 
-from raftkit.commands.gotest.timing import HUNT_SCHEDULE
 from raftkit.errors import RunFailed
-from raftkit.model import SCHEDULE, Failure, NotJudged, Quorum, RunMode
+from raftkit.model import SCHEDULE, Failure, NotJudged, Quorum, RunMode, schedules
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.suite import Test
@@ -63,7 +62,7 @@ class Judge:
             steps=(),
         )
         # Before there were hunts, no oracle could end a run of gotest, so no older run depends on them.
-        mode = RunMode(schedule=max(schedule, HUNT_SCHEDULE))
+        mode = RunMode(schedule=schedule if schedules.HUNTS.is_in(schedule) else schedules.HUNTS.since)
         self._oracles = OracleRunner(test, self._judged, mode, Quorum.of_size(servers))
         self._applies = AppliedInOrder(checks_order=checks_order)
         self._wrong_message: Objection | None = None

@@ -8,13 +8,12 @@ from pathlib import Path
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.complaints import kind_meant
-from raftkit.commands.gotest.timing import HUNT_SCHEDULE
 from raftkit.commands.gotest.traceable import is_broken_rule
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.events import EventWriter, SnapshotOffer, TraceView
 from raftkit.commands.gotest.tracing.judging import Judge, Objection
 from raftkit.commands.gotest.tracing.layout import Group, Instance, RunLayout, title_of
-from raftkit.model import NotJudged, Result
+from raftkit.model import NotJudged, Result, schedules
 from raftkit.runner.failures import traced_reason
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
@@ -147,7 +146,7 @@ class TappedRun:
             clerks=0 if is_alone else layout.clerks,
             has_service=setting.has_service,
             is_loose=setting.is_loose,
-            is_complete=setting.schedule >= HUNT_SCHEDULE,
+            is_complete=schedules.KILLED_SERVERS_SPEAK.is_in(setting.schedule),
             names=setting.names(),
             statement=setting.statement,
         )

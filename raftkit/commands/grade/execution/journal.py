@@ -13,7 +13,7 @@ from raftkit.commands.grade.execution.run_conditions import RunConditions
 from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome, Placement
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
-from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict
+from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict, schedules
 from raftkit.runs.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.runs.batch.spec import PlannedTest
@@ -77,7 +77,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     slow_ns: int = 0
     cpu_seconds: float = 0.0
     tries: int = 1
-    schedule: int = 1
+    schedule: int = schedules.FIRST_SCHEDULE
     checks: int = 1
     terms: RunConditions | None = None
     not_judged: tuple[NotJudged, ...] = ()

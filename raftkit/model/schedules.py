@@ -1,0 +1,103 @@
+"""What each schedule means: one row for each change in how a seed is turned into a run.
+
+A recorded run must repeat, so raftkit keeps the old behaviour beside the new. Code asks for a row by its name, as in
+``schedules.SLOW_PLACES.is_in(mode.schedule)``, and never compares the numbers. A released schedule gets no new row.
+"""
+
+from dataclasses import dataclass
+
+SCHEDULE = 6
+"""The schedule of runs that begin today."""
+FIRST_SCHEDULE = 1
+"""Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
+LEARNING_SCHEDULE = 0
+"""For the runs that learn the names in messages. They are as plain as the first, and never judged or repeated."""
+KNOWN_SCHEDULES = range(FIRST_SCHEDULE, SCHEDULE + 1)
+
+
+@dataclass(frozen=True, slots=True)
+class ScheduleChange:
+    """One change, which every schedule from ``since`` on has."""
+
+    since: int
+    is_in_learning: bool = False
+
+    def is_in(self, schedule: int) -> bool:
+        """Whether runs of this schedule have the change."""
+        return self.is_in_learning if schedule == LEARNING_SCHEDULE else schedule >= self.since
+
+
+FIRST_ORACLES = ScheduleChange(1)
+"""The oracles that have always judged a run."""
+
+# Schedule 2
+
+CODE_TAKES_TIME = ScheduleChange(2)
+"""Threads are held up now and then."""
+CLOCKS_DIFFER = ScheduleChange(2)
+"""The servers' clocks show different times."""
+ROUGH_NETWORK = ScheduleChange(2)
+"""In 2B-2D, some messages arrive late or twice."""
+NAMED_TUPLES = ScheduleChange(2, is_in_learning=True)
+"""A named tuple in a message shows its fields."""
+JUDGED_IN_FULL = ScheduleChange(2)
+"""Faults find messages by their learned names, and copies of servers are asked whether they keep their promises."""
+REMARKS = ScheduleChange(2)
+"""An oracle's warning goes into the trace at once."""
+HARSH_CHAOS = ScheduleChange(2)
+"""``chaos`` draws harsh scenarios for odd seeds, unless the user names the seeds."""
+
+# Schedule 3, release 1.1.0
+
+BOUNDED_CHURN = ScheduleChange(3)
+"""The clients of the churn tests offer a bounded number of commands."""
+GOTEST_TIMING = ScheduleChange(3)
+"""Code and messages take time in ``gotest``, and not only the lab's own sleeps."""
+SECRET_SEEDS = ScheduleChange(3)
+"""Servers get only a hash of a secret seed."""
+LEARNING_FROM_CONFLICTS = ScheduleChange(3)
+"""Names are also learned from logs that conflict, and so are enums and an unknown first index."""
+LABELS_ARE_NO_DATA = ScheduleChange(3)
+"""A request that has only labels, such as its sender's name, brings no data."""
+GO_OUTPUT_WITHOUT_DATES = ScheduleChange(3)
+"""The trace leaves out the dates that Go's ``log`` prints."""
+GO_KEEPS_POOLS = ScheduleChange(3)
+"""Go's garbage collector does not empty a ``sync.Pool``."""
+EVERY_TERM_COUNTS = ScheduleChange(3)
+"""A term is compared with every earlier one of its server, also in a reply whose term is below the request's."""
+VOTES_BY_CLAIMED_LOG = ScheduleChange(3)
+"""A vote is judged by the end of the log that the candidate names."""
+OUTDATED_GRANT_IS_NO_VOTE = ScheduleChange(3)
+"""A vote that is granted in a reply of a later term does not count."""
+
+# Schedule 4, release 1.2.0
+
+SLOW_PLACES = ScheduleChange(4)
+"""Tests can have slow places."""
+REAL_MACHINE = ScheduleChange(4)
+"""``gotest`` has ``timing/real_machine.go``, and time for the messages of the included labs."""
+CLERKS_TOGETHER = ScheduleChange(4)
+"""Go's clerks share a process, unless the mode is ``apart``."""
+FUTILE_REQUESTS = ScheduleChange(4)
+"""The oracle of that name."""
+
+# Schedule 5, release 1.3.0
+
+HUNTS = ScheduleChange(5)
+"""In ``gotest``, oracles can end a run, and every test can have slow places, also one that measures."""
+KILLED_SERVERS_SPEAK = ScheduleChange(5)
+"""A trace of ``gotest`` has the messages of killed servers."""
+LOCK_OWNERS = ScheduleChange(5)
+"""Slow places know which locks a Python thread really holds."""
+TESTS_WITHOUT_SAVING = ScheduleChange(5)
+"""A Raft that declares saving to be missing gets the tests of 2C in which no server crashes."""
+GODEBUG_LINES = ScheduleChange(5)
+"""Go labs follow their ``godebug`` lines."""
+GO_TEST_REMARKS = ScheduleChange(5)
+"""A remark says why plain ``go test`` would refuse a lab. With ``--fail-on-remarks``, it ends the run."""
+SHARED_NETWORK_PACKAGES = ScheduleChange(5)
+"""All Python servers share one copy of the packages for gRPC and HTTP."""
+HELD_REQUESTS = ScheduleChange(5)
+"""A follower may refuse a request whose thread was held between making and sending it."""
+
+# Schedule 6
