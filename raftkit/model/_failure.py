@@ -12,6 +12,8 @@ SHOWN_UP_TO = "shown up to t="
 NO_STATEMENT = "no source is shown: raftkit could not tie this to one statement"
 """The ``watch_note`` if there is no more specific reason."""
 MACHINE_FAULT = "MachineFault"
+WRONG_STEP = "WrongStep"
+"""The kind of failure for a step that a rule on fields forbids. Its ``variant`` is the kind of that step."""
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
 

@@ -19,12 +19,14 @@ class RuleCheck:
     """What the trace of a run shows.
 
     Attributes:
+        wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
         blind_spot: Why not all rules were checked; mostly empty.
         stall: What was overdue at the end, if that was sought.
         late_pauses_ns: When that time began, if it had pauses.
     """
 
     broken_rule: Failure | None = None
+    wrong_steps: tuple[Failure, ...] = ()
     blind_spot: str = ""
     stall: str = ""
     late_pauses_ns: int | None = None
