@@ -1,0 +1,3 @@
+module mutations
+
+go 1.21
