@@ -36,7 +36,7 @@ def assemble_test(
     """Return the group for a test, with the network and the services that the test asks for."""
     simulation = Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
     if watcher is not None:
-        watcher.attach(simulation, trace)
+        watcher.attach(simulation, trace, request)
     cluster_options = ClusterOptions(
         servers=test.servers,
         unreliable=test.network == "unreliable",

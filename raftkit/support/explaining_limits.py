@@ -17,6 +17,8 @@ EXPLAINING_LIMITS = Limits(cpu_seconds=120.0, memory_bytes=2 << 30)
 """For one search that the user has not asked for. The longest tests of the course need about a quarter of that time."""
 LONGEST_TRACE_BYTES = 128 << 20
 """Almost a million events. In memory they take about six times as much."""
+MOST_FIELD_EVENTS = 20_000
+"""The fields of a run are checked up to this event. A wrong step recurs, so the rest of a long run adds little."""
 LOOK_SECONDS = 0.2
 
 _Found = TypeVar("_Found")

@@ -44,7 +44,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
 
     Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Without ``draws``,
     chance decides the numbers that it draws. ``is_watched`` is the same for all servers of a run. With
-    ``watches_service``, the service is recorded in place of its Raft.
+    ``watches_service``, the service is recorded in place of its Raft. With ``fields_only``, no statement is.
 
     ``servers`` counts the machines with a Raft; the numbers of clerks follow theirs. A clerk's ``peers`` are these
     servers, in the order in which it gets them. A key/value server takes a snapshot near ``max_state`` bytes of saved
@@ -67,6 +67,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     draws: DrawPlaces | None = None
     is_watched: bool = False
     watches_service: bool = False
+    fields_only: bool = False
     role: Role = Role.RAFT
     peers: tuple[int, ...] = ()
     max_state: int = -1

@@ -19,7 +19,7 @@ def watch_failure(request: RunRequest, result: Result) -> Result:
     """
     assert result.failure is not None
     request = replace(request, watches_service=is_above_raft(result.failure))
-    watcher = Watcher(watches_service=request.watches_service)
+    watcher = Watcher()
     try:
         again, recording = record(
             replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False), watcher

@@ -10,6 +10,8 @@ from raftkit.runner import progress
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.watcher import Watcher
+from raftkit.support.explaining_limits import MOST_FIELD_EVENTS
+from raftkit.trace import Event
 
 
 def record(request: RunRequest, watcher: Watcher | None = None) -> tuple[Result, Recording]:
@@ -18,9 +20,29 @@ def record(request: RunRequest, watcher: Watcher | None = None) -> tuple[Result,
     Raises:
         InvalidRecording: The world has sent what no recorder sends.
     """
-    watcher = watcher or Watcher(watches_service=request.watches_service)
+    watcher = watcher or Watcher()
     result = run_test(replace(request, is_watched=True), watcher=watcher)
     service = request.fitted(has_clerks=True).location.service if request.watches_service else None
     location = service.code if service else locate(request.implementation).raft
     with progress.reported_by(time.monotonic_ns):  # reading a long recording must not look like a hang
         return result, watcher.parts.assemble(location, result.servers, request.mode.clock_factor)
+
+
+def record_passed(request: RunRequest, passed: Result) -> tuple[Recording, list[Event]]:
+    """Repeat a run that has passed, and return what the rules on fields read.
+
+    A long run is given up after the request's ``most_events``, or else after ``MOST_FIELD_EVENTS``.
+
+    Raises:
+        InvalidRecording: The world has sent what no recorder sends.
+    """
+    request = replace(
+        request,
+        trace_file="",
+        live_logs=False,
+        most_events=request.most_events or MOST_FIELD_EVENTS,
+        is_never_slow=request.is_never_slow or not passed.slow_ns,
+    )
+    watcher = Watcher(keeps_events=True)
+    _, recording = record(request, watcher)
+    return recording, watcher.events

@@ -10,8 +10,10 @@ from msgspec import structs
 from raftkit import trace as events
 from raftkit.cluster import Simulation
 from raftkit.errors import RunFailed
+from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import RecordedPart, RecordingParts
 from raftkit.trace import Event, Trace
+from raftkit.trace.collected import collect_events
 from raftkit.trace.without_prints import DigestWithoutPrints
 from raftkit.worlds import World, messages
 from raftkit.worlds.messages import Idle, Recorded, SourceLoaded, ToWorld
@@ -24,20 +26,23 @@ _decode = msgspec.msgpack.Decoder().decode
 class Watcher:
     """Collects the recording of a run. A run that begins again, after a lesson, begins a new one."""
 
-    def __init__(self, *, watches_service: bool = False) -> None:
-        self._watches_service = watches_service
+    def __init__(self, *, keeps_events: bool = False) -> None:
+        self._keeps_events = keeps_events
+        self.events: list[Event] = []
         self.parts = RecordingParts()
         self.digest = DigestWithoutPrints()
         self._world: _WatchedWorld | None = None
 
-    def attach(self, simulation: Simulation, trace: Trace) -> None:
+    def attach(self, simulation: Simulation, trace: Trace, request: RunRequest) -> None:
         """Stand between a new simulation and its world."""
         self.parts = RecordingParts()
         self.digest = DigestWithoutPrints()
-        trace.on_lines = self.digest.add
-        self._world = _WatchedWorld(
-            simulation.world, trace, self.parts, watches_service=self._watches_service
-        )
+        self.events = []
+        if self._keeps_events:
+            collect_events(trace, self.events)
+        else:  # the caller reads them from the first run's trace, so it must know that they are the same
+            trace.on_lines = self.digest.add
+        self._world = _WatchedWorld(simulation.world, trace, self.parts, request)
         simulation.world = self._world
         simulation.on_output(RecordedPart, self._world.take)
 
@@ -50,8 +55,8 @@ class Watcher:
 class _WatchedWorld:
     """A world that writes lines of the trace into its messages, and finds the line of each output."""
 
-    def __init__(self, inner: World, trace: Trace, parts: RecordingParts, *, watches_service: bool) -> None:
-        self._watches_service = watches_service
+    def __init__(self, inner: World, trace: Trace, parts: RecordingParts, request: RunRequest) -> None:
+        self._watches_service, self._fields_only = request.watches_service, request.fields_only
         self._inner = inner
         self._trace = trace
         self._parts = parts
@@ -76,7 +81,12 @@ class _WatchedWorld:
             case messages.Snapshot(server=server):
                 message = structs.replace(message, line=self._snapshot_lines.get(server, 0))
             case messages.CreateServer(call=call, server=server):
-                message = structs.replace(message, is_watched=True, watches_service=self._watches_service)
+                message = structs.replace(
+                    message,
+                    is_watched=True,
+                    watches_service=self._watches_service,
+                    fields_only=self._fields_only,
+                )
                 self._questions[call] = events.ServerCreated
                 self._running.add(server)
             case messages.KillServer(server=server):
@@ -119,7 +129,7 @@ class _WatchedWorld:
                 self._due[part.event] = part
 
     def collect_locks(self) -> None:
-        if not self._running or self._watches_service:
+        if not self._running or self._watches_service or self._fields_only:
             return
         for server in sorted(self._running):
             self._inner.send(messages.ReportLocks(server))

@@ -4,7 +4,8 @@ The implementation is compiled with calls of the recorder between its statements
 draw no random number and run none of the implementation's code, so the trace stays the same.
 """
 
+from raftkit.worlds.inline.recorder._field_recorder import FieldRecorder
 from raftkit.worlds.inline.recorder._recorder import Recorder
 from raftkit.worlds.inline.recorder._service import ServiceRecorder
 
-__all__ = ["Recorder", "ServiceRecorder"]
+__all__ = ["FieldRecorder", "Recorder", "ServiceRecorder"]

@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Sequence
 from datetime import datetime, timedelta
 from enum import Enum
 from functools import lru_cache
-from operator import attrgetter, itemgetter
+from operator import attrgetter, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any
 
@@ -111,6 +111,7 @@ class ClassLayout:
         }
         bases = () if self._names else (*_SEQUENCES, dict, set, frozenset)
         self.container: Any = next((base for base in bases if issubclass(kind, base)), None)
+        self.has_parts = bool(self.has_fields or self.container or self.protobuf_names)
 
     def fields(self, value: Any) -> dict[Any, Any]:
         """Return an object's fields by name, without those that code which is not watched may change."""
@@ -154,9 +155,22 @@ class _Field:
         settled: The value, if it cannot change without being replaced.
         terms: If it is a log.
         outline: Of a long log: its length and last element. While they stay, most statements cannot have changed it.
+        elements: Of a short container that is a log, or whose elements have no recorded parts. Most of a scan would
+            otherwise go into reading such lists again.
     """
 
-    __slots__ = ("children", "first_index", "name", "outline", "path", "recorded", "settled", "terms")
+    __slots__ = (
+        "children",
+        "container",
+        "elements",
+        "first_index",
+        "name",
+        "outline",
+        "path",
+        "recorded",
+        "settled",
+        "terms",
+    )
 
     def __init__(self, path: str, name: str) -> None:
         self.path = path
@@ -167,6 +181,8 @@ class _Field:
         self.terms: list[int] | None = None
         self.first_index: int | None = None
         self.outline: tuple[int, ...] = ()
+        self.container: Any = UNRECORDED
+        self.elements: list[Any] = []
 
 
 class FieldScanner:
@@ -184,6 +200,7 @@ class FieldScanner:
         self._open: list[int] = []
         """The addresses of the objects on the way to the present field."""
         self._written: tuple[str, ...] | None = None
+        self._may_change_entries = True
         self._changes: list[tuple[Any, ...]] = []
 
     def scan(self, server: Any, written: tuple[str, ...] | None) -> list[tuple[Any, ...]]:
@@ -192,6 +209,7 @@ class FieldScanner:
         ``written`` names the fields that a statement may have changed in place; None stands for any.
         """
         self._written, self._changes, self._open = written, [], [id(server)]
+        self._may_change_entries = _may_be_of_entries(written)
         self._visit_children(self._root, self._layout(type(server)).all_fields(server))
         return self._changes
 
@@ -208,13 +226,27 @@ class FieldScanner:
             if child is None:
                 if (child := self._add_child(parent, name)) is None:
                     continue
-            elif child.settled is value:
+            elif child.settled is value or (child.container is value and self._is_unchanged(child)):
                 continue
             self._visit(child, value)
         if not children.keys() <= values.keys():
             for name in [name for name in children if name not in values]:
                 self._visit(children.pop(name), UNRECORDED)
                 self._paths -= 1
+
+    def _is_unchanged(self, field: _Field) -> bool:
+        """Whether a container has the very objects of the last scan, and the statement cannot have changed those."""
+        if field.terms is not None and self._may_change_entries:
+            return False
+        now = _elements(field.container)
+        return len(now) == len(field.elements) and all(map(is_, now, field.elements))
+
+    def _remember_elements(self, field: _Field, container: Any) -> None:
+        elements = [*_elements(container)]
+        if field.terms is not None or not any(
+            self._layout(kind).has_parts for kind in {*map(type, elements)}
+        ):
+            field.container, field.elements = container, elements
 
     def _add_child(self, parent: _Field, name: Any) -> _Field | None:
         if type(name) is not str or len(name) > LONGEST_STRING or self._paths >= MOST_PATHS:
@@ -226,6 +258,7 @@ class FieldScanner:
 
     def _visit(self, field: _Field, value: Any) -> None:
         kind = type(value)
+        field.container, field.elements = UNRECORDED, []
         if kind is _Column:
             self._note_terms(field, *value.content)
             return
@@ -244,6 +277,8 @@ class FieldScanner:
             return
         if shown is not _IS_LOG:
             self._note(field, shown)
+        if kind is layout.container and len(value) <= MOST_ELEMENTS:
+            self._remember_elements(field, value)
         if children or field.children:
             self._open.append(id(value))
             self._visit_children(field, children if len(children) <= MOST_FIELDS else {})
@@ -400,6 +435,16 @@ class _Column:
 
     def __init__(self, terms: list[int], first_index: int | None) -> None:
         self.content = terms, first_index
+
+
+def _elements(container: Any) -> Collection[Any]:
+    return [*container, *container.values()] if type(container) is dict else container  # type: ignore[no-any-return]
+
+
+@lru_cache(maxsize=1024)
+def _may_be_of_entries(written: tuple[str, ...] | None) -> bool:
+    """Whether a statement may write the term or the index of an entry, as ``entry.log_term = 3`` does."""
+    return written is None or any(word in name.lower() for name in written for word in ("term", "index"))
 
 
 def _numbers(keys: Sequence[int], elements: Sequence[Any]) -> dict[int, int]:

@@ -54,11 +54,13 @@ _OPERANDS = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.BinOp)
 
 
 @lru_cache(maxsize=MODULES_KEPT)
-def compile_watched(source: bytes, filename: str, instrument: Instrumentation, first_site: int) -> CodeType:
+def compile_watched(
+    kind: type["Hooks"], source: bytes, filename: str, instrument: Instrumentation, first_site: int
+) -> CodeType:
     """Compile a module, whose sites are numbered from ``first_site``."""
     tree = ast.parse(source, filename)
     in_module = {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
-    hooks = Hooks(find_statements(tree, first_site), first_site, in_module)
+    hooks = kind(find_statements(tree, first_site), first_site, in_module)
     tree = hooks.visit(instrumented(tree, source, filename, instrument))
     return compile(ast.fix_missing_locations(tree), filename, "exec", dont_inherit=True)
 
@@ -116,9 +118,7 @@ class Hooks(ast.NodeTransformer):
             case ast.Match():
                 self._add_to_cases(node)
             case ast.Return(value=ast.expr() as value):
-                if self._writes[node] != ():
-                    value = hook_call("wrote", site, self._writes[node], value)
-                node.value = hook_call("returned", site, value)
+                node.value = hook_call("returned", site, self._through_write_hook(node, value))
             case ast.Return():
                 return [_hook(node, "returned", site, None), node]
             case ast.Break() | ast.Continue() | ast.Raise():
@@ -136,15 +136,23 @@ class Hooks(ast.NodeTransformer):
         for case in node.cases:
             case.body[:0] = [*deepcopy(before), *self._after(case, node, True)]
             before += self._after(case, node, False)
-        if node.cases[-1].guard is not None or not _matches_all(node.cases[-1].pattern):
+        may_match_none = node.cases[-1].guard is not None or not _matches_all(node.cases[-1].pattern)
+        if may_match_none and before:
             node.cases.append(ast.match_case(ast.MatchAs(), None, before))
 
     def _after(self, node: ast.stmt | ast.match_case, at: ast.stmt, *outcome: bool) -> list[ast.stmt]:
-        site, writes = self._sites[node], self._writes[node]
-        hooks = [] if writes == () else [_hook(at, "wrote", site, writes)]
+        site, hooks = self._sites[node], self._write_hooks(node, at)
         if node in self._takes_lock:
             hooks.append(_hook(at, "locked", site))
         return [*hooks, _hook(at, "ran", site, *outcome)]
+
+    def _write_hooks(self, node: ast.stmt | ast.match_case, at: ast.stmt) -> list[ast.stmt]:
+        writes = self._writes[node]
+        return [] if writes == () else [_hook(at, "wrote", self._sites[node], writes)]
+
+    def _through_write_hook(self, node: ast.Return, value: ast.expr) -> ast.expr:
+        writes = self._writes[node]
+        return value if writes == () else hook_call("wrote", self._sites[node], writes, value)
 
 
 def _enclose(function: Function) -> None:
@@ -152,11 +160,16 @@ def _enclose(function: Function) -> None:
     start = 1 if is_text(function.body[0]) else 0
     if not (body := function.body[start:]):
         return
+    guarded = _guarded(body, _hook(body[0], "raised"))
+    function.body[start:] = [enter_statement(function, body[0]), guarded, _hook(body[-1], "ended")]
+
+
+def enter_statement(function: Function, at: ast.stmt) -> ast.stmt:
+    """Return ``c = enter(self)``."""
     parameters = [*function.args.posonlyargs, *function.args.args]
     first = ast.Name(parameters[0].arg, ast.Load()) if parameters else ast.Constant(None)
     enter = ast.Assign([ast.Name(CALL, ast.Store())], ast.Call(ast.Name(ENTER, ast.Load()), [first], []))
-    guarded = _guarded(body, _hook(body[0], "raised"))
-    function.body[start:] = [ast.copy_location(enter, body[0]), guarded, _hook(body[-1], "ended")]
+    return ast.copy_location(enter, at)
 
 
 def _guarded(body: list[ast.stmt], on_error: ast.stmt) -> ast.stmt:

@@ -57,11 +57,20 @@ _encode = msgspec.msgpack.Encoder().encode
 class RecordedCall:
     """One call of a function of the implementation. The instrumented code reports to its methods."""
 
-    __slots__ = ("_error", "_recorder", "_server", "_values", "depth", "has_ended", "last_site", "thread")
+    __slots__ = (
+        "_error",
+        "_recorder",
+        "_server",
+        "_values",
+        "depth",
+        "has_ended",
+        "last_site",
+        "thread",
+        "wrote",
+    )
 
     def __init__(self, recorder: "Recorder", server: "_WatchedServer", first_argument: Any) -> None:
-        if server.instance is None and type(first_argument) is server.server.cls:
-            server.instance = first_argument  # the world gets it only when the constructor has returned
+        self.wrote = server.enter(first_argument).wrote
         self._recorder = recorder
         self._server = server
         self._values: dict[str, Any] = {}
@@ -104,17 +113,6 @@ class RecordedCall:
     def ended(self) -> None:
         """The function has run to its end."""
         self.has_ended = True
-
-    def wrote(self, site: int, names: tuple[str, ...] | None, value: Any = None) -> Any:
-        """A statement may have changed fields. Returns the value."""
-        recorder, server = self._recorder, self._server
-        if server.instance is None or not recorder.is_recording(server.server):
-            return value
-        if changes := server.fields.scan(server.instance, names):
-            stack = (site, *recorder.sources.stack(sys._getframe(2))) if self.depth > 1 else (site,)
-            for kind, *fields in changes:
-                recorder.add(server.server, self.thread, kind(*fields, stack))
-        return value
 
     def locked(self, site: int) -> None:
         """A statement may have taken a lock, which this function may forget to release."""
@@ -161,9 +159,30 @@ class RecordedCall:
 
 @dataclass(slots=True)
 class _WatchedServer:
+    recorder: "Recorder"
     server: "Server"
     fields: FieldScanner
     instance: Any = None
+
+    def enter(self, first_argument: Any) -> "_WatchedServer":
+        """A function begins."""
+        if self.instance is None and type(first_argument) is self.server.cls:
+            self.instance = first_argument  # the world gets it only when the constructor has returned
+        return self
+
+    def wrote(self, site: int, names: tuple[str, ...] | None, value: Any = None) -> Any:
+        """A statement may have changed fields. Returns the value."""
+        recorder = self.recorder
+        if self.instance is None or not recorder.is_recording(self.server):
+            return value
+        if changes := self.fields.scan(self.instance, names):
+            thread, stack = (
+                recorder.running_thread(),
+                (site, *recorder.sources.stack(sys._getframe(1).f_back)),
+            )
+            for kind, *fields in changes:
+                recorder.add(self.server, thread, kind(*fields, stack))
+        return value
 
 
 @dataclass(slots=True)
@@ -205,6 +224,9 @@ class Recorder:
         self._proxies: dict[int, tuple[int, tuple[int, ...]]] = {}
         """Tasks without code of the implementation, as ``wait_for`` makes them, with their creator and its stack."""
         self._kernel.observe(self._begin_step)
+        self._follow_locks(world)
+
+    def _follow_locks(self, world: "InlineWorld") -> None:
         for kind in (world.locks.Lock, world.locks.RLock):
             kind.place = self._noting_takings(kind.place)
 
@@ -224,8 +246,11 @@ class Recorder:
         space.on_never_awaited = partial(self._on_never_awaited, server)
         self._servers[server.number] = server
         space.on_async_lock = self._note_taking
-        watched = self._scanned[server.number] = _WatchedServer(server, FieldScanner(layout_of))
-        space.builtins[ENTER] = partial(RecordedCall, self, watched)
+        space.builtins[ENTER] = partial(RecordedCall, self, self._scan(server, layout_of))
+
+    def _scan(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> _WatchedServer:
+        watched = self._scanned[server.number] = _WatchedServer(self, server, FieldScanner(layout_of))
+        return watched
 
     def begin_at(self, server: "Server", node: Any) -> None:
         """Record the fields of an app's node from now on. No statement is known to have given them their values."""

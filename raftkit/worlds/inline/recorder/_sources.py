@@ -4,6 +4,7 @@ import ast
 import os
 from bisect import bisect_right
 from collections.abc import Iterable
+from functools import partial
 from importlib.util import decode_source
 from itertools import islice
 from pathlib import Path
@@ -17,7 +18,7 @@ from raftkit.explain.watched.records import NO_SITE
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
-from raftkit.worlds.inline.recorder._hooks import compile_watched
+from raftkit.worlds.inline.recorder._hooks import Hooks, compile_watched
 from raftkit.worlds.inline.recorder._service_hooks import compile_service
 from raftkit.worlds.inline.recorder._sites import Definitions, SourceStatement, find_statements
 from raftkit.worlds.messages import SourceLoaded
@@ -36,11 +37,13 @@ class _File:
 class SourceCompiler:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
-    def __init__(self, location: Location, *, watches_service: bool = False) -> None:
+    def __init__(
+        self, location: Location, *, watches_service: bool = False, hooks: type[Hooks] = Hooks
+    ) -> None:
         watched, other = location.raft, location.service.code if location.service else location.raft
         if watches_service:
             watched, other = other, watched
-        self._compile = compile_service if watches_service else compile_watched
+        self._compile = compile_service if watches_service else partial(compile_watched, hooks)
         self._folder = watched.path.parent
         self._roots = tuple(map(str, watched.roots))
         self._unwatched_file = str(other.path) if other.path != watched.path else ""

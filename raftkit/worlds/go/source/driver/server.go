@@ -164,6 +164,7 @@ func (w *world) create(m map[string]interface{}) {
 	}
 	s.savesLeft.Store(-1)
 	s.isCalledAfterKill, _ = m["is_called_after_kill"].(bool)
+	watchOnlyFields(m["fields_only"] == true)
 	created = append(created, incarnation{s.number, s.incarnation})
 	w.locked(func() { w.servers[int(s.number)] = s })
 	peers := make([]Peer, s.servers)

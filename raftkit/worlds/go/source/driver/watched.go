@@ -19,6 +19,7 @@ type Recorder struct {
 	Held                      func(operation string, pause int64)
 	Received                  func(line int64)
 	Emits, EmitsMessage, Stop func()
+	OmitStatements            func()
 	Take                      func() (data []byte, count int, isComplete bool)
 }
 
@@ -26,6 +27,12 @@ var recorder *Recorder
 
 // Watch follows Init, if the run is watched.
 func Watch(with Recorder) { recorder = &with }
+
+func watchOnlyFields(isAsked bool) {
+	if recorder != nil && isAsked {
+		recorder.OmitStatements()
+	}
+}
 
 func (s *server) watch(applyCh interface{}) {
 	if recorder != nil {

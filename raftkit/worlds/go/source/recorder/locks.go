@@ -25,6 +25,9 @@ const mostWaiting = 50_000
 
 // onLock is called by package sync when a goroutine asks for a lock, and when it releases one.
 func onLock(lock uintptr, isWanted bool) {
+	if fieldsOnly {
+		return
+	}
 	t := find(runtime.RaftkitGoid())
 	if t != nil && !(isWanted && t.wantedLock == lock) { // an RWMutex begins with a Mutex, at the same address
 		t.hasLock()
@@ -73,7 +76,7 @@ func (t *Thread) leaveLocks() {
 
 // ReportLocks records the locks of a server for which threads wait, and where each of its threads waits.
 func ReportLocks(label unsafe.Pointer) {
-	if WatchesService {
+	if WatchesService || fieldsOnly {
 		return
 	}
 	left := mostWaiting

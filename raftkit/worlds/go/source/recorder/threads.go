@@ -219,7 +219,9 @@ func (t *Thread) Did(site int) *Thread {
 func (t *Thread) ran(site int, outcome value) {
 	t.hasLock()
 	t.lookAfter(site)
-	if t.isOfRaft() {
+	if t.isOfRaft() && fieldsOnly {
+		interrupt(t.id)
+	} else if t.isOfRaft() {
 		t.server.turn(t.id)
 		remember(site, len(t.frames), outcome, t.values[t.top().firstValue:])
 	}

@@ -91,7 +91,7 @@ func descriptor(t reflect.Type) unsafe.Pointer { return (*[2]unsafe.Pointer)(uns
 
 // Value records an operand or a result, and passes it on.
 func Value[T any](t *Thread, name string, enumeration int, operand T) T {
-	if t.isRecorded() {
+	if !fieldsOnly && t.isRecorded() {
 		typ := reflect.TypeOf((*T)(nil)).Elem()
 		if kind := typ.Kind(); typ == durationType {
 			t.add(value{kind: reflect.Int64, number: *(*int64)(unsafe.Pointer(&operand)), name: name})

@@ -19,6 +19,6 @@ func init() {
 		Create: recorder.Create, Made: recorder.Made, Cut: recorder.Cut, Keep: recorder.Keep,
 		Received: recorder.Received, Emits: recorder.Emits, EmitsMessage: recorder.EmitsMessage,
 		Takes: recorder.Takes, Applies: recorder.Applies, ReportLocks: recorder.ReportLocks,
-		Take: recorder.Take, Stop: recorder.Stop, Held: recorder.Held,
+		Take: recorder.Take, Stop: recorder.Stop, Held: recorder.Held, OmitStatements: recorder.OmitStatements,
 	})
 }
