@@ -4,11 +4,11 @@ from collections.abc import Iterator
 
 from raftkit.explain.cause import FailureContext
 from raftkit.explain.from_trace.votes import first_claims
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._standstill import ACTIONS
 from raftkit.model import US, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Event, Persisted, ServerCrashed, TestEnded
+from raftkit.trace.run_history import RunHistory
 
 
 def context_of(failure: Failure, history: RunHistory) -> FailureContext:

@@ -1,6 +1,5 @@
 """For each kind of failure: which finders are asked for its cause, and which wrong steps can have led to it."""
 
-from enum import Flag, auto
 from itertools import islice
 
 from raftkit.explain.cause import Cause, FailureContext, Finder
@@ -20,6 +19,7 @@ from raftkit.explain.from_trace import (
     timers,
     votes,
 )
+from raftkit.field_rules.harm import SAFETY, Harm
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -126,22 +126,6 @@ WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
 """These replace the finders that count all servers, or that expect each one to campaign and to get heartbeats."""
 
 
-class Harm(Flag):
-    """What a wrong step can break. It explains only a failure of that sort."""
-
-    VOTES = auto()
-    LOGS = auto()
-    APPLYING = auto()
-    PROGRESS = auto()
-    TRAFFIC = auto()
-    THREADS = auto()
-    COMPACTION = auto()
-    SAVED_TERM = auto()
-    SAVED_VOTE = auto()
-    SAVED_ENTRIES = auto()
-
-
-SAFETY = Harm.VOTES | Harm.LOGS
 HARMS = {
     "TermNotSaved": Harm.SAVED_TERM,
     "VoteNotSaved": Harm.SAVED_VOTE | Harm.SAVED_TERM,

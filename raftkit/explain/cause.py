@@ -4,7 +4,6 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
-from raftkit.explain.history import RunHistory
 from raftkit.model import (
     MS,
     Code,
@@ -21,9 +20,10 @@ from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.explain.watched.life import Place
+    from raftkit.field_rules.recording.life import Place
 
 MANY = 3
 """This many equal events are not a coincidence."""
@@ -194,15 +194,6 @@ def with_suspects(
     suspects = sorted(suspects, key=lambda each: each.event.at_ns)
     text = ". ".join([f"{who(step)}: {text}", *(each.text for each in suspects)])
     return Cause(name, (server,), text, advice, step, [*proofs, *(each.event for each in suspects)])
-
-
-def field_text(call: Call, key: object) -> str:
-    """``server 1 sends AppendEntries with PrevLogTerm = -1``. Of a field that is no number, only the name is told."""
-    args = call.request.args
-    sends = f"server {call.source} sends {call.kind.value if call.kind else 'a request'}"
-    if type(key) is not str or type(args) is not dict or key not in args:
-        return f"{sends} with a field that contradicts its own state"
-    return f"{sends} with {key} = {args[key]}" if type(args[key]) is int else f"{sends} with wrong {key}"
 
 
 def listed_servers(servers: Iterable[int]) -> str:

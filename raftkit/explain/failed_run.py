@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 from raftkit.course.go.syntax import GoFile
-from raftkit.explain.history import RunHistory
 from raftkit.model import Code, Failure, Result
 from raftkit.model.file_changes import CrashedFolder, MadeChange
 from raftkit.model.repair import Repair
+from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.explain.watched.history import History
+    from raftkit.field_rules.recording.history import History
 
 
 class FileFaults(Protocol):

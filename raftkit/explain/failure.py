@@ -15,18 +15,18 @@ from raftkit.explain.files.search import lost_write
 from raftkit.explain.from_trace.votes import vote_of_copy
 from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, unsent_field
 from raftkit.explain.go_words import result_in_go
-from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
-from raftkit.model import NO_STATEMENT, BareCause, Explanation, Failure, Result, Verdict
+from raftkit.model import NO_STATEMENT, WRONG_STEP, BareCause, Explanation, Failure, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import Event
+from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.explain.watched.history import History
-    from raftkit.explain.watched.records import Recording
     from raftkit.explain.watched.states import ServerState
+    from raftkit.field_rules.recording.history import History
+    from raftkit.field_rules.recording.records import Recording
 
 
 def _wrong_step(run: FailedRun) -> Cause | None:
@@ -69,8 +69,8 @@ def explain(
         history = events if isinstance(events, RunHistory) else RunHistory(events)
         watched = None
         if recording is not None:
-            from raftkit.explain.watched.history import History
             from raftkit.explain.watched.server_states import states_of
+            from raftkit.field_rules.recording.history import History
 
             watched = History(recording, history)
             states = states_of(watched)
@@ -98,6 +98,8 @@ def _unseen(watched: "History", failure: Failure) -> str:
 
 def _explained(run: FailedRun) -> Result:
     """Ask the finders in their order, until one has a final cause."""
+    if run.failure.kind == WRONG_STEP:
+        return replace(run.result, failure=_with_line_of_step(run))
     last = NO_CAUSE
     for finder in FINDERS:
         if run.failure.explanation and run.failure.explanation.is_final:
@@ -112,6 +114,17 @@ def _explained(run: FailedRun) -> Result:
         # The usual advice for a field that messages lack is to declare its name. That cannot help here.
         result = replace(result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged))
     return result
+
+
+def _with_line_of_step(run: FailedRun) -> Failure:
+    """Explain what a check of fields has found. The run has passed, so no finder has anything to look for."""
+    from raftkit.explain.wrong_steps import find_step_again  # only such a failure needs the rules
+
+    failure = replace(run.failure, explanation=None)
+    if run.watched is None or (cause := find_step_again(failure, run.watched)) is None:
+        return run.failure
+    evidence = [run.history.line(cause.step)] if cause.step else []
+    return _with_cause(replace(failure, observed=""), run.history, replace(cause, evidence=evidence))
 
 
 def _with_facts(failure: Failure, watched: "History", cause: Cause) -> Failure:

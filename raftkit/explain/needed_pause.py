@@ -11,7 +11,6 @@ from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.states import ServerState, read_states
 from raftkit.explain.wording import held_text
 from raftkit.model import MS, CodeBasis, CodeMoment, Failure, Result, machine_name, seconds
@@ -19,6 +18,7 @@ from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.slow_places import LastPause, NeededPause, PlaceKind
 from raftkit.support.text import pluralize, sanitize_line, shorten
 from raftkit.trace import Applied, Event, Held, Persisted, RpcReplied, read_trace
+from raftkit.trace.run_history import RunHistory
 
 MOST_REPEATS = 40
 LIKELY_PAUSES = 5

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 
 from raftkit.explain.cause import at, listed_servers
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import who_lacks_what
 from raftkit.model import SECOND
 from raftkit.support.text import pluralize
@@ -17,6 +16,7 @@ from raftkit.trace import (
     ServerCrashed,
 )
 from raftkit.trace.calls import Call
+from raftkit.trace.run_history import RunHistory
 
 LATELY_NS = 2 * SECOND
 """The lab's tester waits so long for one command."""

@@ -8,7 +8,6 @@ from raftkit.explain.by_kind import find_cause
 from raftkit.explain.cause import Cause, FailureContext, at
 from raftkit.explain.failed_run import FailedRun
 from raftkit.explain.from_trace.elections import is_refused_everywhere
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._causal_chain import causal_chain
 from raftkit.explain.moments._elections import last_elections
 from raftkit.explain.moments._key_events import key_lines, with_requests
@@ -27,6 +26,7 @@ from raftkit.explain.wording import duplicate_text
 from raftkit.model import ExplanationStep, Failure, Layer
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace.calls import Handling
+from raftkit.trace.run_history import RunHistory
 
 
 def cause_in_trace(run: FailedRun) -> Cause | None:

@@ -11,7 +11,6 @@ from typing import Any
 
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.from_trace.votes import claims_to_lead
-from raftkit.explain.history import RunHistory
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -27,6 +26,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Handling
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 PATIENCE_NS = SECOND
 """A requirement is due after this time. The lab's election timeouts and heartbeats are all shorter."""

@@ -177,6 +177,8 @@ KINDS = {
     "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP),
     "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED),
     "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED),
+    # A rule on fields; its cause names the rule
+    "WrongStep": FailureKind(rules.FIGURES, _T.SAFETY | _T.NAMES_STEP),
     # Changes of members
     "ChangeWhileOpen": FailureKind(rules.ONE_CHANGE, _WRONG_CHANGE),
     "UnsafeChange": FailureKind(rules.ONE_CHANGE, _WRONG_CHANGE),

@@ -36,6 +36,11 @@ REPLICATION = PaperRule(
     "follower refuses, and the leader goes back in its log until both logs match. When a majority of the "
     "servers has an entry, the leader commits it, and the next AppendEntries tells the followers.",
 )
+FIGURES = PaperRule(
+    "Raft Figures 2 and 13",
+    "Raft is safe only if each server keeps each rule of these figures. A broken rule mostly does no harm, until "
+    "messages and crashes come in an unlucky order.",
+)
 STATE = PaperRule(
     "Raft Figure 2 (State)",
     "last_applied and commit_index lie between the snapshot and the end of the log. After each election, a leader has "

@@ -20,7 +20,7 @@ from raftkit.trace import read_trace
 
 if TYPE_CHECKING:
     from raftkit.explain.failed_run import Variations
-    from raftkit.explain.watched.records import Recording
+    from raftkit.field_rules.recording.records import Recording
 
 _fork_of = once_for_each_lab(fork_of)
 
@@ -48,8 +48,8 @@ def explained(
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         events = list(read_trace(result.trace_file)) if result.trace_file else []
         if failure and recording is not None and request.watches_service:
-            from raftkit.explain.history import RunHistory
             from raftkit.explain.watched.service import with_service_fields
+            from raftkit.trace.run_history import RunHistory
 
             if failure.explanation is None:
                 failure = explain(result, events, go_package=package)[0].failure or failure

@@ -33,7 +33,8 @@ COMMANDS = (
 )
 ROOMS_UPWARDS = (
     *("model", "errors", "support", "course"),
-    *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability", "explain", "report"),
+    *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability"),
+    *("field_rules", "explain", "report"),
     *("worlds", "cluster", "suite", "runner"),
     *("runs", "runs/chaos", "runs/past", "runs/batch", "pytest_plugin"),
     *("commands", *(f"commands/{command}" for command in COMMANDS), "cli"),
@@ -43,6 +44,7 @@ BLIND = {
     "oracles": {"contract", "simulator"},  # they read events and nothing else
     "linearizability": {"contract", "simulator", "trace/meanings", "oracles"},
     "runs/chaos": {"cluster", "suite", "runner"},  # it writes text
+    "field_rules": {"contract", "simulator", "oracles", "linearizability"},
     "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},
     **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS},
@@ -164,8 +166,12 @@ def test_the_top_level_has_at_most_twenty_entries() -> None:
 
 def test_worlds_know_of_explanations_only_the_types_of_a_recording() -> None:
     names = {name for path in FILES if _room(path) == "worlds" for name, _ in _imports(path)}
-    modules = {name.rpartition(".")[0] for name in names if name.startswith("raftkit.explain")}
-    assert modules == {"raftkit.explain.watched.records"}
+    modules = {
+        name.rpartition(".")[0]
+        for name in names
+        if name.startswith(("raftkit.explain", "raftkit.field_rules"))
+    }
+    assert modules == {"raftkit.field_rules.recording.records"}
 
 
 def test_an_oracle_is_in_the_file_of_its_name() -> None:

@@ -8,7 +8,6 @@ from telling import MUTANTS, told
 
 from raftkit.explain.failure import from_trace
 from raftkit.explain.from_trace.threads import misuse
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS, Failure
 from raftkit.model.evidence import Evidence
 from raftkit.trace import (
@@ -25,6 +24,7 @@ from raftkit.trace import (
     StateRead,
     TestBegan,
 )
+from raftkit.trace.run_history import RunHistory
 
 BEGAN = TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain")
 

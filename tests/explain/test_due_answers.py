@@ -5,13 +5,13 @@ import random
 import pytest
 from stories import Story
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service import wrong_answer
 from raftkit.explain.service._due_answers import first_wrong_answer
 from raftkit.explain.service._operations import operations_of
 from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
 from raftkit.trace import OperationCalled, OperationReturned
+from raftkit.trace.run_history import RunHistory
 
 
 class Calls(Story):

@@ -7,16 +7,16 @@ from msgspec import structs
 from stories import Story
 
 from raftkit.cluster.clients import history_failure
-from raftkit.explain.history import RunHistory
 from raftkit.explain.value_text import difference
-from raftkit.explain.watched.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.explain.watched.service import with_service_fields
+from raftkit.field_rules.recording.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.linearizability import Action, Kind, Operation, Outcome, Register, check, excerpt
 from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
 from raftkit.report.short_failure import cause_of
 from raftkit.runner.failures import traced_reason
 from raftkit.trace import OperationCalled, OperationReturned
+from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline.recorder._service_data import _quoted_tail
 
 BLAME = Blame(Layer.SERVICE, Basis.RULE, "")

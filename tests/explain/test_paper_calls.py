@@ -3,9 +3,9 @@
 import pytest
 from stories import Story
 
-from raftkit.explain.history import RunHistory
 from raftkit.trace import RpcSent
 from raftkit.trace.calls import PaperCall
+from raftkit.trace.run_history import RunHistory
 
 
 def read(method, **args):

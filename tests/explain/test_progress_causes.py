@@ -5,11 +5,11 @@ from types import SimpleNamespace
 import pytest
 from stories import Story, replicated
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.blame import before_flood
 from raftkit.model import SECOND, Failure
 from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
 from raftkit.trace import RpcAnswered, RpcReplied, ServerCreated, Started
+from raftkit.trace.run_history import RunHistory
 
 # -- Elections
 

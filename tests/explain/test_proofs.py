@@ -7,12 +7,12 @@ from stories import Story, replicated
 
 from raftkit.explain.cause import Cause, at, no_event, no_request
 from raftkit.explain.failure import from_trace
-from raftkit.explain.history import RunHistory
 from raftkit.model import Explanation, Failure, Result, Verdict
 from raftkit.model.failure_kinds import KINDS
 from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.trace import Persisted, RpcSent, Started
+from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import log_before
 
 

@@ -10,8 +10,16 @@ from raftkit.errors import NoSuchRun
 from raftkit.explain.watched import recorded_changes
 from raftkit.explain.watched.field_changes import MOST_FIELD_NAMES, FieldChanges
 from raftkit.explain.watched.recorded_changes import changes_of
-from raftkit.explain.watched.records import Changed, EntriesChanged, Record, Recording, Site, SiteKind, Turn
 from raftkit.explain.watched.states import ServerState, read_changes, read_states, write_states
+from raftkit.field_rules.recording.records import (
+    Changed,
+    EntriesChanged,
+    Record,
+    Recording,
+    Site,
+    SiteKind,
+    Turn,
+)
 from raftkit.model import MS
 from raftkit.report.field_listing import field_lines
 from raftkit.report.timeline._fields import fields_for_page

@@ -6,7 +6,6 @@ from typing import NamedTuple
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.file_text import change_done, change_text, path_text
 from raftkit.explain.files.losses import Loss, classify, crash_event, next_append, promise
-from raftkit.explain.history import RunHistory
 from raftkit.model import NEVER_SYNCS, Code, ExplanationStep, Failure, SourceLine, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.file_changes import COPY, CrashedFolder, MadeChange
@@ -15,6 +14,7 @@ from raftkit.model.paper_rules import PERSISTENCE
 from raftkit.support.paths import FOLDERS_FILE
 from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, ServerCrashed
 from raftkit.trace.messages import message_name
+from raftkit.trace.run_history import RunHistory
 
 _HALF_UPDATE = "file_half_update"
 _LEFT_OVER = "file_left_over"

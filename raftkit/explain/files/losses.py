@@ -3,10 +3,10 @@
 from enum import StrEnum
 from typing import NamedTuple
 
-from raftkit.explain.history import RunHistory
 from raftkit.model.file_changes import CrashedFolder, MadeChange
 from raftkit.model.files import FileChange, FolderOperation
 from raftkit.trace import Event, Persisted, RpcReplied, RpcSent, ServerCrashed
+from raftkit.trace.run_history import RunHistory
 
 
 class Loss(StrEnum):

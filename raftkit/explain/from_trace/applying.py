@@ -3,12 +3,10 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from raftkit.explain import remedies
 from raftkit.explain.cause import Absence, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
-from raftkit.explain.history import RunHistory
-from raftkit.model import MS
+from raftkit.model import MS, remedies
 from raftkit.model.paper_rules import SNAPSHOT
 from raftkit.support.text import short_repr
 from raftkit.trace import (
@@ -22,6 +20,7 @@ from raftkit.trace import (
     Started,
 )
 from raftkit.trace.calls import Call
+from raftkit.trace.run_history import RunHistory
 
 LISTED_CHARACTERS = 37
 """Of a command that is a long text, a failure lists only so much."""

@@ -3,11 +3,11 @@
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from raftkit.explain.history import RunHistory
 from raftkit.model import SECOND
 from raftkit.trace import RpcSent
 from raftkit.trace.calls import Call
 from raftkit.trace.messages import number
+from raftkit.trace.run_history import RunHistory
 
 WINDOW_NS = 6 * SECOND
 """How far before the failure elections count: a little more than the tester waits for a leader."""

@@ -16,12 +16,12 @@ from raftkit.explain.cause import (
     with_suspects,
 )
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers
-from raftkit.explain.history import RunHistory
 from raftkit.explain.wording import name_of
 from raftkit.model.paper_rules import FOLLOWER_COMMIT
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 
 class _Commit(NamedTuple):

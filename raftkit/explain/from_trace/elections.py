@@ -20,13 +20,13 @@ from raftkit.explain.from_trace.candidacies import (
 from raftkit.explain.from_trace.terms import old_term_accepted
 from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
 from raftkit.explain.from_trace.votes import claims_to_lead, first_claims
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed
 from raftkit.trace import Event, ServerCrashed, Started
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import KnownEntry, KnownLog, follow_log
 
 TRYING_NS = 10 * SECOND

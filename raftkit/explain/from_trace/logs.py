@@ -11,7 +11,6 @@ from itertools import pairwise
 from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.contradictions import DENY_AN_ENTRY, Contradiction, find_contradiction
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS
 from raftkit.trace import (
     Event,
@@ -24,6 +23,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Handling
 from raftkit.trace.causality import past, server_of
+from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import KnownEntry, KnownLog, follow_log, log_before
 
 AN_ENTRY_BYTES = 8

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 
 from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_event, no_request, who
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, Configuration
 from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT, ELECTION
 from raftkit.trace import Event, MembersRead, RpcSent, Started
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.messages import field
+from raftkit.trace.run_history import RunHistory
 
 LATELY_NS = 3 * SECOND
 """A standstill is explained by what servers have done, or not done, for so long."""

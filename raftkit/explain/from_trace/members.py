@@ -9,7 +9,6 @@ from typing import NamedTuple
 from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, who
 from raftkit.explain.from_trace._calls import last_answers
 from raftkit.explain.from_trace.votes import first_claims
-from raftkit.explain.history import RunHistory
 from raftkit.model.evidence import ChangeEntry
 from raftkit.model.paper_rules import MAJORITY_OF_MEMBERS, ONE_CHANGE
 from raftkit.trace import (
@@ -25,6 +24,7 @@ from raftkit.trace import (
     SnapshotTaken,
 )
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 _WRONG_CHANGES = {
     "ChangeWhileOpen": ("change_while_open", "while the change at index {before} was not committed"),

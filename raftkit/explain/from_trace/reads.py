@@ -18,7 +18,6 @@ from raftkit.explain.cause import (
     who,
 )
 from raftkit.explain.from_trace._calls import acknowledges, first_answers
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS, PPM, Configuration, seconds
 from raftkit.model.paper_rules import LEASE
 from raftkit.trace import (
@@ -38,6 +37,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Call
 from raftkit.trace.messages import key_of
+from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
 SOON_NS = 200 * MS

@@ -7,13 +7,11 @@ from functools import cached_property
 from itertools import islice
 from typing import NamedTuple
 
-from raftkit.explain import remedies
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._traffic import load_text, streams
 from raftkit.explain.wording import outcome_text
-from raftkit.model import SECOND
+from raftkit.model import SECOND, remedies
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
 from raftkit.trace import (
     Applied,
@@ -27,6 +25,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.messages import places_to_retry
+from raftkit.trace.run_history import RunHistory
 
 WINDOW_NS = 5 * SECOND
 """How far back from the end one looks."""

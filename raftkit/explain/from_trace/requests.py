@@ -6,17 +6,16 @@ A leader accepts the entry and sends it. Followers acknowledge it. The leader co
 from collections.abc import Iterator
 from itertools import takewhile
 
-from raftkit.explain import remedies
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, listed_servers, no_request, who
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers, reaches
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.from_trace.repairs import behind, last_exchanges
-from raftkit.explain.history import RunHistory
-from raftkit.model import MS, SECOND
+from raftkit.model import MS, SECOND, remedies
 from raftkit.model.paper_rules import COMMIT
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, SnapshotApplied, Started
 from raftkit.trace.calls import Call
+from raftkit.trace.run_history import RunHistory
 
 APPLY_PATIENCE_NS = 100 * MS
 """A server has had enough time to apply an entry so long after it knew that the entry is committed."""

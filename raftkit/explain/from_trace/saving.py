@@ -5,10 +5,10 @@ from dataclasses import replace
 
 from raftkit.explain.cause import Cause, FailureContext, Suspect, at, no_event, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
-from raftkit.explain.history import RunHistory
 from raftkit.explain.wording import name_of
 from raftkit.trace import Applied, Event, Persisted, Restored, SaveFailed, SnapshotApplied, SnapshotTaken
 from raftkit.trace.calls import Handling
+from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
 

@@ -2,14 +2,14 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain import remedies
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
-from raftkit.explain.history import RunHistory
 from raftkit.explain.wording import name_of
+from raftkit.model import remedies
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
 MOST_ALREADY_MADE = 2 * MANY - 1

@@ -3,10 +3,8 @@
 from collections.abc import Iterator
 from textwrap import indent
 
-from raftkit.explain import remedies
 from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
-from raftkit.explain.history import RunHistory
-from raftkit.model import MS, SECOND, Failure, seconds
+from raftkit.model import MS, SECOND, Failure, remedies, seconds
 from raftkit.model.paper_rules import RELEASE
 from raftkit.trace import (
     Event,
@@ -18,6 +16,7 @@ from raftkit.trace import (
     ServerCrashed,
 )
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 LONG_NS = SECOND
 """A lock that is held so long over calls stops a server."""

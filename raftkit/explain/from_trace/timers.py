@@ -7,12 +7,12 @@ from typing import NamedTuple
 
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, in_ms, no_event, no_request, who
 from raftkit.explain.from_trace.candidacies import TOO_LONG_NS
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
 from raftkit.oracles.early_elections import TOO_SOON_NS
 from raftkit.trace import Event, FaultBegan, RpcSent, ServerCrashed, ServerCreated, Started, StateRead
 from raftkit.trace.calls import Call, Handling
+from raftkit.trace.run_history import RunHistory
 
 WINDOW_NS = 10 * SECOND
 """How far back from the end early elections are counted."""

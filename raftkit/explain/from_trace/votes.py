@@ -9,19 +9,19 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    field_text,
     in_ms,
     no_request,
     who,
     with_suspects,
 )
-from raftkit.explain.history import RunHistory
+from raftkit.field_rules.texts import field_text
 from raftkit.model import CopyReply, Failure
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event, Persisted, StateRead
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import key_of
+from raftkit.trace.run_history import RunHistory
 
 
 class _Vote(NamedTuple):

@@ -2,9 +2,9 @@
 
 from raftkit.explain.cause import listed_servers
 from raftkit.explain.from_trace.candidacies import Candidacy, candidacies, recent_candidacies, recent_since
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import ExplanationStep, seconds
+from raftkit.trace.run_history import RunHistory
 
 TERMS_TOLD = 3
 

@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Iterator, Sequence
 
 from raftkit.explain.cause import Cause, FailureContext
-from raftkit.explain.history import RunHistory
 from raftkit.model import MS, ExplanationStep
 from raftkit.trace import Event, RpcDelivered, TestEnded
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 MOST = 8
 """More cannot be taken in at a glance."""

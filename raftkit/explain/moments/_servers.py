@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 
 from raftkit.explain.cause import at
-from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_server_names
 from raftkit.explain.wording import event_text
 from raftkit.model import Configuration, ExplanationStep
@@ -25,6 +24,7 @@ from raftkit.trace import (
     TimeoutDrawn,
 )
 from raftkit.trace.causality import server_of
+from raftkit.trace.run_history import RunHistory
 
 MOST = 8
 """So many of a server's last moments are told."""

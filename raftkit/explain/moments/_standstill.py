@@ -1,6 +1,5 @@
 """The story of a server that stands still or broke: what it did last, and which messages it left unanswered."""
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.explain.wording import duplicate_text, request_text
 from raftkit.model import SECOND, ExplanationStep
@@ -17,6 +16,7 @@ from raftkit.trace import (
     Started,
 )
 from raftkit.trace.calls import Handling
+from raftkit.trace.run_history import RunHistory
 
 ACTIONS = (Applied, SnapshotTaken, RpcReplied, RpcSent, Logged)
 """What a server does by itself."""

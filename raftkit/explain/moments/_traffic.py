@@ -4,12 +4,12 @@ from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.explain.wording import name_of
 from raftkit.model import MS, SECOND, ExplanationStep
 from raftkit.trace import RpcFailed
 from raftkit.trace.calls import Call
+from raftkit.trace.run_history import RunHistory
 
 MOST = 6
 WORTH = 10

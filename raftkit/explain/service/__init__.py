@@ -6,7 +6,6 @@ from dataclasses import replace
 from raftkit.explain.by_kind import NO_CAUSE, find_cause
 from raftkit.explain.cause import Cause, FailureContext, at
 from raftkit.explain.from_trace.threads import misuse
-from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._calls import deciding_request, describe_call
 from raftkit.explain.service._operations import (
@@ -35,6 +34,7 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
 )
+from raftkit.trace.run_history import RunHistory
 
 __all__ = [
     "BEYOND_RAFT",

@@ -12,7 +12,6 @@ from functools import cached_property
 from typing import Any
 
 from raftkit.explain.cause import at
-from raftkit.explain.history import RunHistory
 from raftkit.explain.value_text import format_value
 from raftkit.linearizability import excerpt
 from raftkit.model import SECOND, ExplanationStep
@@ -34,6 +33,7 @@ from raftkit.trace import (
     Started,
 )
 from raftkit.trace.messages import SERVICE_PREFIX
+from raftkit.trace.run_history import RunHistory
 
 KEY_CALLS = ("get", "put", "append")
 CONTROLLER_CALLS = ("InitConfig", "InitController", "ChangeConfigTo")

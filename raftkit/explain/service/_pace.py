@@ -6,11 +6,11 @@ from statistics import median
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, in_ms
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import ClerkOperation
 from raftkit.model import SLOW_CALLS
 from raftkit.support.text import pluralize
 from raftkit.trace import Applied, RpcSent, Started
+from raftkit.trace.run_history import RunHistory
 
 
 def pace(history: RunHistory, operations: Sequence[ClerkOperation]) -> Cause:

@@ -4,10 +4,10 @@ from typing import NamedTuple
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, at, listed_servers
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import reached
 from raftkit.model import SAVED_SIZES
 from raftkit.trace import Persisted, ServerCreated, SnapshotTaken
+from raftkit.trace.run_history import RunHistory
 
 
 class SavedBytes(NamedTuple):

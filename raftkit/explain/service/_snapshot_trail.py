@@ -3,8 +3,8 @@
 from typing import NamedTuple
 
 from raftkit.explain.cause import at
-from raftkit.explain.history import RunHistory
 from raftkit.trace import Applied, Event, SnapshotApplied, SnapshotTaken
+from raftkit.trace.run_history import RunHistory
 
 
 class Setback(NamedTuple):

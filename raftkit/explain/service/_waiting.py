@@ -9,7 +9,6 @@ from collections.abc import Sequence
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, at
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service._calls import deciding_request
 from raftkit.explain.service._operations import (
     KEY_CALLS,
@@ -22,6 +21,7 @@ from raftkit.explain.service._threads import waits_inside_raft
 from raftkit.explain.value_text import format_value
 from raftkit.model import ThreadPlace
 from raftkit.trace import Applied, Event, OperationCalled, Started
+from raftkit.trace.run_history import RunHistory
 
 
 def stuck_call(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -> Cause:

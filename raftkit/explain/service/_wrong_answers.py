@@ -8,13 +8,13 @@ from collections.abc import Iterator, Sequence
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, at
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service._due_answers import WrongAnswer, first_wrong_answer
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
 from raftkit.explain.service._snapshot_trail import find_setback
 from raftkit.explain.value_text import difference
 from raftkit.linearizability import place_of_write
 from raftkit.trace import Applied, Event, Restored, RpcReplied, ServerCreated, SnapshotApplied
+from raftkit.trace.run_history import RunHistory
 
 Found = tuple[Cause, ClerkOperation]
 """A cause, and the write that it is about."""

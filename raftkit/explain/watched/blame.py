@@ -4,32 +4,27 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice
 
-from raftkit.explain.by_kind import HARMS, Harm, harm_of
+from raftkit.explain.by_kind import HARMS, harm_of
 from raftkit.explain.from_trace.repairs import line_when_flooding
-from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.blocked_loop import find_block_behind, find_longest_block
-from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.caught_errors import find_error_behind
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Place, TraceMark, Write
+from raftkit.explain.watched.delays.threads import swallowed_errors
 from raftkit.explain.watched.missing_await import find_await_behind, missing_awaits
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.rules import (
-    NOT_BELOW_A_SERVICE,
-    NOT_WITH_FILES,
-    RULES,
-    WHEN_MEMBERS_CHANGE,
-    WITHOUT_TERM,
-    Rule,
-)
-from raftkit.explain.watched.rules.threads import swallowed_errors
-from raftkit.explain.watched.variables import OF_THE_LOG, Field
+from raftkit.explain.watched.rule_order import RULES
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, TraceMark, Write
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.rule import FieldRule
+from raftkit.field_rules.wrong_step import STALL_NS, Omitted, Taken, WrongStep
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Event, SnapshotApplied, StepBegan
 from raftkit.trace.causality import past, server_of
+from raftkit.trace.run_history import RunHistory
 
 LATELY_NS = 5 * SECOND
 """A check may follow the steps that it judges, so delays count in this time even if they precede the last step."""
@@ -75,7 +70,7 @@ _OF_ELECTIONS = (paper.ONE_VOTE, paper.NEW_VOTE, paper.MAJORITY_OF_VOTES, paper.
 
 def wrong_steps(
     history: History, failure: Failure, inputs: Collection[str]
-) -> tuple[Finding | None, list[Finding]]:
+) -> tuple[WrongStep | None, list[WrongStep]]:
     """Return the finding that explains a failure, and the forbidden steps of other kinds, the earliest first.
 
     It is the first forbidden step that leads to the failure, or else the step whose delays explain it. ``inputs`` are
@@ -104,13 +99,13 @@ def wrong_steps(
     return cause, sorted(others, key=lambda finding: finding.at.position)
 
 
-def before_flood(trace: RunHistory, failure: Failure, findings: list[Finding]) -> list[Finding]:
+def before_flood(trace: RunHistory, failure: Failure, findings: list[WrongStep]) -> list[WrongStep]:
     """Leave out the steps that were taken when a flood was under way. Its check fails long after it has begun."""
     line = line_when_flooding(trace) if failure.kind == "RpcFlood" else None
     return [finding for finding in findings if line is None or finding.at.line <= line]
 
 
-def _convicted_step_first(findings: Iterator[Finding], failure: Failure) -> Iterator[Finding]:
+def _convicted_step_first(findings: Iterator[WrongStep], failure: Failure) -> Iterator[WrongStep]:
     """Yield the first of these steps; or, if it is about saving, its repetition that the check has caught.
 
     A Raft that does not save its vote does so in every term. The lost vote of term 4 is not due to that of term 1.
@@ -132,33 +127,21 @@ def _convicted_step_first(findings: Iterator[Finding], failure: Failure) -> Iter
     yield next(in_term, own[-1 if is_about_own_state else 0] if own else first)
 
 
-def _applicable_rules(history: History, failure: Failure) -> list[Rule]:
+def _applicable_rules(history: History, failure: Failure) -> list[FieldRule]:
     """Return the rules whose assumptions hold in this run."""
-    rules: Sequence[Rule] = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
-    if history.trace.changes_members:
-        rules = WHEN_MEMBERS_CHANGE
-    excluded: list[Rule] = []
-    # Only a test of a service says which layer is to blame. For an app, raftkit itself applies and answers.
-    if failure.blame or history.trace.is_app:
-        excluded += NOT_BELOW_A_SERVICE
-    if history.trace.has_files:
-        excluded += NOT_WITH_FILES
-    return [rule for rule in rules if rule not in excluded]
+    has_service = failure.blame is not None  # only a test of a service says which layer is to blame
+    return [rule for rule in RULES if not rule.obstacle(history, has_service=has_service)]
 
 
-def _harmful_findings(history: History, failure: Failure, rule: Rule) -> list[Finding]:
+def _harmful_findings(history: History, failure: Failure, rule: FieldRule) -> list[WrongStep]:
     """Return the findings of a rule that can do the kind of harm which the failure shows."""
     harm = harm_of(failure)
 
-    def is_after_wipe(place: Place) -> bool:
-        # The rules would blame a server with a new disk for what it has lost.
-        return any(wipe < place.line for wipe in history.trace.wipes(place.server))
-
-    harmful = (finding for finding in rule(history) if finding.harm & harm and not is_after_wipe(finding.at))
+    harmful = (finding for finding in rule(history) if finding.harm & harm)
     return [*islice(harmful, MOST_FINDINGS)]
 
 
-def _forbidden_steps(history: History, failure: Failure, findings: Iterable[Finding]) -> list[Finding]:
+def _forbidden_steps(history: History, failure: Failure, findings: Iterable[WrongStep]) -> list[WrongStep]:
     """Return the findings that are more than delays and that can have influenced the failure, the earliest first."""
     last_lines = _last_lines(history.events, failure)
     stuck_threads = harm_of(failure) & Harm.THREADS  # for a deadlock, a held lock is more than a delay
@@ -184,7 +167,7 @@ def _lately_ns(events: Sequence[Event]) -> int:
     return min(last_step_ns, events[-1].at_ns - LATELY_NS)
 
 
-def _stalling_steps(failure: Failure, by_rule: list[list[Finding]], since_ns: int) -> Iterator[Finding]:
+def _stalling_steps(failure: Failure, by_rule: list[list[WrongStep]], since_ns: int) -> Iterator[WrongStep]:
     """Yield the steps that only delay, but enough to explain the failure, in the order of their rules."""
     for findings in by_rule:
         if failure.kind != "TermsDiffer":
@@ -196,7 +179,7 @@ def _stalling_steps(failure: Failure, by_rule: list[list[Finding]], since_ns: in
                 yield finding
 
 
-def _is_at_traces_cause(finding: Finding, failure: Failure) -> bool:
+def _is_at_traces_cause(finding: WrongStep, failure: Failure) -> bool:
     """Whether a finding is about the very message that the explanation from the trace has blamed.
 
     The trace has taken that message at its word. The sender's fields know better.
@@ -206,7 +189,7 @@ def _is_at_traces_cause(finding: Finding, failure: Failure) -> bool:
 
 
 def _leads_to(
-    history: History, finding: Finding, failure: Failure, inputs: Collection[str], since_ns: int
+    history: History, finding: WrongStep, failure: Failure, inputs: Collection[str], since_ns: int
 ) -> bool:
     """Whether a step in the causal past of a failure concerns what has failed. Almost all of a run is in that past."""
     if has_trait(failure.kind, Trait.RAISED):
@@ -241,7 +224,7 @@ def _leads_to(
     return finding.at.at_ns >= since_ns or not is_undone
 
 
-def _reaches(history: History, finding: Finding, server: int) -> bool:
+def _reaches(history: History, finding: WrongStep, server: int) -> bool:
     """Whether a step is the server's own, is a message to it, or has spoiled a snapshot that it may have got since."""
     place = finding.step.place
     if place.server == server:
@@ -256,7 +239,7 @@ def _reaches(history: History, finding: Finding, server: int) -> bool:
     )
 
 
-def _is_of_past_election(history: History, finding: Finding) -> bool:
+def _is_of_past_election(history: History, finding: WrongStep) -> bool:
     """Whether a step has broken a rule of elections, but its server has since joined the term of a later leader."""
     place = finding.step.place
     if finding.breach.rule not in _OF_ELECTIONS:
@@ -265,7 +248,7 @@ def _is_of_past_election(history: History, finding: Finding) -> bool:
     return any(term < (call.term or 0) <= last_term for call in reversed(history.trace.appends))
 
 
-def _reaches_crashed_server(finding: Finding, failure: Failure) -> bool:
+def _reaches_crashed_server(finding: WrongStep, failure: Failure) -> bool:
     """Whether a step was taken by the server that crashed, or is a wrong request to it."""
     place = finding.at
     servers = {place.server}
@@ -274,7 +257,7 @@ def _reaches_crashed_server(finding: Finding, failure: Failure) -> bool:
     return not failure.servers or failure.servers[0] in servers
 
 
-def _stays_in_range(finding: Finding, failure: Failure) -> bool:
+def _stays_in_range(finding: WrongStep, failure: Failure) -> bool:
     """Whether a crash is about an index out of range, while a step has harmed only entries that the log has by then.
 
     An entry that is committed too early is still there, and a deleted one may be back. Reading it cannot fail.
@@ -284,7 +267,7 @@ def _stays_in_range(finding: Finding, failure: Failure) -> bool:
     return is_about_range and entries is not None and log is not None and entries.stop - 1 <= log.last
 
 
-def _concerns_term(finding: Finding, term: int) -> bool:
+def _concerns_term(finding: WrongStep, term: int) -> bool:
     """Whether a step can have spoiled the election of a term: it is taken in it, or has effects on other terms."""
     place = finding.at
     terms = [place.life.state_at(place.position - 1).term, place.state.term]
@@ -293,7 +276,7 @@ def _concerns_term(finding: Finding, term: int) -> bool:
     return term in terms or finding.breach in _LASTING
 
 
-def _concerns_index(history: History, finding: Finding, index: int) -> bool:
+def _concerns_index(history: History, finding: WrongStep, index: int) -> bool:
     """Whether a step can have harmed the entry at an index. A wrong commit of index 3 does not explain index 40."""
     entries = _harmed_entries(finding)
     if entries is not None and history.layout.counts_commands:
@@ -306,7 +289,7 @@ def _concerns_index(history: History, finding: Finding, index: int) -> bool:
     return True
 
 
-def _is_vote_without_effect(history: History, finding: Finding) -> bool:
+def _is_vote_without_effect(history: History, finding: WrongStep) -> bool:
     """Whether a wrong vote has made no wrong leader. Only a leader can harm an entry.
 
     A second vote needs two leaders in its term. A vote for an outdated log needs that its candidate has won.
@@ -320,7 +303,7 @@ def _is_vote_without_effect(history: History, finding: Finding) -> bool:
     return False
 
 
-def _is_of_settled_entries(history: History, finding: Finding) -> bool:
+def _is_of_settled_entries(history: History, finding: WrongStep) -> bool:
     """Whether a step has harmed only entries that all servers have applied since, so that it holds nothing up."""
     applied_everywhere = min((index for index, _ in history.trace.reached.values()), default=0)
     entries = _harmed_entries(finding)
@@ -338,13 +321,13 @@ def _is_read(history: History, step: Taken | Omitted, inputs: Collection[str]) -
     return history.name(step.place.variable) in inputs and (not part or mentions(part, inputs))
 
 
-def _harmed_entries(finding: Finding) -> range | None:
+def _harmed_entries(finding: WrongStep) -> range | None:
     """Return the indexes of the entries that a step has harmed; None if it may have harmed any."""
     highest = _highest_index(finding)
     return finding.entries if highest is None else range(highest + 1)
 
 
-def _highest_index(finding: Finding) -> int | None:
+def _highest_index(finding: WrongStep) -> int | None:
     """The last entry that a wrong commit index or match index vouches for; None for other steps."""
     write = finding.step.place
     if not isinstance(write, Write) or not isinstance(finding.step, Taken):
@@ -375,7 +358,7 @@ def _ends_of_causal_past(events: Sequence[Event], evidence: Sequence[int]) -> di
     }
 
 
-def _adding_up_to_standstill(findings: list[Finding], since_ns: int) -> Iterator[Finding]:
+def _adding_up_to_standstill(findings: list[WrongStep], since_ns: int) -> Iterator[WrongStep]:
     """Yield the delays since a moment, if those of their kind add up to a standstill."""
     recent = [each for each in findings if each.delay_ns and each.at.at_ns + each.delay_ns >= since_ns]
     total = Counter[Breach]()

@@ -7,11 +7,11 @@ from collections import Counter
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Place
-from raftkit.explain.watched.records import Blocked, BlockingKind
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Place
+from raftkit.field_rules.recording.records import Blocked, BlockingKind
+from raftkit.field_rules.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
 from raftkit.model import Failure, seconds
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.trace import FaultBegan
@@ -33,8 +33,8 @@ class _Block(NamedTuple):
 
 
 def find_block_behind(
-    history: History, failure: Failure, effect: Finding | None, lately_ns: int
-) -> Finding | None:
+    history: History, failure: Failure, effect: WrongStep | None, lately_ns: int
+) -> WrongStep | None:
     """Return the call that has blocked a loop for most of the time in which its server should have acted.
 
     ``effect`` is the step that would be blamed otherwise. Without one, the time from ``lately_ns`` on is examined.
@@ -56,7 +56,7 @@ def find_block_behind(
     return next((call for call in blocked if is_too_many or call.at.server in suspects), None)
 
 
-def find_longest_block(history: History) -> Finding | None:
+def find_longest_block(history: History) -> WrongStep | None:
     """Return the longest blocking call of a run, if it is long enough to cause an election."""
     longest = max(_blocks(history, 0, history.trace.end_ns), key=lambda each: each.lasted_ns, default=None)
     return (
@@ -79,7 +79,7 @@ def _blocks(history: History, begin_ns: int, end_ns: int) -> list[_Block]:
     ]
 
 
-def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) -> Finding | None:
+def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) -> WrongStep | None:
     """Return the statement that has blocked a server longest, if it was blocked for more than half of a time."""
     blocks = [each for each in _blocks(history, begin_ns, end_ns) if each.end.server == server]
     by_site = Counter[int]()
@@ -95,4 +95,4 @@ def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) ->
         f"t={seconds(begin_ns)} and t={seconds(end_ns)}. While that call waits, no other task of the loop can run"
     )
     step = Taken(replace(end, stack=call.stack), flaw=Flaw.EXACT)
-    return Finding(Breach.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])
+    return WrongStep(Breach.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])

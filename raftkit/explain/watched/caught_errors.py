@@ -10,20 +10,20 @@ from difflib import get_close_matches
 from itertools import islice
 
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.watched.finding import Finding, Flaw, Omitted
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Place
-from raftkit.explain.watched.lines.execution import LONGEST, Execution
 from raftkit.explain.watched.lines.omitted import REACTION_NS
 from raftkit.explain.watched.lines.targets import targets_of
-from raftkit.explain.watched.program import Program
-from raftkit.explain.watched.records import SiteKind
+from raftkit.field_rules.recording.execution import LONGEST, Execution
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Place
+from raftkit.field_rules.recording.program import Program
+from raftkit.field_rules.recording.records import SiteKind
+from raftkit.field_rules.wrong_step import Flaw, Omitted, WrongStep
 
 MISSPELLED = 0.85
 """How similar two names are if one is a typing error for the other, as ``advance_commit`` for ``_advance_commit``."""
 
 
-def find_error_behind(history: History, effect: Finding, errors: list[Finding]) -> Finding | None:
+def find_error_behind(history: History, effect: WrongStep, errors: list[WrongStep]) -> WrongStep | None:
     """Return the caught exception that has led to a missing step or to a wrong refusal, with the text of both."""
     in_time = {each.at.stack: each for each in reversed(errors) if _is_in_time(each.at, effect)}
     if not in_time:
@@ -36,7 +36,7 @@ def find_error_behind(history: History, effect: Finding, errors: list[Finding]) 
     return None
 
 
-def _is_in_time(raised: Place, effect: Finding) -> bool:
+def _is_in_time(raised: Place, effect: WrongStep) -> bool:
     """Whether an exception was raised while the step was due, in a thread that could have taken it."""
     step = effect.step
     if raised.life is not step.place.life:
@@ -51,7 +51,7 @@ def _is_in_time(raised: Place, effect: Finding) -> bool:
     return raised.position > step.place.position and raised.at_ns < step.place.at_ns + patience_ns
 
 
-def _needed_statements(history: History, effect: Finding) -> set[int]:
+def _needed_statements(history: History, effect: WrongStep) -> set[int]:
     """Return the statements that lead to a missing step; for a wrong refusal, the handler's other returns."""
     program, step = history.program, effect.step
     if isinstance(step, Omitted):

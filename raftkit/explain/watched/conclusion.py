@@ -11,28 +11,26 @@ A forbidden step that does not lead to the failure is never the cause. The first
 from collections.abc import Collection
 from dataclasses import replace
 
-from raftkit.explain import remedies
 from raftkit.explain.cause import Cause
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
-from raftkit.explain.watched.breaches import ADVICE_IF_WRITTEN, Breach, Inputs
-from raftkit.explain.watched.finding import Finding, Omitted, StepAttempt, Taken
-from raftkit.explain.watched.history import History
+from raftkit.explain.watched.deposed_leader import builds_request_when_deposed, request_of_two_terms
 from raftkit.explain.watched.inputs import wrong_input
-from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.missing_await import find_leading_to, missing_awaits
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
-from raftkit.explain.watched.rules.applying import refused_snapshot
-from raftkit.explain.watched.rules.elections import builds_request_when_deposed
-from raftkit.explain.watched.rules.requests import request_of_two_terms
 from raftkit.explain.watched.snapshot_sender import with_remedy
 from raftkit.explain.watched.stale import find_stale_read, with_stale_read
 from raftkit.explain.watched.step_story import marks_of_call, story_of_step
 from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
-from raftkit.explain.watched.variables import Field
-from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep
+from raftkit.field_rules.breaches import ADVICE_IF_WRITTEN, Breach, Inputs
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import TraceMark, Write
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules.applying import refused_snapshot
+from raftkit.field_rules.wrong_step import Omitted, StepAttempt, Taken, WrongStep
+from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep, remedies
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import RpcDelivered, RpcReplied
 
@@ -58,23 +56,25 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     )
 
 
-def _unless_never_run(failure: Failure, history: History, unwritten: Cause, finding: Finding | None) -> Cause:
+def _unless_never_run(
+    failure: Failure, history: History, unwritten: Cause, finding: WrongStep | None
+) -> Cause:
     """A function also seems unwritten if its call lacks an ``await``, or if the event loop is blocked."""
     calls, program = list(missing_awaits(history)), history.program
     if finding is None or finding.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
         statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
         finding = find_leading_to(program, calls, statements)
     if finding:
-        return _of_finding(failure, history, finding, ())
+        return cause_of_step(failure, history, finding, ())
     return replace(unwritten, also_seen=[each.text for each in calls[:1]])
 
 
-def _not_told_yet(findings: list[Finding], cause: Cause, failure: Failure) -> list[Finding]:
+def _not_told_yet(findings: list[WrongStep], cause: Cause, failure: Failure) -> list[WrongStep]:
     """Return the first step of each kind but the cause's. Two rules may find one step, and it is told only once."""
     texts = [cause.text or (failure.explanation.broken_by if failure.explanation else "")]
     kinds, news = {cause.name}, []
     for finding in findings:
-        if (kind := finding.breach.name.lower()) in kinds:
+        if (kind := finding.name) in kinds:
             continue
         kinds.add(kind)
         if not any(text and (finding.text in text or text in finding.text) for text in texts):
@@ -84,7 +84,7 @@ def _not_told_yet(findings: list[Finding], cause: Cause, failure: Failure) -> li
 
 
 def _unrelated_step(
-    failure: Failure, history: History, cause: Cause, others: list[Finding]
+    failure: Failure, history: History, cause: Cause, others: list[WrongStep]
 ) -> UnrelatedStep | None:
     """Return the first of the other forbidden steps, if it precedes the cause, and its line is proved.
 
@@ -96,13 +96,13 @@ def _unrelated_step(
         return None
     if history.trace.is_app and _is_in_handler_of(cause, first):
         return None
-    own = _of_finding(failure, history, first, ())
+    own = cause_of_step(failure, history, first, ())
     if own.code is None or own.code.basis not in (CodeBasis.RULE, CodeBasis.STALE):
         return None
     return UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
 
 
-def _is_in_handler_of(cause: Cause, finding: Finding) -> bool:
+def _is_in_handler_of(cause: Cause, finding: WrongStep) -> bool:
     """Whether a step is in the handler whose reply is the cause. A package sends a reply a moment after its handler."""
     request = finding.step.place.message_at_hand()
     if request is None or type(request.event) is not RpcDelivered or type(cause.step) is not RpcReplied:
@@ -124,8 +124,8 @@ def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
 def _best_cause(
     failure: Failure,
     history: History,
-    finding: Finding | None,
-    others: list[Finding],
+    finding: WrongStep | None,
+    others: list[WrongStep],
     shown: Origin | None,
     uses: tuple[Origin, ...],
 ) -> Cause:
@@ -143,7 +143,7 @@ def _best_cause(
     if finding is None and shown and (finding := wrong_input(history, shown, failure.kind)):
         finding = _source_among(others, history, finding) or finding
     if finding:
-        return _of_finding(failure, history, finding, uses)
+        return cause_of_step(failure, history, finding, uses)
     if shown and (stale := find_stale_read(history, shown, None)):
         cause = with_stale_read(history, _at_step(failure, history, shown.step), stale)
         if shown.basis is CodeBasis.CRASH and builds_request_when_deposed(
@@ -154,7 +154,7 @@ def _best_cause(
     return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
 
 
-def _source_among(others: list[Finding], history: History, effect: Finding) -> Finding | None:
+def _source_among(others: list[WrongStep], history: History, effect: WrongStep) -> WrongStep | None:
     """Return the forbidden write that a wrong value was computed from, as a next index is from a match index."""
     place, origin = effect.step.place, origin_of(history, effect.step)
     for each in others:
@@ -168,7 +168,7 @@ def _source_among(others: list[Finding], history: History, effect: Finding) -> F
 
 
 def _unwritten(
-    failure: Failure, history: History, finding: Finding | None, crash_inputs: Collection[str]
+    failure: Failure, history: History, finding: WrongStep | None, crash_inputs: Collection[str]
 ) -> Cause | None:
     """Return the first function that is not written yet, unless another rule was broken before it was needed."""
     for requirement, cause in unmet_requirements(history.trace, failure):
@@ -197,7 +197,7 @@ def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
     return is_known and history.name(Field.NEXT) not in crash_inputs
 
 
-def _of_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Cause:
+def cause_of_step(failure: Failure, history: History, finding: WrongStep, uses: tuple[Origin, ...]) -> Cause:
     """Return a finding as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
     finding = with_remedy(history, finding)
     origin = origin_of(history, finding.step, _inputs(finding))
@@ -217,7 +217,7 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
         stale = origin and find_stale_read(history, origin, finding)
     cause = replace(
         _at_step(failure, history, finding.step),
-        name=finding.breach.name.lower(),
+        name=finding.name,
         text=finding.text + (origin.remark if origin and not stale else ""),
         advice=_advice(finding, origin),
         rule=finding.rule or finding.breach.rule,
@@ -250,7 +250,7 @@ def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause
     )
 
 
-def _advice(finding: Finding, origin: Origin | None) -> str:
+def _advice(finding: WrongStep, origin: Origin | None) -> str:
     """Return what to do about a finding; nothing if the code that is shown already does what the advice would ask."""
     if finding.advice is not None:
         return finding.advice
@@ -260,7 +260,7 @@ def _advice(finding: Finding, origin: Origin | None) -> str:
     return "" if attempt is StepAttempt.HANDED_OVER else finding.breach.advice
 
 
-def _excerpt(history: History, finding: Finding, origin: Origin, uses: tuple[Origin, ...]) -> Code:
+def _excerpt(history: History, finding: WrongStep, origin: Origin, uses: tuple[Origin, ...]) -> Code:
     """Return the lines to show for a finding. A missing write that no statement could make is called unwritten."""
     code = origin.code(f"{finding.at.who} {finding.breach.words}", uses)
     if isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
@@ -277,7 +277,7 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
     )
 
 
-def _inputs(finding: Finding) -> Inputs:
+def _inputs(finding: WrongStep) -> Inputs:
     """Return what the broken rule decides by: the finding's own list, or else that of its kind."""
     return finding.breach.inputs if finding.inputs is None else finding.inputs
 

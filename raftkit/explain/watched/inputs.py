@@ -8,17 +8,20 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, servers_text
-from raftkit.explain.watched.history import History, Reply
-from raftkit.explain.watched.life import Place, TraceMark, Write, Writes
+from raftkit.explain.watched.delays.commits import acknowledgements
 from raftkit.explain.watched.lines import Origin, origin_of
-from raftkit.explain.watched.lines.execution import Execution
-from raftkit.explain.watched.log import Log
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.rules.commits import acknowledgements, match_too_high, too_few_copies
-from raftkit.explain.watched.rules.elections import COUNT_OF_VOTES, wrong_reply_term
-from raftkit.explain.watched.variables import LEADER, OF_THE_LOG, Field, State
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.execution import Execution
+from raftkit.field_rules.recording.history import History, Reply
+from raftkit.field_rules.recording.life import Place, TraceMark, Write, Writes
+from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.variables import LEADER, OF_THE_LOG, Field, State
+from raftkit.field_rules.rules.commits import too_few_copies
+from raftkit.field_rules.rules.elections import COUNT_OF_VOTES
+from raftkit.field_rules.rules.matches import match_too_high
+from raftkit.field_rules.rules.terms import wrong_reply_term
+from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, servers_text
 from raftkit.trace import Applied
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import MessageKind, normalize_name, places_to_retry
@@ -37,7 +40,7 @@ _IN_RANGE = {
 }
 
 
-def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | None:
+def wrong_input(history: History, origin: Origin, kind: str = "") -> WrongStep | None:
     """Return the step that has made a wrong value which a statement depends on.
 
     ``kind`` is that of the failure, if an oracle has convicted this very statement.
@@ -45,7 +48,7 @@ def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | N
     return next(_wrong_inputs(history, origin, kind), None)
 
 
-def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Finding]:
+def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[WrongStep]:
     """Ask each check that fits the statement, the most specific first."""
     place, has_true_indexes = origin.step.place, history.layout.counts_commands
     yield from _never_made(history, origin)
@@ -64,7 +67,7 @@ def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Findi
         yield from _indexes_out_of_range(history, origin)
 
 
-def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
+def _never_made(history: History, origin: Origin) -> Iterator[WrongStep]:
     """Explain a crash at ``rf.nextIndex[peer]`` by the list never having been given elements."""
     place = origin.step.place
     if origin.step.flaw is not Flaw.CRASH or place.life.born is None:
@@ -77,7 +80,7 @@ def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
                 f"{place.who} used an element of {name} {place.when}, "
                 f"but no statement has ever given {name} elements"
             )
-            yield Finding(Breach.NEVER_MADE, text, replace(origin.step, flaw=Flaw.EXACT))
+            yield WrongStep(Breach.NEVER_MADE, text, replace(origin.step, flaw=Flaw.EXACT))
 
 
 def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
@@ -94,7 +97,7 @@ def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
     return assigned_at[-1] < born.position and life.fields.get(name) == {}
 
 
-def _base_not_restored(history: History, origin: Origin) -> Iterator[Finding]:
+def _base_not_restored(history: History, origin: Origin) -> Iterator[WrongStep]:
     """Explain a step by a snapshot's index that a restart has set back to its first value, such as 9 to -1.
 
     Where entries carry their indexes, the restored log looks right, so the rules for restarts see nothing.
@@ -120,10 +123,10 @@ def _base_not_restored(history: History, origin: Origin) -> Iterator[Finding]:
             )
             step = Taken(Place(life, turn.thread, position, turn.at_ns, turn.line, stack), flaw=Flaw.UNKNOWN)
             advice = f"save {name} and the term of that entry with the log, and read both back at a restart"
-            yield Finding(Breach.NOT_RESTORED, text, step, advice=advice)
+            yield WrongStep(Breach.NOT_RESTORED, text, step, advice=advice)
 
 
-def _entry_without_command(history: History, place: Place) -> Iterator[Finding]:
+def _entry_without_command(history: History, place: Place) -> Iterator[WrongStep]:
     """Explain an applied entry that nobody asked for by the leader that appended it, as the paper's no-op is (§8)."""
     log = place.state.log
     if not isinstance(place, TraceMark) or type(place.event) is not Applied or log is None:
@@ -139,7 +142,7 @@ def _entry_without_command(history: History, place: Place) -> Iterator[Finding]:
             f"and start() has never returned that index in term {term}"
         )
         advice = "append only the commands of start(): the lab's tests allow no no-op entry"
-        yield Finding(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
+        yield WrongStep(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
 
 
 def _first_append_by_leader(history: History, index: int, term: int) -> Write | None:
@@ -161,7 +164,7 @@ def _reply_at_hand(history: History, place: Place) -> Reply | None:
     )
 
 
-def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[Finding]:
+def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[WrongStep]:
     """Blame the sender of a reply with a wrong term, if the statement has compared that very term."""
     reply = _reply_at_hand(history, origin.step.place)
     if reply and (wrong := wrong_reply_term(reply)):
@@ -170,7 +173,7 @@ def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[Finding]:
             yield wrong
 
 
-def _applied_from_low_commit(history: History, origin: Origin) -> Iterator[Finding]:
+def _applied_from_low_commit(history: History, origin: Origin) -> Iterator[WrongStep]:
     """Explain an entry that is applied again by a commit index that began below the snapshot, or was lowered.
 
     Neither does harm in a Raft that applies from ``lastApplied``. It does in one that applies from ``commitIndex + 1``.
@@ -186,15 +189,15 @@ def _applied_from_low_commit(history: History, origin: Origin) -> Iterator[Findi
             f"{place.who} restarted {life.born.when} with {name} = {index - 1}, "
             f"and a snapshot up to index {restored}"
         )
-        yield Finding(Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(life.born, (Field.COMMIT,)))
+        yield WrongStep(Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(life.born, (Field.COMMIT,)))
     elif lowering and lowering.new + 1 == index:
         text = f"{lowering.who} lowered {name} from {lowering.old} to {lowering.new} {lowering.when}"
-        yield Finding(
+        yield WrongStep(
             Breach.WRONG_APPLY, text, Taken(lowering, flaw=Flaw.VALUE), advice="never lower commit_index"
         )
 
 
-def _miscounted_votes(history: History, origin: Origin) -> Iterator[Finding]:
+def _miscounted_votes(history: History, origin: Origin) -> Iterator[WrongStep]:
     """Explain a wrong win by a refusal, or a vote of an earlier term, whose thread got as far as counting votes."""
     win = origin.step.place
     if win.state.role != LEADER:
@@ -206,7 +209,7 @@ def _miscounted_votes(history: History, origin: Origin) -> Iterator[Finding]:
             what = "a refusal" if call.term == term else f"a vote of term {call.term}"
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
             step = Taken(execution.place_of(counting), flaw=Flaw.DECISION)
-            yield Finding(
+            yield WrongStep(
                 Breach.ELECTED_WITHOUT_MAJORITY, text, step, inputs=("granted",), advice=COUNT_OF_VOTES
             )
 
@@ -223,7 +226,7 @@ def _replies_that_are_no_votes(win: Place) -> Iterator[tuple[TraceMark, PaperCal
             yield got, call
 
 
-def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
+def _unacknowledged(history: History, place: Place) -> Iterator[WrongStep]:
     """Explain a commit without a majority by a match index above its acknowledgements, or else by the count itself."""
     acknowledged = _acknowledged_so_far(history, place)
     for peer, index in (place.state.match or {}).items():
@@ -250,7 +253,7 @@ def _acknowledged_so_far(history: History, place: Place) -> dict[int, int]:
 
 def _committed_on_few_replies(
     history: History, commit: Write, acknowledged: dict[int, int]
-) -> Iterator[Finding]:
+) -> Iterator[WrongStep]:
     """Yield a finding if the leader and the followers that have acknowledged a committed index are no majority."""
     holders = {commit.server, *(peer for peer, index in acknowledged.items() if index >= commit.new)}
     if not history.quorum.is_majority(holders):
@@ -274,7 +277,7 @@ def _outside(state: State, variable: Field, peer: int | None) -> tuple[int, str]
     return (value, f"at most {highest}") if value > highest else None
 
 
-def _indexes_out_of_range(history: History, origin: Origin) -> Iterator[Finding]:
+def _indexes_out_of_range(history: History, origin: Origin) -> Iterator[WrongStep]:
     """Yield the cause of each index that a statement depends on, and that lies outside the log."""
     is_crash = origin.step.flaw is Flaw.CRASH
     for variable in _RANGES:
@@ -311,7 +314,7 @@ def _before_increment(crash: Place) -> Place:
 
 def _left_range(
     history: History, place: Place, variable: Field, peer: int | None, *, is_crash: bool
-) -> Iterator[Finding]:
+) -> Iterator[WrongStep]:
     """Blame the change since which an index has been out of range: a restart, its own write, or one of the log."""
     life, slot = place.life, history.slot_name(variable, peer)
     if life.born is None:
@@ -323,7 +326,7 @@ def _left_range(
     if change is None:
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
         advice = f"after a restart, set {slot} to {due}"
-        yield Finding(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)), advice=advice)
+        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)), advice=advice)
     elif (write := change.write_of(variable)).variable is variable:
         yield _set_out_of_range(history, write, slot, value, state.log)
     elif variable is Field.APPLIED and is_crash:
@@ -336,16 +339,16 @@ def _range_text(log: Log | None) -> str:
     return f"its log has the indexes after {log.base}, up to {log.last}"
 
 
-def _set_out_of_range(history: History, write: Write, slot: str, value: int, log: Log | None) -> Finding:
+def _set_out_of_range(history: History, write: Write, slot: str, value: int, log: Log | None) -> WrongStep:
     """Describe a write of an index outside the log. A next index may have come from the follower's hint."""
     text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(log)}"
-    finding = Finding(
+    finding = WrongStep(
         Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE), advice=_IN_RANGE[write.variable]
     )
     return _from_sender(history, finding, value) if write.variable is Field.NEXT else finding
 
 
-def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[Finding]:
+def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[WrongStep]:
     """Yield a finding if a change has moved the start of the log beyond ``lastApplied``."""
     write, log = change.write_of(*OF_THE_LOG), change.after.log
     if log and last_applied < log.base:
@@ -354,10 +357,10 @@ def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Itera
             f"and left {slot} at {last_applied}"
         )
         advice = Breach.SNAPSHOT_NOT_COUNTED.advice
-        yield Finding(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)), advice=advice)
+        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)), advice=advice)
 
 
-def _from_sender(history: History, found: Finding, value: int) -> Finding:
+def _from_sender(history: History, found: WrongStep, value: int) -> WrongStep:
     """Blame the follower for a next index that it has asked for."""
     reply = _reply_at_hand(history, found.step.place)
     hints = places_to_retry(reply.fields) if reply and not reply.is_yes else {}

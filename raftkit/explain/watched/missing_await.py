@@ -7,15 +7,15 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines.targets import targets_of
-from raftkit.explain.watched.program import Program
-from raftkit.explain.watched.records import DroppedCoroutine, Site
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.program import Program
+from raftkit.field_rules.recording.records import DroppedCoroutine, Site
+from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
 
 
-def missing_awaits(history: History) -> Iterator[Finding]:
+def missing_awaits(history: History) -> Iterator[WrongStep]:
     """Yield each statement whose coroutine was thrown away, once for each life of a server."""
     seen = set()
     for place, dropped in history.records_of(None, DroppedCoroutine):
@@ -27,10 +27,10 @@ def missing_awaits(history: History) -> Iterator[Finding]:
         text = f"{place.who} called {dropped.name} at {site.file}:{site.line}, but never awaited it, so it did not run"
         advice = f"write `await` before the call of {dropped.name}, or pass that call to asyncio.create_task"
         step = Taken(replace(place, stack=(number, *dropped.stack[1:])), flaw=Flaw.EXACT)
-        yield Finding(Breach.NEVER_AWAITED, text, step, ONCE_NS, advice=advice)
+        yield WrongStep(Breach.NEVER_AWAITED, text, step, ONCE_NS, advice=advice)
 
 
-def find_await_behind(history: History, effect: Finding) -> Finding | None:
+def find_await_behind(history: History, effect: WrongStep) -> WrongStep | None:
     """Return the missing ``await`` on the way to a missing step of the same server, with the text of both."""
     own = [each for each in missing_awaits(history) if each.at.life is effect.at.life]
     if not own or not isinstance(effect.step, Omitted):
@@ -39,7 +39,7 @@ def find_await_behind(history: History, effect: Finding) -> Finding | None:
     return found and replace(found, text=f"{effect.text}. {found.text}")
 
 
-def find_leading_to(program: Program, calls: list[Finding], targets: Collection[int]) -> Finding | None:
+def find_leading_to(program: Program, calls: list[WrongStep], targets: Collection[int]) -> WrongStep | None:
     """Return the first of these calls that would have led to one of the target statements."""
     needed = program.leading_to(set(targets)) if calls else {}
     return next((each for each in calls if each.step.place.stack[0] in needed), None)

@@ -10,13 +10,13 @@ from typing import NamedTuple
 
 from raftkit.explain.from_trace.contradictions import find_contradiction
 from raftkit.explain.unwritten import NO_ENTRIES
-from raftkit.explain.watched.finding import Flaw, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, Place
-from raftkit.explain.watched.lines.execution import Execution
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.rules.requests import ENTRIES, PREV_TERM
-from raftkit.explain.watched.variables import LEADER, Field, State
+from raftkit.field_rules.recording.execution import Execution
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Life, Place
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.variables import LEADER, Field, State
+from raftkit.field_rules.rules.requests import ENTRIES, PREV_TERM
+from raftkit.field_rules.wrong_step import Flaw, Taken
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

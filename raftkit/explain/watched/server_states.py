@@ -2,9 +2,9 @@
 
 from msgspec import structs
 
-from raftkit.explain.watched.history import History
 from raftkit.explain.watched.states import ServerState, cut_off
-from raftkit.explain.watched.variables import LEADER, OTHER_ROLE, State
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.variables import LEADER, OTHER_ROLE, State
 
 
 def states_of(history: History) -> list[ServerState]:

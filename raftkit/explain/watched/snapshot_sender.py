@@ -6,22 +6,21 @@ one of these leads to the next. So all get one remedy, and are one defect.
 
 from dataclasses import replace
 
-from raftkit.explain import remedies
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Place, TraceMark, Write
-from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.lines.flow import Flow
-from raftkit.explain.watched.records import Waiting
-from raftkit.explain.watched.variables import Field
-from raftkit.model import BugPattern
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.execution import Execution
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write
+from raftkit.field_rules.recording.records import Waiting
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.model import BugPattern, remedies
 from raftkit.trace import SnapshotApplied
 
 _OF_ORDER = (Breach.SNAPSHOT_OVERTAKEN, Breach.SNAPSHOT_WENT_BACK)
 
 
-def with_remedy(history: History, finding: Finding) -> Finding:
+def with_remedy(history: History, finding: WrongStep) -> WrongStep:
     """Return a finding with the remedy of its pattern, if it is a form of one; else as it is."""
     if finding.breach is Breach.LOCK_HELD:
         return _for_held_lock(history, finding)
@@ -49,7 +48,7 @@ def _is_about_last_applied(step: Taken | Omitted) -> bool:
     return isinstance(place, Write) and place.variable is Field.APPLIED
 
 
-def _for_held_lock(history: History, finding: Finding) -> Finding:
+def _for_held_lock(history: History, finding: WrongStep) -> WrongStep:
     """Advise against an unlock in place, if a thread holds its lock while it sends to the service.
 
     Once the lock is free, a second thread can reach that line, and overtake the first.

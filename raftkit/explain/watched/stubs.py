@@ -9,11 +9,11 @@ from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.unwritten import SAVING_FUNCTIONS
-from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines import Origin
-from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Site
 from raftkit.explain.watched.unwritten import unwritten_code
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Site
 from raftkit.model import Code, CodeBasis
 from raftkit.support.paths import impls_dir
 from raftkit.trace import TestBegan

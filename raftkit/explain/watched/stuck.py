@@ -9,12 +9,12 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.waits import Blocking, FileLine, Source, Thread, WaitGraph
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Place
-from raftkit.explain.watched.lines.execution import Execution
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.records import NO_SITE, HeldLock, Waiting
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.execution import Execution
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Life, Place
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.records import NO_SITE, HeldLock, Waiting
 from raftkit.model import SECOND, Code, CodeBasis, Failure, ThreadPlace
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Held, RpcDelivered, RpcSent

@@ -5,14 +5,14 @@ from dataclasses import replace
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
-from raftkit.explain.watched.finding import Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.lines import origin_of
 from raftkit.explain.watched.lines.targets import targets_of
-from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Place
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Code, CodeBasis
 
 MOST_LINES = 4

@@ -4,7 +4,7 @@ import time
 from dataclasses import replace
 
 from raftkit.contract import locate
-from raftkit.explain.watched.records import Recording
+from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Result
 from raftkit.runner import progress
 from raftkit.runner.request import RunRequest

@@ -7,8 +7,8 @@ import pytest
 from raftkit import trace
 from raftkit.commands.gotest.tracing.stacks import final_stacks, source_at
 from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.explain.history import RunHistory
 from raftkit.report.failure_layout import code_lines
+from raftkit.trace.run_history import RunHistory
 
 
 @pytest.mark.parametrize("shows_source", [True, False])

@@ -6,7 +6,6 @@ from go_reading import reader
 from raftkit.commands.gotest.complaints import is_wrong_at_any_pace, kind_meant
 from raftkit.commands.gotest.last_words import testers_last_words as last_words
 from raftkit.commands.gotest.tracing.judging import Judge
-from raftkit.explain.history import RunHistory
 from raftkit.explain.standstill import who_stood_still
 from raftkit.model import SECOND, Failure
 from raftkit.trace import (
@@ -24,6 +23,7 @@ from raftkit.trace import (
     TestEnded,
     Trace,
 )
+from raftkit.trace.run_history import RunHistory
 
 BEGAN = TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from watching import REFERENCE, edited, watch
 
-from raftkit.explain.watched.breaches import Breach
+from raftkit.field_rules.breaches import Breach
 from raftkit.model import CodeBasis
 
 

@@ -5,11 +5,12 @@ from pathlib import Path
 import pytest
 from watching import edited, watch
 
-from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.lines import origin_of
-from raftkit.explain.watched.rules.logs import wrong_compactions, wrong_entries
-from raftkit.explain.watched.rules.tester import wrong_answer
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.rules.logs import wrong_entries
+from raftkit.field_rules.rules.snapshots import wrong_compactions
+from raftkit.field_rules.rules.tester import wrong_answer
 from raftkit.model import CodeBasis
 
 COMPACT = "self.log = self.log.compacted(index)\n                self._save(snapshot)"

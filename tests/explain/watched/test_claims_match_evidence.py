@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from watching import accusations, edited, go_lab, marked, watch
 
-from raftkit.explain.watched.history import VOTE
-from raftkit.explain.watched.log import Entries, Log
-from raftkit.explain.watched.numbering import LogPositions
-from raftkit.explain.watched.rules.saving import _log_difference
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.history import VOTE
+from raftkit.field_rules.recording.log import Entries, Log
+from raftkit.field_rules.recording.numbering import LogPositions
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules.saving import _log_difference
 from raftkit.model import SECOND, CodeBasis, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.report.failure_layout import failure_text

@@ -9,7 +9,7 @@ import pytest
 from watching import edited, go_lab, watch
 
 from raftkit.explain.watched.facts import field_facts
-from raftkit.explain.watched.field_values import field_text, field_writes
+from raftkit.field_rules.recording.field_values import field_text, field_writes
 from raftkit.model import Failure, FieldFact
 
 ELECTION, AGREEMENT = "2A::TestInitialElection2A", "2B::TestBasicAgree2B"

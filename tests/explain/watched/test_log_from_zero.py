@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from watching import accusations, go_lab, marked, watch
 
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.variables import Field
 from raftkit.model import Verdict
 
 pytestmark = pytest.mark.slow

@@ -5,9 +5,8 @@ from pathlib import Path
 import pytest
 from watching import edited, go_lab, marked, watch
 
-from raftkit.explain import remedies
-from raftkit.explain.watched.rules.requests import wrong_request
-from raftkit.model import BugPattern, Failure, Result, Verdict
+from raftkit.field_rules.rules.requests import wrong_request
+from raftkit.model import BugPattern, Failure, Result, Verdict, remedies
 from raftkit.report.defects import find_defects, with_unrelated
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.paths import impls_dir

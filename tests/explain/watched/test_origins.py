@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from watching import REFERENCE, edited, marked, watch
 
-from raftkit.explain.watched.rules.tester import indexes_in_snapshots
+from raftkit.field_rules.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
 from raftkit.trace import RpcSent
 

@@ -3,7 +3,7 @@
 import pytest
 from watching import REFERENCE, accusations, edited, go_lab, marked, watch
 
-from raftkit.explain.watched.rules import applying
+from raftkit.field_rules.rules import applying
 from raftkit.model import CodeBasis
 from raftkit.report.source_listing import listing
 from raftkit.support.paths import impls_dir

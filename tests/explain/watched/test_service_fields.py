@@ -5,14 +5,14 @@ from random import Random
 import pytest
 
 from raftkit.errors import NoSuchRun
-from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.field_changes import MOST_CHANGES, MOST_SERVICE_PATHS
 from raftkit.explain.watched.field_paths import paths_meant, steps_of
-from raftkit.explain.watched.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.explain.watched.service._jobs import ServiceRun
 from raftkit.explain.watched.service._stored import service_changes
+from raftkit.field_rules.recording.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.report.service_field_listing import service_field_lines
 from raftkit.trace import ServerCreated
+from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._service_data import MOST_ELEMENTS, ServiceData
 

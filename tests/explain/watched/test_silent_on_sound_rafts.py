@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from watching import REFERENCE, accusations, watch
 
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.variables import Field
 from raftkit.model import Verdict
 from raftkit.support.paths import impls_dir
 

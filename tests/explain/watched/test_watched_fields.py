@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from watching import accusations, edited, watch
 
-from raftkit.explain.watched.history import APPEND, VOTE, History
-from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
+from raftkit.field_rules.recording.history import APPEND, VOTE, History
+from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import Verdict
 from raftkit.trace import ServerCreated, SnapshotTaken, Started, StateRead
 

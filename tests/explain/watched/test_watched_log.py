@@ -3,8 +3,8 @@
 from itertools import groupby
 from random import Random
 
-from raftkit.explain.watched.log import Entries, Log, Runs
-from raftkit.explain.watched.records import EntriesChanged
+from raftkit.field_rules.recording.log import Entries, Log, Runs
+from raftkit.field_rules.recording.records import EntriesChanged
 
 SEEDS = range(300)
 

@@ -10,17 +10,17 @@ import pytest
 from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.explain.failure import explain
-from raftkit.explain.history import RunHistory
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import STALL_NS
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.records import Recording
-from raftkit.explain.watched.rules import RULES
+from raftkit.explain.watched.rule_order import RULES
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.records import Recording
+from raftkit.field_rules.wrong_step import STALL_NS
 from raftkit.model import Failure, Limits, Result, RunMode
 from raftkit.runner import RunRequest
 from raftkit.runner.side_runs.watched_run import record
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Event, read_trace
+from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.go import find_toolchain
 
 REFERENCE = impls_dir() / "reference" / "raft.py"

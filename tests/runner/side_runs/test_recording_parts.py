@@ -10,7 +10,7 @@ from msgspec import structs
 
 from raftkit.contract import Location
 from raftkit.course.syntax_tree import DEEPEST_TREE, Form, SyntaxNode
-from raftkit.explain.watched.records import (
+from raftkit.field_rules.recording.records import (
     NO_SITE,
     Assignment,
     Caught,

@@ -10,7 +10,7 @@ from variants import HANDLER, LIMITS, NEWER_LAB, REPLICATION, ROOT, VARIANTS, co
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.explain.watched.records import (
+from raftkit.field_rules.recording.records import (
     NO_SITE,
     Assignment,
     Caught,

@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.explain.watched.records import (
+from raftkit.field_rules.recording.records import (
     NO_SITE,
     Caught,
     Changed,

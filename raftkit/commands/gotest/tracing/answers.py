@@ -3,7 +3,6 @@
 from dataclasses import replace
 from typing import Any
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service import KEY_CALLS, ClerkOperation
 from raftkit.linearizability import (
     OK,
@@ -18,6 +17,7 @@ from raftkit.linearizability import (
 )
 from raftkit.model import Failure
 from raftkit.model.evidence import Evidence
+from raftkit.trace.run_history import RunHistory
 
 
 def wrong_history(history: RunHistory, operations: dict[int, ClerkOperation]) -> Failure | None:

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Sequence
 
 from raftkit.commands.gotest.tracing.layout import title_of
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
-from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_headline
 from raftkit.explain.service import ClerkOperation
 from raftkit.model import seconds
+from raftkit.trace.run_history import RunHistory
 
 
 def touched_index(written: WrittenTrace, operations: Sequence[ClerkOperation]) -> int | None:

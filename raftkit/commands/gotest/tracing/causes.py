@@ -16,17 +16,17 @@ from raftkit.commands.gotest.tracing.judging import Objection
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.course.go.syntax import GoFile
 from raftkit.explain.failure import explain
-from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.explain.standstill import who_stood_still
 from raftkit.explain.watched.recorded_changes import changes_of
-from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.states import write_states
+from raftkit.field_rules.recording.records import Recording
 from raftkit.model import SHOWN_UP_TO, Basis, Blame, CodeBasis, Failure, Layer, Result, seconds
 from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.report.short_failure import cause_of
 from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
+from raftkit.trace.run_history import RunHistory
 
 CRASHES = ("Panic", "FatalError")
 _WITH_STACKS = (*CRASHES, "TestLimitExceeded")

@@ -12,7 +12,6 @@ from raftkit.commands.gotest.tracing.stacks import FinalStacks, source_at
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import from_trace
 from raftkit.explain.go_words import go_text
-from raftkit.explain.history import RunHistory
 from raftkit.explain.service import (
     BEYOND_RAFT,
     OF_ONE_WRITE,
@@ -39,6 +38,7 @@ from raftkit.model import (
 )
 from raftkit.model.evidence import Evidence
 from raftkit.trace import Event, Persisted
+from raftkit.trace.run_history import RunHistory
 
 Operations = dict[int, ClerkOperation]
 LIMIT_SLACK_NS = 20 * MS

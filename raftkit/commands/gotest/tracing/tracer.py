@@ -34,9 +34,8 @@ from raftkit.contract import Location
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, MachineFault
-from raftkit.explain.history import RunHistory
-from raftkit.explain.watched.records import Recording, Turn
 from raftkit.explain.watched.service import with_service_fields
+from raftkit.field_rules.recording.records import Recording, Turn
 from raftkit.model import SHOWN_UP_TO, Failure, FailureLocation, Layer, Limits, Result, RunMode, seconds
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
@@ -50,6 +49,7 @@ from raftkit.support.explaining_limits import (
 from raftkit.support.paths import states_file
 from raftkit.support.text import shorten
 from raftkit.trace import Event, TestBegan, read_trace
+from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.go import (
     NO_SERVERS,
     Replacements,

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from raftkit.explain.watched.facts._last_change import FieldAt
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life
-from raftkit.explain.watched.variables import LEADER, Field
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Life
+from raftkit.field_rules.recording.variables import LEADER, Field
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import rule_of

@@ -15,10 +15,10 @@ from raftkit.explain.watched.facts._last_change import FieldAt, RecordedFields, 
 from raftkit.explain.watched.facts._read import read_paths
 from raftkit.explain.watched.facts._timers import is_time, timer_fields
 from raftkit.explain.watched.facts._unset import LOG_WORDS, unset_request_fields
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, Place
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.variables import LEADER, Field
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Life, Place
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.variables import LEADER, Field
 from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 

@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterator
 from itertools import pairwise
 
 from raftkit.explain.watched.facts._last_change import FieldAt, RecordedFields
-from raftkit.explain.watched.field_values import FieldWrite
-from raftkit.explain.watched.life import Life
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.records import TimeKind, TimeValue
+from raftkit.field_rules.recording.field_values import FieldWrite
+from raftkit.field_rules.recording.life import Life
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.records import TimeKind, TimeValue
 
 _TIMER = "time|deadline|elapsed|heard|heartbeat|expir|tick|last.*(rec|contact|seen|active|reset)"
 _ELECTION = "elect|deadline|timeout"

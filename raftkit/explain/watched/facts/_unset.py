@@ -7,11 +7,11 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import TraceMark
-from raftkit.explain.watched.lines.execution import Execution
-from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Site
+from raftkit.field_rules.recording.execution import Execution
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import TraceMark
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Site
 from raftkit.model import FieldFact
 from raftkit.trace import RpcSent
 from raftkit.trace.messages import normalize_name

@@ -6,18 +6,18 @@ from functools import cached_property
 from itertools import filterfalse
 
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.watched.breaches import Inputs
-from raftkit.explain.watched.finding import Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Place, TraceMark, Write
-from raftkit.explain.watched.lines.execution import Execution, Statement
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
 from raftkit.explain.watched.lines.omitted import instead_of
 from raftkit.explain.watched.lines.taken import Trail, path_to_origin
-from raftkit.explain.watched.log import Entries
-from raftkit.explain.watched.program import LONGEST_LINE, mentions
-from raftkit.explain.watched.records import Site, SiteKind
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.breaches import Inputs
+from raftkit.field_rules.recording.execution import Execution, Statement
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write
+from raftkit.field_rules.recording.log import Entries
+from raftkit.field_rules.recording.program import LONGEST_LINE, mentions
+from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine
 from raftkit.trace import Applied, SnapshotApplied
 from raftkit.trace.messages import key_of

@@ -7,10 +7,10 @@ towards them, each with the number of calls between it and a target.
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from raftkit.explain.watched.life import END
-from raftkit.explain.watched.lines.execution import Statement
-from raftkit.explain.watched.program import Program
-from raftkit.explain.watched.records import SiteKind
+from raftkit.field_rules.recording.execution import Statement
+from raftkit.field_rules.recording.life import END
+from raftkit.field_rules.recording.program import Program
+from raftkit.field_rules.recording.records import SiteKind
 
 
 class BlockingCondition(NamedTuple):

@@ -10,16 +10,16 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import islice, pairwise, takewhile
 
-from raftkit.explain.watched.finding import Flaw, Omitted, StepAttempt, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Place, TraceMark, Write
-from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.explain.watched.lines.obstacles import BlockingCondition, find_blocking_condition
 from raftkit.explain.watched.lines.targets import proven_targets, targets_of
 from raftkit.explain.watched.lines.waits import cancelling, idle_thread
-from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import SiteKind
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.execution import LONGEST, Execution, Statement
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import SiteKind
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Flaw, Omitted, StepAttempt, Taken
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcReplied, RpcSent, Started
 

@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterator, Sequence
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.explain.watched.lines.flow import CALLERS, Flow, ValueUse, variables_of
-from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.records import Scalar, Site, SiteKind
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.records import Scalar, Site, SiteKind
 
 
 def is_flag(use: ValueUse) -> bool:

@@ -7,13 +7,13 @@ from itertools import chain
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import NO_SYNTAX, VARIABLE_MARK, Form, SyntaxNode
-from raftkit.explain.watched.finding import Flaw, Taken
-from raftkit.explain.watched.life import Place, TraceMark, Write
 from raftkit.explain.watched.lines import reasons
 from raftkit.explain.watched.lines.flow import CALLERS, FARTHEST, Flow, ValueUse, variables_of
-from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Site, SiteKind
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.life import Place, TraceMark, Write
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Flaw, Taken
 from raftkit.trace import RpcSent
 from raftkit.trace.messages import normalize_name
 

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain.watched.finding import Omitted
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Site, SiteKind
-from raftkit.explain.watched.variables import Field
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Omitted
 
 
 def targets_of(history: History, step: Omitted) -> set[int]:

@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from raftkit.explain.watched.finding import SENDS, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, Place
-from raftkit.explain.watched.lines.execution import Execution
-from raftkit.explain.watched.program import Program
-from raftkit.explain.watched.records import Cancelled, SiteKind, Turn, Waiting
+from raftkit.field_rules.recording.execution import Execution
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Life, Place
+from raftkit.field_rules.recording.program import Program
+from raftkit.field_rules.recording.records import Cancelled, SiteKind, Turn, Waiting
+from raftkit.field_rules.wrong_step import SENDS, Flaw, Omitted, Taken
 from raftkit.model import MS, seconds
 
 APART_NS = 10 * MS

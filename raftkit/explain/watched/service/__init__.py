@@ -8,14 +8,14 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.explain.history import RunHistory
-from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.service._facts import facts_of_call
 from raftkit.explain.watched.service._jobs import ServiceRun
 from raftkit.explain.watched.service._shared_tables import shared_tables
 from raftkit.explain.watched.service._stored import service_changes
 from raftkit.explain.watched.states import write_states
+from raftkit.field_rules.recording.records import Recording
 from raftkit.model import SAVED_SIZES, Failure
+from raftkit.trace.run_history import RunHistory
 
 __all__ = ["with_service_fields"]
 

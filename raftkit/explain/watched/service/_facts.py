@@ -15,10 +15,10 @@ from raftkit.explain.service import (
     wrong_answer,
 )
 from raftkit.explain.watched.field_paths import is_within, outer_paths, pattern_of
-from raftkit.explain.watched.field_values import FieldWrite
-from raftkit.explain.watched.records import ABSENT
 from raftkit.explain.watched.service._fate_of_write import Fate, fate_of
 from raftkit.explain.watched.service._jobs import Job, ServiceRun
+from raftkit.field_rules.recording.field_values import FieldWrite
+from raftkit.field_rules.recording.records import ABSENT
 from raftkit.model import MOST_FIELD_FACTS, Failure, FieldFact
 
 MOST_CANDIDATES = 50

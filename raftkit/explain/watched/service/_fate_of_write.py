@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from raftkit.explain.service import ClerkOperation
-from raftkit.explain.watched.field_values import FieldWrite
 from raftkit.explain.watched.service._jobs import Job, ServiceRun
+from raftkit.field_rules.recording.field_values import FieldWrite
 from raftkit.model import FieldFact
 
 COMPARED_TAIL = 8

@@ -5,12 +5,12 @@ from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.field_paths import pattern_of
-from raftkit.explain.watched.field_values import FieldWrite, field_writes, line_of_write
-from raftkit.explain.watched.records import Changed, PathRead, Received, Recording, Took, Turn
-from raftkit.explain.watched.replay import living
+from raftkit.field_rules.recording.field_values import FieldWrite, field_writes, line_of_write
+from raftkit.field_rules.recording.records import Changed, PathRead, Received, Recording, Took, Turn
+from raftkit.field_rules.recording.replay import living
 from raftkit.model import FieldFact, seconds
+from raftkit.trace.run_history import RunHistory
 
 
 @dataclass(eq=False)

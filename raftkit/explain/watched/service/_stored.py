@@ -24,10 +24,10 @@ from raftkit.explain.watched.field_changes import (
     IdleCommand,
 )
 from raftkit.explain.watched.field_paths import keys_in, outer_paths, pattern_of
-from raftkit.explain.watched.field_values import FieldWrite
 from raftkit.explain.watched.recorded_changes import changes_in, fair_share
-from raftkit.explain.watched.records import ABSENT
 from raftkit.explain.watched.service._jobs import Job, ServiceRun
+from raftkit.field_rules.recording.field_values import FieldWrite
+from raftkit.field_rules.recording.records import ABSENT
 from raftkit.trace import Applied
 
 _QUOTED = re.compile(r"""["']([^"']*)["']""")

@@ -5,10 +5,10 @@ from pathlib import PurePosixPath
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.watched.facts import change_at
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.records import Site
 from raftkit.explain.watched.stale._gap import Gap, gap_of
 from raftkit.explain.watched.stale._search import StaleRead
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.records import Site
 from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, SourceLine, seconds
 from raftkit.support.text import listed
 

@@ -4,11 +4,11 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.watched.lines.execution import Statement
 from raftkit.explain.watched.lines.flow import ValueUse
-from raftkit.explain.watched.program import Program, is_lock_block, mentions
-from raftkit.explain.watched.records import Site
 from raftkit.explain.watched.stale._search import CALLERS, StaleRead
+from raftkit.field_rules.recording.execution import Statement
+from raftkit.field_rules.recording.program import Program, is_lock_block, mentions
+from raftkit.field_rules.recording.records import Site
 
 _TAKES, _RELEASES = "^(r?lock|acquire)$", "^(r?unlock|release)$"
 """Also the names of a student's wrappers, such as ``rf.lock("ticker")``."""

@@ -5,15 +5,15 @@ from dataclasses import dataclass
 from itertools import pairwise, takewhile
 from typing import NamedTuple
 
-from raftkit.explain.watched.field_values import FieldWrite, name_in_source
-from raftkit.explain.watched.finding import Finding, Flaw
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Write
 from raftkit.explain.watched.lines import Origin
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
-from raftkit.explain.watched.log import Entries
-from raftkit.explain.watched.records import SiteKind
-from raftkit.explain.watched.variables import OF_THE_LOG, Field
+from raftkit.field_rules.recording.field_values import FieldWrite, name_in_source
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Write
+from raftkit.field_rules.recording.log import Entries
+from raftkit.field_rules.recording.records import SiteKind
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.wrong_step import Flaw, WrongStep
 from raftkit.model import paper_rules as paper
 
 CALLERS = 8
@@ -70,7 +70,7 @@ class StaleRead:
     fields: list[OutdatedRead]
 
 
-def find_stale_read(history: History, origin: Origin, finding: Finding | None) -> StaleRead | None:
+def find_stale_read(history: History, origin: Origin, finding: WrongStep | None) -> StaleRead | None:
     """Return the outdated read behind the step of a finding; or, without a finding, behind the failure's own step."""
     if not _may_come_from_a_gap(origin, finding):
         return None
@@ -85,7 +85,7 @@ def find_stale_read(history: History, origin: Origin, finding: Finding | None) -
     return StaleRead(origin, acts, of_one_statement) if fields else None
 
 
-def _may_come_from_a_gap(origin: Origin, finding: Finding | None) -> bool:
+def _may_come_from_a_gap(origin: Origin, finding: WrongStep | None) -> bool:
     """Whether a step is wrong by itself, so that a single unlucky gap can explain it."""
     if finding:
         return (
@@ -98,7 +98,7 @@ def _may_come_from_a_gap(origin: Origin, finding: Finding | None) -> bool:
 def _outdated_that_matter(
     history: History,
     origin: Origin,
-    finding: Finding | None,
+    finding: WrongStep | None,
     changes: dict[str, list[FieldWrite]],
     reads: list[FieldRead],
 ) -> list[OutdatedRead]:
@@ -115,7 +115,7 @@ def _outdated_that_matter(
     return [each for each in outdated if each.path in ruled or each.read.position < disturbed_at]
 
 
-def _ruled_paths(history: History, finding: Finding | None) -> list[str]:
+def _ruled_paths(history: History, finding: WrongStep | None) -> list[str]:
     """Return the fields on which it depends whether the paper allows a step."""
     variables = [] if finding and finding.breach.rule in _IN_ANY_ROLE else [Field.TERM, Field.ROLE]
     if finding:
@@ -133,7 +133,7 @@ def _touched_paths(history: History, origin: Origin) -> list[str]:
 
 
 def _changes_by_others(
-    history: History, origin: Origin, acts: list[ValueUse], finding: Finding | None
+    history: History, origin: Origin, acts: list[ValueUse], finding: WrongStep | None
 ) -> dict[str, list[FieldWrite]]:
     """Return by path the writes before a step, of the threads that have no part in it."""
     place, threads = origin.step.place, {act.statement.thread for act in acts}

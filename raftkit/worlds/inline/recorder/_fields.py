@@ -12,7 +12,7 @@ from operator import attrgetter, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any
 
-from raftkit.explain.watched.records import Changed, EntriesChanged, TimeKind, TimeValue
+from raftkit.field_rules.recording.records import Changed, EntriesChanged, TimeKind, TimeValue
 from raftkit.model import SECOND
 from raftkit.worlds.inline._tracebacks import presentable
 

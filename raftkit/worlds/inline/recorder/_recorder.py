@@ -11,7 +11,7 @@ from weakref import WeakKeyDictionary
 
 import msgspec
 
-from raftkit.explain.watched.records import (
+from raftkit.field_rules.recording.records import (
     NO_SITE,
     Blocked,
     Cancelled,

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from raftkit.explain.watched.records import Changed, PathRead, Took
+from raftkit.field_rules.recording.records import Changed, PathRead, Took
 from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._hooks import ENTER
 from raftkit.worlds.inline.recorder._recorder import Recorder

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from raftkit.explain.watched.records import ABSENT
+from raftkit.field_rules.recording.records import ABSENT
 from raftkit.support.text import pluralize
 from raftkit.worlds.inline._tracebacks import presentable
 from raftkit.worlds.inline.recorder._fields import LONGEST_STRING, UNRECORDED, ClassLayout, scalar

@@ -9,7 +9,7 @@ from msgspec import structs
 from raftkit.contract import ApplyMsg
 from raftkit.course.python_tree import PythonScope, tree_of
 from raftkit.course.syntax_tree import VARIABLE_MARK, Form
-from raftkit.explain.watched.records import NO_SITE, Assignment, Site, SiteKind
+from raftkit.field_rules.recording.records import NO_SITE, Assignment, Site, SiteKind
 
 MUTATING_METHODS = frozenset({
     "__delitem__", "__setattr__", "__setitem__", "add", "append", "appendleft", "clear", "discard", "extend",

@@ -1,0 +1,104 @@
+"""A server does not commit what it knows to be committed."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, History
+from raftkit.field_rules.recording.life import Life, Place, TraceMark
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rule import rule
+from raftkit.field_rules.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns, servers_text
+from raftkit.trace.calls import PaperCall
+
+
+def acknowledgements(history: History) -> Iterator[tuple[TraceMark, PaperCall, int]]:
+    """Yield each success that a leader gets in its term, and the index that it acknowledges."""
+    for got, call in history.answers(APPEND, SNAPSHOT):
+        if call.accepts(call.reply_fields) and history.leads(got):
+            yield got, call, call.acknowledged_by(call.reply_fields)
+
+
+@rule(Field.TERM)
+def due_on_leaders(history: History) -> Iterator[WrongStep]:
+    """Yield the first entry of each leader's own term that a majority has acknowledged, and that it never commits."""
+    # By leader and term, and then by follower: the highest index that it has acknowledged, and that reply.
+    acknowledged: dict[tuple[Life, int], dict[int, tuple[int, TraceMark]]] = defaultdict(dict)
+    reported: set[tuple[Life, int]] = set()
+    for got, call, index in acknowledgements(history):
+        leadership, log = (got.life, call.term), got.state.log
+        highest = acknowledged[leadership]
+        is_news = index > highest.get(call.target, (0,))[0]
+        if leadership in reported or log is None or not is_news:
+            continue
+        highest[call.target] = index, got
+        replies = {peer: reply for peer, (reached, reply) in highest.items() if reached >= index}
+        is_due = log.term_at(index) == call.term and history.quorum.is_majority({got.server, *replies})
+        if is_due and (delay_ns := _commit_overdue_ns(got, index)):
+            reported.add(leadership)
+            unraised = _match_not_raised(history, index, replies, delay_ns)
+            yield unraised or _majority_ignored(history, got, index, set(replies), delay_ns)
+
+
+def _commit_overdue_ns(place: Place, index: int) -> int:
+    """Return for how long the commit index stays below an index, if it never gets there; otherwise 0."""
+    return overdue_ns(place, lambda state: state.commit is None or state.commit >= index)
+
+
+def _match_overdue_ns(place: Place, peer: int, index: int) -> int:
+    """Return for how long a follower's match index stays below an index, if it never gets there; otherwise 0."""
+    return overdue_ns(place, lambda state: state.match is None or state.match.get(peer, 0) >= index)
+
+
+def _match_not_raised(
+    history: History, index: int, replies: dict[int, TraceMark], delay_ns: int
+) -> WrongStep | None:
+    """Explain a missing commit by a follower whose acknowledgement never reached its match index, if there is one."""
+    for peer, got in replies.items():
+        if _match_overdue_ns(got, peer, index) and _uses_match(history):
+            slot = history.slot_name(Field.MATCH, peer)
+            text = f"S{peer} acknowledged index {index} {got.when}, but {got.who} did not raise {slot} to it"
+            return WrongStep(Breach.MATCH_NOT_RAISED, text, Omitted(got, (Field.MATCH,)), delay_ns)
+    return None
+
+
+def _uses_match(history: History) -> bool:
+    """Whether a match index can decide anything. Some Rafts declare it, and count each round's replies instead."""
+    program, name = history.program, history.name(Field.MATCH)
+    return any(
+        name in site.reads and not (program.only_prints(site) or program.sets_own(site, name))
+        for site in program.sites
+    )
+
+
+def _majority_ignored(
+    history: History, got: TraceMark, index: int, followers: set[int], delay_ns: int
+) -> WrongStep:
+    """Describe a leader that has had a majority for an index since the reply ``got``, and has not committed it."""
+    text = (
+        f"{got.who} knew {got.when} that {servers_text({got.server, *followers})} of {history.quorum.size} servers "
+        f"have index {index}, which is of its own term {got.state.term}, and did not commit it"
+    )
+    idle = got.at_ns, got.at_ns + delay_ns
+    step = Omitted(got, (Field.COMMIT,), within_ns=STALL_NS, idle=idle, count=len(followers) + 1)
+    return WrongStep(Breach.MAJORITY_IGNORED, text, step, delay_ns)
+
+
+@rule(Field.TERM)
+def commit_ignored(history: History) -> Iterator[WrongStep]:
+    """Yield the first request in each term that a follower accepts, and whose commit index it never takes over."""
+    reported: set[tuple[Life, int]] = set()
+    for reply in history.replies(APPEND):
+        place, call = reply.place, reply.call
+        if not reply.is_yes or place.state.term != call.term or (place.life, call.term) in reported:
+            continue
+        index = min(
+            call.leader_commit or 0, call.acknowledged_by(reply.fields)
+        )  # Figure 2, AppendEntries, rule 5
+        if index > 0 and (delay_ns := _commit_overdue_ns(place, index)):
+            reported.add((place.life, call.term))
+            text = (
+                f"{place.who} accepted {place.request_text} {place.when}, by which index {index} is committed, "
+                f"but did not raise {history.name(Field.COMMIT)} to it"
+            )
+            yield WrongStep(Breach.COMMIT_IGNORED, text, Omitted(reply.request, (Field.COMMIT,)), delay_ns)

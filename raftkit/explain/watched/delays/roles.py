@@ -1,0 +1,69 @@
+"""A winner does not take over, or a leader does not step down."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, VOTE, History
+from raftkit.field_rules.recording.life import Life, Place
+from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field
+from raftkit.field_rules.rule import rule
+from raftkit.field_rules.wrong_step import ONCE_NS, Omitted, WrongStep, overdue_ns, servers_text
+
+
+@rule(Field.TERM)
+def win_ignored(history: History) -> Iterator[WrongStep]:
+    """Yield the candidates that get the votes of a majority, and do not become the leader of that term."""
+    counted: dict[tuple[Life, int], set[int]] = {}
+    for got, call in history.answers(VOTE):
+        voters = counted.setdefault((got.life, call.term), {got.server})
+        had_majority = history.quorum.is_majority(voters)
+        if had_majority or got.state.role != CANDIDATE or not call.accepts(call.reply_fields):
+            continue
+        voters.add(call.target)
+        if history.quorum.is_majority(voters) and (
+            delay_ns := overdue_ns(got, lambda state: state.role == LEADER)
+        ):
+            text = (
+                f"{got.who} had the votes of {servers_text(voters)} in term {call.term} {got.when}, a majority of "
+                f"{history.quorum.size} servers, and did not become the leader"
+            )
+            step = Omitted(got, (Field.ROLE,), "lead", within_ns=delay_ns)
+            finding = WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
+            yield (
+                _with_open_call(finding, history, got.server, call.term) if history.trace.is_app else finding
+            )
+
+
+def _with_open_call(finding: WrongStep, history: History, server: int, term: int) -> WrongStep:
+    """Many apps count votes behind ``gather``. So if one can win at all, name the request without a reply."""
+    asked = (each for each in history.trace.sent_by(server) if each.is_vote_request and each.term == term)
+    silent = {each.target for each in asked if each.answer is None}
+    if not silent or not history.trace.appends:
+        return finding
+    return replace(
+        finding,
+        text=f"{finding.text}. {servers_text(silent)} never answered its request",
+        advice="count each vote when it comes, and lead at a majority, without waiting for the other replies",
+    )
+
+
+@rule(Field.TERM)
+def terms_in_replies(history: History) -> Iterator[WrongStep]:
+    """Yield the leaders that get a reply with a later term, and do not step down promptly (Raft §5.1)."""
+    for got, call in history.answers(APPEND, SNAPSHOT):
+        has_later_term = call.reply_term is not None and call.reply_term > call.term
+        if has_later_term and got.state.role == LEADER and _leads_until_ns(got) > got.at_ns + ONCE_NS:
+            text = (
+                f"{got.who} got a reply with term {call.reply_term} from S{call.target} {got.when}, "
+                f"and stayed the leader of term {call.term}"
+            )
+            yield WrongStep(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
+
+
+def _leads_until_ns(place: Place) -> int:
+    """Return when a leader next gives up its role, or else when it ends."""
+    changes = place.life.changes_after(place.position)
+    return next(
+        (change.writes[-1].at_ns for change in changes if change.after.role != LEADER), place.life.end_ns
+    )

@@ -1,0 +1,105 @@
+"""Locks that are not released, and exceptions that the implementation hides."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import takewhile
+
+import msgspec
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Place
+from raftkit.field_rules.recording.records import NO_SITE, Caught, HeldLock
+from raftkit.field_rules.rule import rule
+from raftkit.field_rules.wrong_step import ONCE_NS, STALL_NS, Flaw, Taken, WrongStep
+from raftkit.model import seconds
+from raftkit.support.text import pluralize
+
+EXPECTED = frozenset(
+    {"Empty", "Full", "QueueEmpty", "QueueFull", "TimeoutError", "CancelledError", "StopIteration"}
+)
+"""Exceptions by which Python's library ends a wait or a loop."""
+
+
+@rule(holds_while_members_change=True)
+def held_locks(history: History) -> Iterator[WrongStep]:
+    """Yield the locks that are still held at the end of the run, while threads wait for them."""
+    for end, lock in history.records_of(None, HeldLock):
+        if not lock.taken:
+            continue  # it was not taken by a statement of the implementation
+        has_function_ended = lock.left != NO_SITE or not lock.now
+        describe = _not_released if has_function_ended else _held_while_waiting
+        named = msgspec.structs.replace(lock, name=lock.name or "a lock")  # a library's has no name
+        yield describe(history, named, _where_taken(end, lock))
+
+
+def _where_taken(end: Place, lock: HeldLock) -> Place:
+    """Return the place at which the thread took a lock that it holds at the end."""
+    turns = (turn for _, turn in end.life.turns if turn.thread == end.thread)
+    line = next((turn.line for turn in turns if turn.at_ns >= lock.taken_ns), end.line)
+    return replace(end, at_ns=lock.taken_ns, line=line, stack=lock.taken)
+
+
+def _delay_ns(history: History, taken: Place) -> int:
+    """Return for how long a lock has been held; 0 if the run may simply have ended in a critical section."""
+    held_ns = history.trace.end_ns - taken.at_ns
+    return held_ns if held_ns > STALL_NS else 0
+
+
+def _waiters_text(lock: HeldLock) -> str:
+    return {0: "", 1: "; one thread waits for it"}.get(lock.waiters, f"; {lock.waiters} threads wait for it")
+
+
+def _not_released(history: History, lock: HeldLock, taken: Place) -> WrongStep:
+    """Describe a function that has ended with its lock held, and blame the ``return`` by which it did."""
+    left = taken if lock.left == NO_SITE else replace(taken, stack=(lock.left, *lock.taken[1:]))
+    function = history.program.sites[left.stack[0]].function  # not a helper that only takes the lock
+    text = f"{taken.who} took {lock.name} {taken.when}, and {function} ended without releasing it{_waiters_text(lock)}"
+    step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
+    return WrongStep(Breach.LOCK_NOT_RELEASED, text, step, _delay_ns(history, taken))
+
+
+def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> WrongStep:
+    """Describe a thread that waits with a lock held, perhaps for that very lock."""
+    sites = history.program.sites
+    locking, waiting = sites[lock.taken[0]], sites[lock.now[0]]
+    # The call in the function that has the lock is the wrong step: what it calls may be right to wait.
+    callees = tuple(takewhile(lambda number: sites[number].function != locking.function, lock.now))
+    call = replace(taken, stack=lock.now[len(callees) :] or lock.now)
+    step = Taken(call, flaw=Flaw.EXACT, also=(lock.taken[0], *callees[:1]))
+
+    text, advice = f"{taken.who} took {lock.name} {taken.when}", None
+    waits_for_same_lock = set(waiting.reads) & set(locking.reads) and history.program.is_about(
+        waiting, "lock$"
+    )
+    if waits_for_same_lock:
+        text += f" in {locking.function}, and waits in {waiting.function} to take it again"
+        advice = f"take {lock.name} only once: keep it here, and call a function that does not lock"
+    else:
+        held_ns = history.trace.end_ns - taken.at_ns
+        text += f", and has held it for {seconds(held_ns)} while it waits in {waiting.function}"
+    return WrongStep(
+        Breach.LOCK_HELD, text + _waiters_text(lock), step, _delay_ns(history, taken), advice=advice
+    )
+
+
+@rule(holds_while_members_change=True)
+def swallowed_errors(history: History) -> Iterator[WrongStep]:
+    """Yield the exceptions that were caught. ``caught_errors.py`` decides whether a failure depends on one."""
+    caught: dict[tuple[int, str], list[tuple[Place, Caught]]] = {}
+    for place, error in history.records_of(None, Caught):
+        if error.stack and error.type not in EXPECTED:
+            caught.setdefault((error.stack[0], error.type), []).append((place, error))
+    for same in caught.values():
+        for place, error in same:
+            site = history.program.sites[error.stack[0]]
+            text = (
+                f"{place.who} caught {error.type} {place.when}, raised by {site.file}:{site.line} "
+                f"{pluralize(len(same), 'time')} in this run: {error.text}"
+            )
+            yield WrongStep(
+                Breach.SWALLOWED_ERROR,
+                text,
+                Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH),
+                ONCE_NS,
+            )

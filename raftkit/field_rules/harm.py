@@ -1,0 +1,21 @@
+"""The sorts of harm that a wrong step can do."""
+
+from enum import Flag, auto
+
+
+class Harm(Flag):
+    """What a wrong step can break."""
+
+    VOTES = auto()
+    LOGS = auto()
+    APPLYING = auto()
+    PROGRESS = auto()
+    TRAFFIC = auto()
+    THREADS = auto()
+    COMPACTION = auto()
+    SAVED_TERM = auto()
+    SAVED_VOTE = auto()
+    SAVED_ENTRIES = auto()
+
+
+SAFETY = Harm.VOTES | Harm.LOGS

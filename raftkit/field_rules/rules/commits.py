@@ -1,0 +1,118 @@
+"""The commit index (Figure 2: the rules for leaders, and rule 5 of AppendEntries)."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import NamedTuple
+
+from raftkit.field_rules.breaches import APPLYING, Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Life, Write
+from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rule import rule
+from raftkit.field_rules.rules.matches import OLD_REPLY, RESET_MATCH
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
+from raftkit.model import BugPattern, remedies
+
+
+class _Commit(NamedTuple):
+    """A write has raised a server's commit index to ``new_index``. ``text`` says so, and goes on with "but"."""
+
+    write: Write
+    log: Log
+    new_index: int
+    text: str
+
+
+@rule(Field.TERM, Field.LOG, Field.COMMIT)
+def wrong_commits(history: History) -> Iterator[WrongStep]:
+    """Yield the commits that Figure 2 forbids.
+
+    A leader may commit an entry of its own term that a majority has, and a follower only what a leader has committed.
+    """
+    for life in history.lives:
+        if commit := _commit_at_start(life):
+            yield from _by_follower(history, commit)
+    for change in history.changes:
+        state, write = change.after, change.write_of(Field.COMMIT)
+        index, log = state.commit, state.log
+        if index is None or log is None or index <= max(change.before.commit or 0, log.base, 0):
+            continue  # nothing new is committed, apart from a snapshot
+        committed_term = history.committed_term(index, change.position)
+        if committed_term is not None and committed_term == log.term_at(index):
+            continue  # a leader has committed this very entry before, and was judged then
+        text = f"{write.who} set {history.name(Field.COMMIT)} to {index} {write.when}, but"
+        judge = _by_leader if history.has_won(write, state) else _by_follower
+        yield from judge(history, _Commit(write, log, index, text))
+
+
+def _commit_at_start(life: Life) -> _Commit | None:
+    """Return the constructor's write of a commit index beyond the snapshot, as in a Raft that saves that index."""
+    index, log = life.first.commit, life.first.log
+    write = life.last_write(Field.COMMIT, life.born.position) if life.born else None
+    if write is None or index is None or log is None or index <= max(log.base, 0):
+        return None
+    return _Commit(
+        write, log, index, f"{write.who} started {write.when} with index {index} as committed, but"
+    )
+
+
+def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
+    """Check that a server that does not lead commits only an entry which it has, and which a leader has committed."""
+    write, log, index, did = commit
+    breach, step = Breach.FOLLOWER_COMMITTED, Taken(write, flaw=Flaw.VALUE)
+    committed_term = history.committed_term(index, write.position)
+    if not history.is_committed(index, write.position):
+        got = write.message_at_hand()
+        if got and got.answered:  # a deposed leader still counts the replies to its old requests
+            text = f"{did} it handles a reply of term {got.answered.term}, and does not lead term {write.state.term}"
+            decision = Taken(write, flaw=Flaw.DECISION)
+            yield WrongStep(Breach.ACTED_AS_LEADER, text, decision, only=breach.harm, advice=OLD_REPLY)
+        else:
+            yield WrongStep(breach, f"{did} it does not lead, and no leader has committed that index", step)
+    elif index > log.last:  # the index is committed, so only applying it can go wrong
+        yield WrongStep(breach, f"{did} its log ends at index {log.last}", step, only=APPLYING)
+    elif committed_term not in (None, log.term_at(index)):
+        text = f"{did} its log {log.text_at(index)}, and the committed entry has term {committed_term}"
+        yield WrongStep(breach, text, step)
+
+
+def _by_leader(history: History, commit: _Commit) -> Iterator[WrongStep]:
+    """Check that a leader commits only an entry that a majority has (Raft §5.3), and of its own term (§5.4.2)."""
+    write, log, index, did = commit
+    if (term := log.term_at(index)) is None:
+        text = f"{did} its log ends at index {log.last}"
+        yield WrongStep(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.VALUE))
+    elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
+        yield from _without_majority(history, commit, holders)
+    elif term != write.state.term:
+        text = f"{did} that entry is of term {term}, and it leads term {write.state.term}"
+        yield WrongStep(Breach.COMMITTED_OLD_TERM, text, Taken(write, flaw=Flaw.DECISION))
+
+
+def _without_majority(history: History, commit: _Commit, holders: set[int]) -> Iterator[WrongStep]:
+    """Describe the commit of an entry that too few have. A match index that the election did not reset comes first."""
+    write = commit.write
+    text = f"{commit.text} only {servers_text(holders)} of {history.quorum.size} servers had that entry"
+    election = write.life.last_write(Field.ROLE, write.position)
+    for peer, match in (write.state.match or {}).items():
+        is_counted_wrongly = match >= commit.new_index and peer not in holders
+        if election and is_counted_wrongly and (election.state.match or {}).get(peer) == match:
+            text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
+            yield WrongStep(
+                Breach.WRONG_MATCH, text, Omitted(election, (Field.MATCH,), "^0$"), advice=RESET_MATCH
+            )
+    yield too_few_copies(history, write, text, len(holders))
+
+
+def too_few_copies(history: History, commit: Write, text: str, copies: int) -> WrongStep:
+    """Describe a wrong count of an entry's copies. Exactly half comes from a median that only suits odd numbers."""
+    finding = WrongStep(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies))
+    if 2 * copies != (size := history.quorum.size):
+        return finding
+    return replace(
+        finding,
+        text=f"{text}. Half of an even number is no majority",
+        advice=remedies.more_than_half(size),
+        pattern=BugPattern.HALF_AS_MAJORITY,
+    )

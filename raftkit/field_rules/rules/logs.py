@@ -1,0 +1,147 @@
+"""A log changes only as the paper says: by a command, by a leader's entries, or by a snapshot (§5.3, §7)."""
+
+from collections.abc import Iterator
+from itertools import pairwise
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import MOST_ENTRIES, History, cut_without_new_start
+from raftkit.field_rules.recording.life import TraceMark, Write, Writes
+from raftkit.field_rules.recording.log import Entries, Log
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.rule import rule
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.trace import SnapshotTaken
+
+
+def log_changes(history: History) -> Iterator[tuple[Writes, Log, Log]]:
+    """Yield each change of a log that can be read, with the log before and after it."""
+    for change in history.changes:
+        old, new = change.before.log, change.after.log
+        if old and new and old != new and max(abs(old.last), abs(new.last)) < MOST_ENTRIES:
+            yield change, old, new
+
+
+@rule(Field.TERM, Field.LOG)
+def wrong_entries(history: History) -> Iterator[WrongStep]:
+    """Yield the wrong changes of entries.
+
+    A leader only appends entries of its own term. A follower takes a leader's entries, and drops just what conflicts.
+    """
+    for change, old, new in log_changes(history):
+        if new.base != old.base and new.base not in history.snapshots:
+            continue  # all its indexes are wrong, which ``wrong_compactions`` reports
+        write = change.write_of(Field.LOG)
+        if (index := cut_without_new_start(change)) is not None:
+            yield _start_not_moved(history, write, index)
+        elif deleted := _wrongly_deleted(history, change, old, new):
+            yield _entry_deleted(history, change, *deleted, old, new)
+        yield from _conflicting_tail_kept(write, old, new)
+        if finding := _invented_entry(history, change, old, new):
+            yield finding
+
+
+def _leads_throughout(history: History, change: Writes) -> bool:
+    """Whether a server leads the same term before and after a change of its log."""
+    write, before, after = change.write_of(Field.LOG), change.before, change.after
+    return before.term == after.term and history.leads(write, before) and history.leads(write, after)
+
+
+def _start_not_moved(history: History, write: Write, index: int) -> WrongStep:
+    """Describe a server that has dropped entries for a snapshot, and has not noted that snapshot's index."""
+    text = (
+        f"{write.who} cut its log for a snapshot up to index {index} {write.when}, "
+        f"and did not change {history.name(Field.BASE)}"
+    )
+    return WrongStep(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)))
+
+
+def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tuple[int, str] | None:
+    """Return the index of the first deleted entry that had to stay, and why it had to."""
+    for index, term in old.lacking_in(new):
+        if history.committed_term(index, change.position) == term:
+            return index, "That entry is committed"
+        if _leads_throughout(history, change):
+            return index, "A leader never deletes its own entries"
+        # A late request ends earlier, but it cannot conflict with what the same leader has sent since.
+        if term == change.after.term and new.term_at(index) is None:
+            return index, f"That entry is from the present leader, of term {term}"
+    return None
+
+
+def _entry_deleted(history: History, change: Writes, index: int, why: str, old: Log, new: Log) -> WrongStep:
+    """Describe a wrong deletion. Of a cut and an append, blame the write after which the log was shortest."""
+    writes = [write for write in change.writes if isinstance(write.new, Entries)]
+    cut = min(writes, key=lambda write: write.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
+    text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
+    step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
+    return WrongStep(
+        Breach.ENTRY_DELETED,
+        text,
+        step,
+        advice=_advice_on_cut(history, cut, old, new),
+        entries=range(index, old.last + 1),
+    )
+
+
+def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | None:
+    """Say what has to stay of a log that is cut for a snapshot; None if it is cut for something else."""
+    got = cut.message_at_hand()
+    if new.base > old.base and not (got and got.delivered):
+        # An event loop cuts the log for a snapshot that another thread has got. The log's new start tells which.
+        earlier = (each for each in reversed(cut.life.received) if each.position < cut.position)
+        got = next((each for each in earlier if _snapshot_index(history, each) == new.base), got)
+        if got is None or got.answered:
+            return ""
+    if got and got.delivered and got.delivered.is_snapshot:
+        return (
+            "ignore a snapshot that ends at or before commit_index. If the log has its last entry, with the same term, "
+            "keep the entries behind it; only otherwise drop the whole log"
+        )
+    return Breach.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
+
+
+def _snapshot_index(history: History, got: TraceMark) -> int | None:
+    """Return where the snapshot ends that a server gets from its service or from a leader; None for other events."""
+    if type(got.event) is SnapshotTaken:
+        return history.layout.index_in_log(got.event.index)
+    return got.delivered.last_index if got.delivered and got.delivered.is_snapshot else None
+
+
+def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[WrongStep]:
+    """Yield a finding where a follower has overwritten an entry, and kept those behind it: terms 1 2 2 become 1 3 2."""
+    for (index, term), (_, next_term) in pairwise(new.runs):
+        is_overwritten = old.term_at(index) != term
+        is_next_old = old.term_at(index + 1) == next_term
+        if next_term < term and is_overwritten and is_next_old:
+            text = (
+                f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_request_clause(write)}, "
+                f"and kept its old entry of term {next_term} behind it"
+            )
+            yield WrongStep(Breach.ENTRIES_NOT_STORED, text, Taken(write))
+
+
+def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> WrongStep | None:
+    """Check the added entries that no other server has ever had. Only a leader may make one, and only of its term."""
+    write = change.write_of(Field.LOG)
+    for index, term in new.lacking_in(old):
+        if history.holders(index, term, change.position) - {write.server}:
+            continue
+        did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
+        if term != change.after.term and _leads_throughout(history, change):
+            text, advice = f"{did}, but it leads term {change.after.term}", "give a new entry current_term"
+            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice)
+        if not (history.leads(write) or history.has_won(write, change.after)):
+            text = (
+                f"{did}{_request_clause(write)}. It does not lead, and no other server has had such an entry"
+            )
+            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write))
+    return None
+
+
+def _request_clause(write: Write) -> str:
+    """Say for which request a thread has made a write, as a clause; empty if it handles none."""
+    got = write.message_at_hand()
+    if got is None or (call := got.delivered) is None:
+        return ""
+    end = f", which ends at index {call.covered_index}" if call.is_append else ""
+    return f", for {got.request_text}{end}"

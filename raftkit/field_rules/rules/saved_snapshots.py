@@ -1,0 +1,135 @@
+"""A snapshot and the log that follows it are saved together (Raft §7; Figure 13, rule 5)."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import dropwhile
+
+from raftkit.field_rules.breaches import SAVES, Breach
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Place, TraceMark, Write
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.rule import Certainty, RunSort, rule
+from raftkit.field_rules.rules.saving import is_save
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.model import LATE_INDEX_NS
+from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
+
+
+@rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.HINT)
+def lost_snapshots(history: History) -> Iterator[WrongStep]:
+    """Yield the restarts with a shortened log, but without the snapshot that replaces its first entries (Raft §7)."""
+    if history.layout.hides_entries:
+        return  # the service's indexes are not those of the log
+    for life in history.lives:
+        restart, log, loaded_index = life.born, life.first.log, history.restored(life)
+        if restart is None or log is None or log.base <= loaded_index:
+            continue
+        first_given = next((mark for mark in life.emitted if mark.shows(Applied, SnapshotApplied)), None)
+        if first_given is None or first_given.shows(SnapshotApplied):
+            continue  # Raft may hand the snapshot to the service itself
+        if save := _save_without_snapshot(history, restart, log.base, loaded_index):
+            yield _snapshot_not_saved(restart, save, log.base, loaded_index)
+
+
+@rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.HINT)
+def saved_before_cut(history: History) -> Iterator[WrongStep]:
+    """Yield the saves of a new snapshot with the old log, from which a server has restarted behind its service.
+
+    A Raft may keep entries that its snapshot covers, for slow followers. Such a Raft never cuts right at a snapshot.
+    """
+    if history.layout.hides_entries:
+        return  # the service's indexes are not those of the log
+    for life in history.lives:
+        restart, first, index = life.born, life.first, history.layout.index_in_log(history.restored(life))
+        # A log may keep the snapshot's last entry, for its term.
+        if (
+            restart is None
+            or first.log is None
+            or first.log.base >= index - 1
+            or (first.applied or 0) >= index
+        ):
+            continue
+        cuts_there = any(change.after.log and change.after.log.base == index for change in history.changes)
+        save = _first_save_of_last_snapshot(history, restart)
+        if save is None or save.state.log is None or save.state.log.base != first.log.base:
+            continue  # the snapshot was saved with the right log, and a later save has overwritten that
+        if cuts_there or first.log.last < index:
+            text = (
+                f"{save.who} saved a snapshot up to index {index} {save.when}, with a log that still began after "
+                f"index {first.log.base}. It restarted {restart.when} from these two, which do not belong together"
+            )
+            yield WrongStep(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
+
+
+def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:
+    """Return where a server has saved the last snapshot before a restart. Later saves may only repeat that snapshot."""
+    saves = [
+        mark
+        for mark in history.emitted
+        if mark.server == restart.server and mark.position < restart.position and mark.saves_snapshot
+    ]
+    return next((save for save in reversed(saves) if _handles_snapshot(save)), saves[-1] if saves else None)
+
+
+def _handles_snapshot(place: Place) -> bool:
+    """Whether a thread works on a snapshot from a leader, or from its own service."""
+    got = place.message_at_hand()
+    return bool(got and (got.shows(SnapshotTaken) or (got.delivered and got.delivered.is_snapshot)))
+
+
+def _save_and_later_cut(history: History, save: TraceMark) -> Taken:
+    """Blame the call that saves, in the function that cuts the log. The function that it calls is right for others."""
+    later = (write for change in save.life.changes_after(save.position) for write in change.writes)
+    cut = next((each for each in later if each.thread == save.thread and each.variable in OF_THE_LOG), None)
+    if cut is None:  # the server has crashed before it got there, so the call in the handler itself is shown
+        return Taken(replace(save, stack=save.stack[-1:]), flaw=Flaw.EXACT)
+    step, sites = _call_of_save(history, save, cut), history.program.sites
+    functions = {sites[number].function for number in step.place.stack[:1]}
+    return replace(
+        step, also=tuple(number for number in cut.stack if sites[number].function in functions)[:1]
+    )
+
+
+def _save_without_snapshot(
+    history: History, restart: TraceMark, base: int, loaded_index: int
+) -> TraceMark | None:
+    """Return the save of a log that begins after ``base`` which came with no snapshot, or with an older one."""
+    earlier = (
+        mark for mark in history.emitted if mark.server == restart.server and mark.position < restart.position
+    )
+    saves = [save for save in filter(is_save, earlier) if save.state.log and save.state.log.base == base]
+    with_snapshot = [save for save in saves if save.saves_snapshot]
+    if with_snapshot:
+        # If the service has loaded none at all, the saved snapshot may well be the right one.
+        return with_snapshot[-1] if loaded_index else None
+    return saves[0] if saves else None
+
+
+def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_index: int) -> WrongStep:
+    """Describe a restart whose snapshot ends before its log begins."""
+    snapshot = f"ends at index {loaded_index}" if loaded_index else "is missing"
+    text = (
+        f"{restart.who} restarted {restart.when} with a log that begins after index {base}, "
+        f"but its saved snapshot {snapshot}"
+    )
+    return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN))
+
+
+def cut_without_saved_snapshot(history: History, write: Write, index: int) -> Iterator[WrongStep]:
+    """Yield a finding unless a snapshot is saved shortly before or after the write that shortens a log."""
+    around = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
+    if any(mark.saves_snapshot for mark in around):
+        return
+    text = f"{write.who} shortened its log up to index {index} {write.when}, and saved no snapshot with it"
+    save = next((mark for mark in around if mark.shows(Persisted) and mark.position > write.position), None)
+    step = _call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
+    yield WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
+
+
+def _call_of_save(history: History, save: TraceMark, write: Write) -> Taken:
+    """Blame the call of a save in the function that has made a write. ``persist()`` itself is right for other calls."""
+    sites = history.recording.sites
+    writers = {sites[number].function for number in write.stack}
+    stack = tuple(dropwhile(lambda number: sites[number].function not in writers, save.stack))
+    return Taken(replace(save, stack=stack or save.stack), flaw=Flaw.EXACT)

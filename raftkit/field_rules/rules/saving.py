@@ -1,0 +1,221 @@
+"""Term, vote and log are saved before a message depends on them, and are back after a restart (Figure 2)."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftkit.field_rules.breaches import SAVES, Breach
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write
+from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.variables import NOBODY, Field, State
+from raftkit.field_rules.rule import Certainty, RunSort, rule
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.support.text import listed
+from raftkit.trace import Persisted
+from raftkit.trace.calls import PaperCall
+from raftkit.trace.messages import normalize_name
+
+_HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
+
+
+def is_save(place: TraceMark) -> bool:
+    """Whether a server saves here."""
+    return place.shows(Persisted)
+
+
+def _last_save(life: Life) -> TraceMark | None:
+    return next(filter(is_save, reversed(life.emitted)), None)
+
+
+@rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
+def promised_unsaved(history: History) -> Iterator[WrongStep]:
+    """A server saves its term, its vote and its log before a message relies on them."""
+    for life in history.lives:
+        saved = life.first
+        for place in life.emitted:
+            if is_save(place):
+                saved = place.state
+            yield from _not_saved(place, saved)
+
+
+@rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.HINT)
+def unread_by_saves(history: History) -> Iterator[WrongStep]:
+    """Yield the saves whose code seems to leave out term, vote or log. Only the source suggests that."""
+    for life in history.lives:
+        if (save := _last_save(life)) and save.stack:
+            yield from _left_out_of_save(history, save)
+
+
+def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
+    """Yield a finding for each of term, vote and log that the code of a save never reads."""
+    for variable, harm in _HARMS.items():
+        if variable in history.layout.paths and not _statements_saving(history, save, variable):
+            text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
+            yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.EXACT), only=harm)
+
+
+def _not_saved(place: TraceMark, saved: State) -> Iterator[WrongStep]:
+    """Yield a finding if a message of the server's present term relies on a write that its last save lacks."""
+    call = place.call
+    if call is None or place.state.term != call.term:
+        return
+    variable = _unsaved_variable(place, call, saved)
+    if variable and (write := place.life.last_write(variable, place.position)):
+        yield _not_saved_finding(place, call, saved, write)
+
+
+def _unsaved_variable(place: TraceMark, call: PaperCall, saved: State) -> Field | None:
+    """Return the variable that a request or a reply relies on, and that the last save does not have."""
+    if saved.term is not None and saved.term < call.term:
+        # A candidate may ask while it saves. If it never saves, its first message as the leader shows that.
+        return None if place.sent and call.is_vote_request else Field.TERM
+    if not (place.sent or place.says_yes):
+        return None  # a refusal promises nothing but its term
+    if call.is_vote_request:  # by asking, a candidate has voted for itself
+        return Field.VOTE if place.state.vote == call.source != saved.vote else None
+    # A leader may send entries while it saves them (dissertation §10.2.1), but it must not call them committed.
+    promised_index = (place.state.commit or 0) if place.sent else call.covered_index
+    index = _first_unsaved_index(place.state, saved)
+    return Field.LOG if index is not None and index <= promised_index else None
+
+
+def _first_unsaved_index(state: State, saved: State) -> int | None:
+    """Return the index of the first entry of the log that the last save lacks; None if there is none."""
+    if state.log is None or saved.log is None or state.log == saved.log:
+        return None
+    return next((index for index, _ in state.log.lacking_in(saved.log)), None)
+
+
+def _not_saved_finding(place: TraceMark, call: PaperCall, saved: State, write: Write) -> WrongStep:
+    """Describe a write that was not saved before the message at ``place`` left the server."""
+    what = {
+        Field.TERM: f"term {call.term}",
+        Field.VOTE: f"its vote for S{place.state.vote} in term {call.term}",
+        Field.LOG: f"the entry at index {_first_unsaved_index(place.state, saved)}",
+    }[write.variable]
+    left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
+    text = f"{write.who} wrote {what} {write.when}, and had not saved it when it {left}"
+    step = Omitted(write, SAVES, function=SAVES, shown_by=is_save, otherwise=write)
+    return WrongStep(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
+
+
+@rule(not_with=RunSort.FILES)
+def lost_at_restart(history: History) -> Iterator[WrongStep]:
+    """Yield what restarted servers lack: state that they had saved, and state that they had only promised."""
+    previous: dict[int, Life] = {}
+    for life in history.lives:
+        if life.born is None:
+            continue
+        if before := previous.get(life.server):
+            yield from _lost_since(history, before, life.born)
+        previous[life.server] = life
+
+
+def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[WrongStep]:
+    """Compare a restarted server with its last save, and with the messages that it sent after that save."""
+    save = _last_save(before)
+    saved = save.state if save else before.first
+    if lost := _first_difference(history, saved, restart.life.first):
+        variable, both_values = lost
+        text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
+        harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
+        yield WrongStep(
+            Breach.NOT_RESTORED, text, _step_that_lost(history, save, restart, variable), only=harm
+        )
+    since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
+    for place in since_save:
+        for finding in _not_saved(place, saved):
+            yield replace(finding, text=f"{finding.text}. It restarted {restart.when} without it", only=None)
+
+
+def _first_difference(history: History, saved: State, now: State) -> tuple[Field, str] | None:
+    """Return the first persistent variable that a restart has changed, with words for both its values."""
+    if saved.term != now.term:
+        return Field.TERM, f"term {now.term}, but it had term {saved.term}"
+    if saved.vote != now.vote and saved.term:  # term 0 has no election, so its vote means nothing
+        votes = ["no vote" if each.vote == NOBODY else f"a vote for S{each.vote}" for each in (now, saved)]
+        return Field.VOTE, f"{votes[0]} in term {now.term}, but it had {votes[1]}"
+    if saved.log is None or now.log is None or not (difference := _log_difference(saved.log, now.log)):
+        return None
+    variable, text = difference
+    # Without a field of its own, the snapshot's index or term is kept in the log's first entry.
+    return variable if variable in history.layout.paths else Field.LOG, text
+
+
+def _log_difference(old: Log, new: Log) -> tuple[Field, str] | None:
+    """Return in which part a restored log differs from the saved one, with words for both."""
+    if old.base < new.base <= old.last == new.last:
+        # A Raft may keep entries in memory that its storage has compacted, as TinyKV's do. Only the rest must be back.
+        base_term = None if new.base_term is None else old.term_at(new.base)
+        old = Log(new.base, base_term, tuple(run for run in old.runs if run[0] > new.base))
+    if old.base != new.base:
+        return Field.BASE, f"a log that begins after index {new.base}, but it began after index {old.base}"
+    if old.base > 0 and old.base_term != new.base_term:
+        text = f"term {new.base_term} for the last entry of its snapshot, but it had term {old.base_term}"
+        return Field.BASE_TERM, text
+    if old.runs != new.runs:
+        index = min(index for index, _ in (*old.lacking_in(new), *new.lacking_in(old)))
+        had = "no entry" if (term := old.term_at(index)) is None else f"term {term}"
+        return Field.LOG, f"a log that {new.text_at(index)}, but it had {had} at index {index}"
+    return None
+
+
+def _statements_saving(history: History, save: TraceMark, variable: Field) -> list[int]:
+    """Return the statements that read a variable in the function of a save, or up to two calls below it."""
+    sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
+    savers = {sites[number].function for number in save.stack[:1]}
+    for _ in range(2):  # ``persist`` calls ``encodeState``, which calls a getter
+        savers |= {called for site in sites if site.function in savers for called in site.calls}
+    return [
+        number
+        for number, site in enumerate(sites)
+        if site.function in savers and names & set(site.reads) and not history.program.only_prints(site)
+    ]
+
+
+def _step_that_lost(
+    history: History, save: TraceMark | None, restart: TraceMark, variable: Field
+) -> Taken | Omitted:
+    """Return what to blame for a variable that did not come back: the save, or a line of the constructor."""
+    saving = _statements_saving(history, save, variable) if save else []
+    if save and not saving:
+        return Taken(save, flaw=Flaw.EXACT)  # it was never saved
+    restoring = _restoring_writes(history, restart.life)
+    if not restoring:
+        return Omitted(restart, "^decode|^loads$")  # nothing is read back at all
+    if last := restart.life.last_write(variable, restart.position):
+        if any(write.variable is variable and write.stack != last.stack for write in restoring):
+            return Taken(last, flaw=Flaw.EXACT)  # it has overwritten what was restored
+        if last.position >= restoring[0].position:  # it has restored a wrong value
+            field = re.escape(normalize_name(history.name(variable)))
+            return Taken(last, f"^{field}$", also=tuple(saving[:2]))
+    return _left_unchanged(history, restoring, variable, saving)
+
+
+def _left_unchanged(history: History, restoring: list[Write], variable: Field, saving: list[int]) -> Taken:
+    """Show where other variables are restored; or the assignment there that has left this one at its first value."""
+    program, last, name = history.program, restoring[-1], history.name(variable)
+    for number in program.functions[program.sites[last.stack[0]].function] if last.stack else ():
+        if program.sets_own(program.sites[number], name):
+            assignment = Place(
+                last.life, last.thread, last.position, last.at_ns, last.line, (number, *last.stack[1:])
+            )
+            return Taken(assignment, flaw=Flaw.UNKNOWN, also=tuple(saving[:1]))
+    restored = listed(dict.fromkeys(history.name(write.variable) for write in restoring))
+    lacking = "the log" if variable is Field.LOG else name
+    return Taken(last, flaw=Flaw.EXACT, remark=f". It has restored {restored}, but not {lacking}")
+
+
+def _restoring_writes(history: History, life: Life) -> list[Write]:
+    """Return the writes of a restarted server's constructor that the first server, with an empty disk, did not make."""
+    fresh = {write.stack for write in _constructor_writes(history.lives[0])}
+    return [write for write in _constructor_writes(life) if write.stack not in fresh]
+
+
+def _constructor_writes(life: Life) -> list[Write]:
+    """Return the writes that a server made before its constructor returned, in order."""
+    end = life.born.position if life.born else 0
+    writes = (write for writes in life.writes.values() for write in writes if write.position < end)
+    return sorted(writes, key=lambda write: write.position)

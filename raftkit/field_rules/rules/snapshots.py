@@ -1,0 +1,75 @@
+"""A snapshot replaces the log up to its last index (Raft §7, Figure 13)."""
+
+from collections.abc import Iterator
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import TraceMark, Writes
+from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.rule import Certainty, RunSort, rule
+from raftkit.field_rules.rules.logs import log_changes
+from raftkit.field_rules.rules.saved_snapshots import cut_without_saved_snapshot
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.trace import SnapshotTaken
+
+
+@rule(Field.LOG, not_with=RunSort.FILES)
+def wrong_compactions(history: History) -> Iterator[WrongStep]:
+    """Yield the wrong moves of a log's start. A snapshot replaces the entries up to its index, and keeps that term."""
+    for change, old, new in log_changes(history):
+        has_new_start = (old.base, old.base_term) != (new.base, new.base_term)
+        has_snapshot = max(old.base, new.base) > 0
+        if has_new_start and has_snapshot:
+            yield from _wrong_start(history, change, old, new)
+
+
+def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
+    """Check that a log's start moves forward to a snapshot's end, with the right term, and renumbers no entry."""
+    write = change.write_of(Field.BASE, Field.LOG)
+    did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"
+    true_term = history.committed_term(new.base, change.position)
+    if new.base < old.base:
+        yield WrongStep(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, flaw=Flaw.EXACT))
+    elif history.lacks_snapshot_at(new.base):
+        yield WrongStep(
+            Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write, flaw=Flaw.VALUE)
+        )
+    elif new.last > max(
+        old.last, new.base
+    ):  # it has dropped too few entries, so the rest have higher indexes now
+        text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
+        yield WrongStep(Breach.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG))
+    elif true_term is not None and new.base_term not in (None, true_term):
+        text = f"{did}, and has {new.base_term} as the term of that entry. Its term is {true_term}"
+        keeps_term = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG
+        step, got = _wrong_or_missing_write(change, keeps_term, "term$"), write.message_at_hand()
+        is_installed = got and got.delivered and got.delivered.is_snapshot
+        advice = "keep the request's last_included_term as the term of that entry" if is_installed else None
+        yield WrongStep(Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice)
+
+
+def _wrong_or_missing_write(change: Writes, variable: Field, value: str = "") -> Taken | Omitted:
+    """Blame the write of a variable in a change; or, if the change has none, that it is missing."""
+    write = change.write_of(variable)
+    return Taken(write, value) if write.variable is variable else Omitted(change.writes[0], (variable,))
+
+
+@rule(Field.TERM, Field.LOG, certainty=Certainty.HINT)
+def due_compactions(history: History) -> Iterator[WrongStep]:
+    """Yield the service's snapshots that never shorten the log, and the shortened logs that are saved without one."""
+    for got in history.received:
+        if type(got.event) is SnapshotTaken and _is_never_compacted(
+            got, history.layout.index_in_log(got.event.index)
+        ):
+            text = f"{got.who} got a snapshot up to index {got.event.index} {got.when}, and did not shorten its log"
+            yield WrongStep(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
+    for change, old, new in log_changes(history):
+        if new.base > old.base:
+            yield from cut_without_saved_snapshot(history, change.write_of(Field.BASE, Field.LOG), new.base)
+
+
+def _is_never_compacted(got: TraceMark, index: int) -> bool:
+    """Whether a log never drops the entries before a snapshot's last one. It may keep that one for its term."""
+    return bool(overdue_ns(got, lambda state: state.log is None or state.log.base >= index - 1))
