@@ -31,6 +31,7 @@ from raftkit.cli.options import (
     SeedsOption,
     TestLimitOption,
     filter_options,
+    is_typed,
     parse_jobs,
     parse_option,
     parse_runs,
@@ -169,13 +170,11 @@ class ManyRuns:
             verbose=self.verbose,
             page=self.page,
             given=tuple(
-                max(each.opts, key=len) for each in options(self.context.command) if self._is_given(each.name)
+                max(each.opts, key=len)
+                for each in options(self.context.command)
+                if is_typed(self.context, each.name)
             ),
         )
-
-    def _is_given(self, name: str) -> bool:
-        source = self.context.get_parameter_source(name)
-        return source is not None and source.name == "COMMANDLINE" and self.context.params[name] != ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -196,6 +195,7 @@ class ManySuiteRuns(ManyRuns):
         return RunMode(
             apart=self.apart,
             oracles=self.oracles,
+            checks_rules=self.oracles is OracleSet.ALL and is_typed(self.context, "oracles"),
             preempt=self.preempt,
             race=self.race,
             clock_factor=self.clock_factor,

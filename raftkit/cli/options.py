@@ -240,6 +240,12 @@ def read_filter(keyword: str, go_run: str) -> NameFilter | None:
     return (lambda name: all(fits(name) for fits in filters)) if filters else None
 
 
+def is_typed(context: typer.Context, name: str) -> bool:
+    """Whether the command line has a parameter, even if its value is the default."""
+    source = context.get_parameter_source(name)
+    return source is not None and source.name == "COMMANDLINE" and context.params[name] != ""
+
+
 def filter_options(keyword: str, go_run: str) -> tuple[str, ...]:
     """Return ``-k`` and ``-run`` as they are written in a command."""
     return (*(("-k", keyword) if keyword else ()), *(("-run", go_run) if go_run else ()))

@@ -32,6 +32,7 @@ from raftkit.cli.options import (
     TotalLimitOption,
     WatchOption,
     filter_options,
+    is_typed,
     parse_jobs,
     parse_option,
     parse_runs,
@@ -71,6 +72,7 @@ if TYPE_CHECKING:
 
 
 def run_tests(
+    context: typer.Context,
     names: Annotated[
         list[str] | None,
         typer.Argument(
@@ -200,6 +202,7 @@ def run_tests(
         isolate=isolate,
         apart=apart,
         oracles=oracles,
+        checks_rules=oracles is OracleSet.ALL and is_typed(context, "oracles"),
         preempt=preempt,
         race=race,
         clock_factor=clock_factor,

@@ -1,7 +1,7 @@
 """Finds the lines of the failures of ``raftkit test``, once all of its verdicts are stored."""
 
 import threading
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable
 from contextlib import closing
 from dataclasses import dataclass
 
@@ -19,7 +19,7 @@ from raftkit.runner.watch_limits import (
     may_have_line,
 )
 from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.failures_to_watch import WATCHING, grouped, in_rounds
+from raftkit.runs.batch.second_runs import WATCHING, FailureToExplain, choose_explained
 from raftkit.support.text import without_numbers
 
 THREAD_SECONDS = 0.1
@@ -47,12 +47,6 @@ class FailedTest:
         return self.result.failure
 
     @property
-    def is_too_long(self) -> bool:
-        """Whether it could be watched, but not in the usual time."""
-        is_long = expected_seconds(self.result.cpu_seconds) >= WATCH_SECONDS
-        return is_long and can_be_watched(self.request, self.result)
-
-    @property
     def is_enough(self) -> bool:
         """Whether watching a similar failure would show no more."""
         if (
@@ -64,11 +58,10 @@ class FailedTest:
 
 def watch_failures(runs: list[FailedTest], jobs: int, on_watched: Callable[[FailedTest], None]) -> None:
     """Watch one failure of each symptom, and link the others to it. ``on_watched`` gets each run that has changed."""
-    groups = grouped((run for run in runs if not run.is_watched), _symptom)
     # Only the flood has made an RpcFlood long, and its trace shows what repeats.
     known_kinds = {"RpcFlood", *(run.failure.kind for run in runs if run.failure.code)}
-    quick = [[run for run in group if not run.is_too_long] for group in groups]
-    pool = LocalPool(max(1, min(jobs, len(groups))), RunnerClient)
+    failures = [_to_explain(run, known_kinds) for run in runs if not run.is_watched]
+    pool = LocalPool(max(1, min(jobs, len({each.symptom for each in failures}))), RunnerClient)
 
     def watch(chosen: Iterable[FailedTest], seconds: float) -> None:
         def repeat(child: RunnerClient, run: FailedTest) -> tuple[FailedTest, Result]:
@@ -79,20 +72,18 @@ def watch_failures(runs: list[FailedTest], jobs: int, on_watched: Callable[[Fail
             on_watched(run)
 
     with closing(open_screen()) as screen, closing(pool):
-        if any(can_be_watched(run.request, run.result) for group in groups for run in group):
-            _wait_for_threads()
+        if any(can_be_watched(each.run.request, each.run.result) for each in failures):
+            wait_for_threads()
             pool.fork_children()
             screen.live(lambda: WATCHING)
         try:
-            for chosen in in_rounds(quick, lambda run: run.is_enough):
-                watch(chosen, WATCH_SECONDS)
-            watch([*_long_ones(groups, known_kinds)][:1], LONG_WATCH_SECONDS)
+            for chosen, seconds in choose_explained(failures, lambda run: run.is_enough):
+                watch(chosen, seconds)
         finally:
-            for group in groups:
-                _link(group)
+            _link(failures)
 
 
-def _wait_for_threads() -> None:
+def wait_for_threads() -> None:
     """Those of the live line and of pytest-xdist are about to end. While one runs, each child must be a new Python."""
     for thread in threading.enumerate():
         if thread is not threading.current_thread():
@@ -106,18 +97,19 @@ def _symptom(run: FailedTest) -> Hashable:
     return failure.title, without_numbers(failure.variant), known, failure.blame and failure.blame.layer
 
 
-def _long_ones(groups: list[list[FailedTest]], known_kinds: set[str]) -> Iterator[FailedTest]:
-    """Yield the long failures that are worth more time. A finished lab often fails only in its longest test."""
-    for group in groups:
-        if not any(run.is_watched for run in group):
-            for run in group:
-                is_within_limit = expected_seconds(run.result.cpu_seconds) < LONG_WATCH_SECONDS
-                if run.is_too_long and is_within_limit and run.failure.kind not in known_kinds:
-                    yield run
+def _to_explain(run: FailedTest, known_kinds: set[str]) -> FailureToExplain[FailedTest]:
+    return FailureToExplain(
+        run=run,
+        symptom=_symptom(run),
+        seconds=expected_seconds(run.result.cpu_seconds) if can_be_watched(run.request, run.result) else 0.0,
+        most_seconds=WATCH_SECONDS if run.failure.kind in known_kinds else LONG_WATCH_SECONDS,
+    )
 
 
-def _link(group: list[FailedTest]) -> None:
-    if watched := [run for run in group if run.is_watched]:
-        best = max(watched, key=lambda run: bool(run.failure.code))
-        for run in group:
-            run.like = None if run.is_watched else best
+def _link(failures: list[FailureToExplain[FailedTest]]) -> None:
+    best: dict[Hashable, FailedTest] = {}
+    for each in sorted(failures, key=lambda each: not each.run.failure.code):
+        if each.run.is_watched:
+            best.setdefault(each.symptom, each.run)
+    for each in failures:
+        each.run.like = None if each.run.is_watched else best.get(each.symptom)

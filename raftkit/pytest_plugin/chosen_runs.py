@@ -25,11 +25,14 @@ class ChosenRuns:
     Attributes:
         root: The folder from which reports name suites.
         junit: The file of ``--junit``. pytest's own report would lack what is decided after a test, or without one.
+        has_checks: Whether the fields of some runs that pass are checked; with ``checks_each``, of all.
     """
 
     tests: list[tuple[Test, list[int]]]
     root: str
     junit: Path | None
+    has_checks: bool = False
+    checks_each: bool = False
 
     @property
     def by_part(self) -> Counter[str]:

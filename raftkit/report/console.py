@@ -15,6 +15,7 @@ from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report import lab_output
 from raftkit.report.advised_commands import more_text, with_argument
 from raftkit.report.app_notes import COVERED, variable_lines
+from raftkit.report.check_summary import NO_CHECKS, CheckSummary
 from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.lab_output import LEGEND, heading
 from raftkit.report.remarks import RemarksTold
@@ -94,6 +95,7 @@ def last_line(
     wall_seconds: float,
     cpu_seconds: float = 0.0,
     missing: Collection[str] = (),
+    findings: int = 0,
 ) -> str:
     """Return the last line of a run: verdict, counts, implementation, seed, seconds.
 
@@ -103,6 +105,7 @@ def last_line(
     lab_seconds = sum(result.lab_seconds for result in results)
     cpu_seconds = max(cpu_seconds, sum(result.cpu_seconds for result in results))
     counts = count_texts(ending.counts.shown)
+    counts += [pluralize(findings, "finding")] if findings else []
     kinds = {result.failure.kind for result in results if result.failure is not None}
     parts = " and ".join(part for kind, part in MISSING_PARTS.items() if kind in kinds or part in missing)
     counts += [f"not applicable: {parts}"] if parts else []
@@ -261,6 +264,7 @@ class Console:
         cpu_seconds: float = 0.0,
         *,
         defects: Sequence[Defect] = (),
+        checks: CheckSummary = NO_CHECKS,
     ) -> None:
         """Print the table or the defects, the next step, and the verdict. That stays the last line: scripts read it.
 
@@ -278,7 +282,14 @@ class Console:
             others = pluralize(self._without_line, "test")
             self._screen.line(f"not listed above: {others} that ended like one before", "dim")
         last = last_line(
-            ending, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
+            ending,
+            results,
+            self._implementation,
+            seeds,
+            wall_seconds,
+            cpu_seconds,
+            self._missing,
+            len(checks.findings),
         )
         if is_github_actions():
             from raftkit.report.github import publish_run
@@ -286,12 +297,15 @@ class Console:
             remarks = RemarksTold(result.remarks for result in results).lines()
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
             publish_run(last, [*table(results, self._planned), *unchecked, *remarks], defects)
-        if self._failures:
+        if self._failures or checks.findings:
             last = in_one_row(last, self._screen.width)
-            self._print_defects(results, ending.counts, defects, [*next_step.splitlines(), last])
+        below = [*(COVERED if self._is_app and ending.has_passed else ()), *next_step.splitlines()]
+        if self._failures:
+            self._print_defects(results, ending.counts, defects, checks, [*below, last])
         else:
             self._print_notes(results)
-        for line in [*(COVERED if self._is_app and ending.has_passed else ()), *next_step.splitlines()]:
+            self._print_checks(checks, [*below, last])
+        for line in below:
             self._screen.line(line)
         self._screen.line(last, ending.style)
 
@@ -307,11 +321,31 @@ class Console:
         if is_whole and (printed := sum(result.printed_lines for result in results)) and not self._in_full:
             self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
 
+    def _print_checks(self, checks: CheckSummary, below: list[str]) -> None:
+        """Print the findings of a run without failures, or else how much was checked."""
+        if not checks.runs:
+            return
+        from raftkit.report.finding_text import checked_lines, closing_findings, with_style
+        from raftkit.report.last_screen import COLUMNS
+
+        if checks.findings:
+            lines = closing_findings(checks.findings, checks.runs, below, self._screen.width or COLUMNS)
+        else:
+            lines = [] if self.is_quiet else checked_lines(checks)
+        for line in lines:
+            self._screen.line(*with_style(line))
+
     def _print_defects(
-        self, results: Sequence[Result], counts: Counts, defects: Sequence[Defect], below: list[str]
+        self,
+        results: Sequence[Result],
+        counts: Counts,
+        defects: Sequence[Defect],
+        checks: CheckSummary,
+        below: list[str],
     ) -> None:
         """Print the reports. Above them stands what may change the next step: which parts pass, and blind checks."""
-        from raftkit.report.last_screen import closing_lines
+        from raftkit.report.finding_text import beside_defects, with_style
+        from raftkit.report.last_screen import COLUMNS, closing_lines
         from raftkit.report.short_failure import has_cause
         from raftkit.report.source_listing import line_style
 
@@ -329,9 +363,15 @@ class Console:
             notes.append(f"the implementation printed {printed:,} lines; -v shows them")
         for line in ["", *notes, ""] if notes else [""]:
             screen.line(line, "yellow")
+        reports, reminder = beside_defects(checks, defects, screen.width or COLUMNS)
+        for line in reports:
+            screen.line(*with_style(line))
+        below = [*reminder, *below]
         more = [f"  more    {text}"] if (text := more_text(defects[0].shown)) else []
         for line in [*closing_lines(defects, counts, [*more, *below], screen.width, self._height), *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
+        for line in reminder:
+            screen.line(*with_style(line))
 
     def _show_seed(self, seed: int) -> None:
         """With several seeds, say when the next one begins."""

@@ -116,7 +116,7 @@ class CommandEnding:
 
     Attributes:
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
-        fails_on_finding: Whether a hunt has a finding, and ``--fail-on-remarks`` is given.
+        fails_on_finding: Whether there is a finding, and ``--fail-on-remarks`` is given.
         troubles: What has ended the command early, or puts its results in doubt, such as a lost report.
         refusal: Why the implementation could not be loaded.
         was_signalled: Whether Ctrl-C or another signal has come.

@@ -16,7 +16,7 @@ from raftkit.support.explaining_limits import (
     is_too_long,
     too_long_note,
 )
-from raftkit.trace import read_trace
+from raftkit.trace import Event, read_trace
 
 if TYPE_CHECKING:
     from raftkit.explain.failed_run import Variations
@@ -30,6 +30,7 @@ def explained(
     request: RunRequest,
     variations: "Variations | None" = None,
     recording: "Recording | None" = None,
+    events: list[Event] | None = None,
 ) -> Result:
     """Return a result with the explanation of its failure. The states of a recording are written beside the trace."""
     failure, package = result.failure, go_package(request.location, request.mode)
@@ -46,7 +47,8 @@ def explained(
     from raftkit.explain.watched.states import write_states
 
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
-        events = list(read_trace(result.trace_file)) if result.trace_file else []
+        if events is None:
+            events = list(read_trace(result.trace_file)) if result.trace_file else []
         if failure and recording is not None and request.watches_service:
             from raftkit.explain.watched.service import with_service_fields
             from raftkit.trace.run_history import RunHistory

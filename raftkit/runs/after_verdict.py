@@ -7,6 +7,7 @@ from raftkit.support.machine_faults import fault_of
 from raftkit.support.text import sanitize_line, shorten
 
 SEARCH_FOR_CAUSES = "the search for causes"
+CHECKING = "the check of the runs that passed"
 DRAWING = "drawing the timeline"
 LONGEST_REASON = 200
 

@@ -8,7 +8,6 @@ from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.bisect.summary import bisect_ending
 from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
 from raftkit.commands.stress.command import USUAL_RUNS, first_lines, matching_tests, watch_folders
-from raftkit.commands.stress.worker import StressWorker
 from raftkit.contract import locate
 from raftkit.model import Limits
 from raftkit.model.exit_codes import Exit
@@ -26,6 +25,7 @@ from raftkit.runs.batch.pool import Pool, open_pool
 from raftkit.runs.batch.reporters import JsonSummary
 from raftkit.runs.batch.spec import BatchError, BatchSpec
 from raftkit.runs.batch.subjects import name_tests
+from raftkit.runs.batch.suite_worker import SuiteWorker
 from raftkit.runs.batch.task import BatchTask, TaskFiles
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.shown_build import make_first_build
@@ -44,7 +44,7 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
         print_error("no test matches")
         return Exit.NOTHING
     with interrupt_on_signals(), ExitStack() as stack:
-        pool = stack.enter_context(closing(open_pool(StressWorker, options.jobs, options.dask, forks=True)))
+        pool = stack.enter_context(closing(open_pool(SuiteWorker, options.jobs, options.dask, forks=True)))
         progress = begin(*_plan(labels, tests, options, stack), pool.jobs)
         return _run(Bisect(progress, labels, neighbours), options, pool)
 

@@ -41,7 +41,7 @@ from raftkit.runs.past.replay import (
     replayable_recipe,
     unchanged_text,
 )
-from raftkit.runs.past.replay_text import replay_lines
+from raftkit.runs.past.replay_text import passing_lines, replay_lines
 from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
@@ -142,7 +142,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
         say(
             [
                 (next_line("other seeds", again), ""),
-                (f"PASSES NOW  {result.id} passes with seed {kept.seed}", "bold green"),
+                *passing_lines(kept, is_other_run=plan.is_of_finding),
             ]
         )
     else:

@@ -6,11 +6,11 @@ from pathlib import Path
 
 from raftkit.model import Result
 from raftkit.report.console import Console, ProgressLine
+from raftkit.report.finding_text import findings_json
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import open_screen
 from raftkit.runs.batch.defects import for_screen
-from raftkit.runs.batch.finding_text import findings_json
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_view import output_lines
 from raftkit.runs.batch.progress import RunProgress
@@ -111,6 +111,6 @@ class JsonFile(ResultFile):
                 "tests_not_run": progress.tests_not_run,
                 "folder": str(progress.folder),
                 "groups": [group_report(progress, each) for each in progress.tally.groups],
-                **findings_json(progress.findings, progress.list_findings()),
+                **findings_json(progress.check_summary()),
             },
         )

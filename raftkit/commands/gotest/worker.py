@@ -22,7 +22,7 @@ from raftkit.runner.child.client import never_cancel
 from raftkit.runner.machine_check import as_error, checked_run
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.run_folder import remove_run_folder
-from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.second_runs import CheckPlan
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
 from raftkit.runs.past.history import OUTPUT_FILE
 from raftkit.support.machine_faults import full_disk
@@ -41,7 +41,7 @@ class GoTestWorker:
         defers_causes: Whether to mark the failures that a second run can explain.
         on_begin: Called with the name of each test as it begins.
         built_in: The module's folder on the machine that has built the program, if that is another one.
-        hunted: The seeds of a hunt, which checks some of those that pass.
+        check_plan: That of a hunt, which checks some of the seeds that pass.
     """
 
     package: Package
@@ -51,7 +51,7 @@ class GoTestWorker:
     defers_causes: bool = False
     on_begin: Callable[[str], None] | None = None
     built_in: Path | None = None
-    hunted: Seeds | None = None
+    check_plan: CheckPlan | None = None
     _runners: dict[RunMode, SeedRunner] = field(default_factory=dict, init=False, compare=False)
 
     def close(self) -> None:
@@ -74,10 +74,8 @@ class GoTestWorker:
             result = as_error(result, fault)  # testers write files, too
         if result.failure is not None and result.verdict is Verdict.ERROR:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
-        if self.hunted and result.verdict is Verdict.PASSED:
-            checks = check_seed(
-                self._runner(task.mode), result.id, task.seed, self.hunted.index_of(task.seed)
-            )
+        if self.check_plan and result.verdict is Verdict.PASSED:
+            checks = tuple(check_seed(self._runner(task.mode), self.check_plan, result))
             return msgspec.structs.replace(outcome, checks=checks)
         return outcome
 

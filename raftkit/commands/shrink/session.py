@@ -281,4 +281,5 @@ def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, wa
     screen.line(f"{sizes}   ({shrinking.runs:,} runs; {ending})", "bold")
     screen.line(f"written   {relative_path(str(path))}")
     screen.line(f"repeat    {repeat_line(shrinking.best, shrinking.target, path)}")
-    screen.line("keep this test with your own tests: it passes when the bug is fixed")
+    outcome = "has no finding" if shrinking.target.request.mode.sought_step else "passes"
+    screen.line(f"keep this test with your own tests: it {outcome} when the bug is fixed")

@@ -1,15 +1,15 @@
 """What ``raftkit stress`` and ``raftkit chaos`` give the session of a batch."""
 
 from collections.abc import Callable, Generator, Sequence
-from contextlib import closing
+from contextlib import ExitStack, closing
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import typer
 
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.stress.next_step import next_step
-from raftkit.commands.stress.worker import StressWorker
 from raftkit.contract import SAVING, locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
@@ -17,19 +17,22 @@ from raftkit.report.terminal import print_text
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.subject import name_for, scope_for
 from raftkit.runner.tested_source import Implementation
-from raftkit.runner.watch_limits import WATCH_SECONDS
+from raftkit.runner.watch_limits import WATCH_SECONDS, expected_seconds
 from raftkit.runs.batch.counts import Line
+from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.offered_parts import offered_parts, tests_of_files, tests_of_parts
 from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.reporters import JsonSummary, ResultFile
+from raftkit.runs.batch.reporters import BatchReporter, JsonSummary, ResultFile
+from raftkit.runs.batch.second_runs import CheckPlan, FailureToExplain, choose_explained
 from raftkit.runs.batch.session import (
     BatchCommand,
 )
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests, selection_of
+from raftkit.runs.batch.suite_worker import SuiteWorker
 from raftkit.runs.batch.task import BatchTask, TaskWorker
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.runs.past.history import SavedRun
@@ -45,6 +48,8 @@ CHAOS_COST = 40.0
 
 class StressCommand(BatchCommand):
     """Runs tests of suites. With ``chaos``, each seed draws a suite of its own by these options."""
+
+    _search: FindingSearch[SuiteWorker]
 
     def __init__(self, options: BatchOptions, chaos: ChaosOptions | None = None) -> None:
         self.name = "stress" if chaos is None else "chaos"
@@ -84,10 +89,17 @@ class StressCommand(BatchCommand):
         )
 
     def worker(self, spec: BatchSpec) -> Callable[..., TaskWorker[BatchTask]]:
-        return StressWorker
+        return partial(SuiteWorker, check_plan=CheckPlan.of(spec))
 
     def first_lines(self, progress: RunProgress, jobs: int) -> list[Line]:
         return first_lines(progress, jobs)
+
+    def own_reporters(self, progress: RunProgress, stack: ExitStack) -> list[BatchReporter]:
+        self._search = FindingSearch(
+            progress.findings, SuiteWorker, SuiteWorker.explain_finding, progress.warn
+        )
+        stack.callback(self._search.close)
+        return [self._search]
 
     def json_file(self, path: Path, progress: RunProgress) -> ResultFile:
         return JsonSummary(lambda: stress_report(progress))
@@ -95,19 +107,28 @@ class StressCommand(BatchCommand):
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
         watch_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
+        self._search.wait()
         from raftkit.commands.needs.session import find_needs  # only failures need it
 
         find_needs(progress.folder, progress.find_defects().defects, jobs, progress.warn)
 
     def after_pass(self, progress: RunProgress) -> str:
-        return next_step(progress.spec, progress.done)
+        return "" if progress.findings.first_runs else next_step(progress.spec, progress.done)
 
 
 def watch_folders(batch: Path, folders: list[str], jobs: int) -> None:
     """Watch the failures in these folders of a batch, on this machine."""
     watches = [watch for folder in folders if (watch := find_unwatched(SavedRun(batch, folder)))]
+    failures = [
+        FailureToExplain(run=watch, symptom=watch, seconds=expected_seconds(watch.result.cpu_seconds))
+        for watch in watches  # the batch has grouped them already
+    ]
+    allowed = {watch: seconds for chosen, seconds in choose_explained(failures) for watch in chosen}
     with closing(LocalPool(jobs, RunnerClient)) as pool:
-        for _ in pool.each(watches, lambda child, watch: watch.make(child, WATCH_SECONDS)):
+        # The others are too long for the usual time. They get their blame, and the note that `why` finds the line.
+        for _ in pool.each(
+            watches, lambda child, watch: watch.make(child, allowed.get(watch, WATCH_SECONDS))
+        ):
             pass
 
 

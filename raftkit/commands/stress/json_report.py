@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from raftkit.report.finding_text import findings_json
 from raftkit.report.json_report import VERSIONS
 from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.progress import RunProgress
@@ -25,6 +26,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         "groups": [group_report(progress, group) for group in progress.tally.groups],
         "not_judged": progress.tally.unjudged.as_json(),
         "remarks": progress.tally.remarks.as_json(),
+        **findings_json(progress.check_summary()),
     }
 
 

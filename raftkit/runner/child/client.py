@@ -17,10 +17,12 @@ from raftkit.model import Result, Verdict
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.messages import (
     CheckCommand,
+    CheckFieldsCommand,
     CheckPassed,
     CheckRefused,
     CommandReceived,
     Done,
+    FieldsChecked,
     FromChild,
     Heartbeat,
     InternalError,
@@ -205,6 +207,24 @@ class RunnerClient:
 
         return with_first_blame(with_drawn(answer, request), request)
 
+    def check_fields(self, request: RunRequest, passed: Result) -> FieldsChecked:
+        """Repeat a run that has passed, and check its fields. Whatever goes wrong with that is only a blind spot.
+
+        Raises:
+            RunCancelled: ``should_stop`` said so.
+        """
+        about = abnormal_result.RunInfo(part=passed.part, title=passed.title, servers=passed.servers)
+        request = replace(request, limits=harness_limits(request.limits), trace_file="")
+        try:
+            answer: FieldsChecked | Result = self._ask(
+                CheckFieldsCommand(request, passed), request, about, None
+            )
+        except ContractError as error:
+            return FieldsChecked(blind_spot=f"the checked run could not begin: {error.message}")
+        if isinstance(answer, Result):
+            return FieldsChecked(blind_spot=f"the checked run did not finish: {answer.reason}")
+        return answer
+
     def watch(self, request: RunRequest, result: Result, seconds: float = WATCH_SECONDS) -> Result:
         """Repeat a failed run watched, and return its result with what was found. Only its ``failure`` can change.
 
@@ -222,7 +242,8 @@ class RunnerClient:
                     request, result, lambda side_run: self.run(side_run, about), seconds
                 )
         result = self._watched(request, result, about, seconds)
-        if result.verdict.is_failure and result.slow_ns:
+        # For a finding, each of those repeats would need a check of its own.
+        if result.verdict.is_failure and result.slow_ns and not request.mode.sought_step:
             from raftkit.runner.side_runs.fewer_pauses import with_pause  # slow to import
 
             with suppress(RunCancelled):
@@ -276,7 +297,9 @@ class RunnerClient:
                 trouble = self._wait_until_started(frame)
             if trouble:
                 return self._bury(ending.never_started(trouble))
-            return self._wait_for_answer(ending, on_frame, counts_harness=isinstance(frame, WatchCommand))
+            return self._wait_for_answer(
+                ending, on_frame, counts_harness=isinstance(frame, WatchCommand | CheckFieldsCommand)
+            )
         except BaseException:
             try:
                 self._pass_on_verdict(on_frame)
@@ -329,7 +352,7 @@ class RunnerClient:
                 case Done(result):
                     self._is_idle = True
                     return result
-                case CheckPassed():
+                case CheckPassed() | FieldsChecked():
                     self._is_idle = True
                     return frame
                 case CheckRefused(message, where, found, wanted, advice, refusal):

@@ -8,7 +8,7 @@ import signal
 import msgspec
 
 from raftkit.errors import Refusal
-from raftkit.model import Result
+from raftkit.model import Failure, Result
 from raftkit.runner.request import LogEvent, RunRequest
 
 # --- parent to child ---
@@ -34,7 +34,14 @@ class WatchCommand(msgspec.Struct, frozen=True, tag="watch"):
     result: Result
 
 
-ToChild = CheckCommand | RunCommand | WatchCommand
+class CheckFieldsCommand(msgspec.Struct, frozen=True, tag="check fields"):
+    """Repeat the run that has passed with this result, and check the servers' fields."""
+
+    request: RunRequest
+    result: Result
+
+
+ToChild = CheckCommand | RunCommand | WatchCommand | CheckFieldsCommand
 
 DUMP_SIGNAL = signal.SIGUSR1
 """Makes a child write down its Python stacks, and go on."""
@@ -106,6 +113,13 @@ class Done(msgspec.Struct, frozen=True, tag="done"):
     result: Result
 
 
+class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
+    """The first wrong step of each kind, and why not all rules were checked, if so."""
+
+    wrong_steps: tuple[Failure, ...] = ()
+    blind_spot: str = ""
+
+
 class InternalError(msgspec.Struct, frozen=True, tag="broken"):
     """Raftkit itself failed: a traceback."""
 
@@ -122,6 +136,7 @@ FromChild = (
     | Judged
     | MachineFailed
     | Done
+    | FieldsChecked
     | InternalError
 )
 

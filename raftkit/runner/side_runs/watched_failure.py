@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
-from raftkit.model import Result
+from raftkit.model import WRONG_STEP, Result
 from raftkit.runner.explained import explained
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
-from raftkit.runner.side_runs.watched_run import record
+from raftkit.runner.side_runs.watched_run import record, record_passed
 from raftkit.runner.side_runs.watcher import Watcher
 from raftkit.runner.watch_limits import is_above_raft, without_line
 
@@ -21,6 +21,11 @@ def watch_failure(request: RunRequest, result: Result) -> Result:
     request = replace(request, watches_service=is_above_raft(result.failure))
     watcher = Watcher()
     try:
+        if (
+            result.failure.kind == WRONG_STEP
+        ):  # the explainer must see the same stretch of the run as the check did
+            recording, events = record_passed(replace(request, first_trace_file=result.trace_file), result)
+            return explained(result, request, recording=recording, events=events)
         again, recording = record(
             replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False), watcher
         )

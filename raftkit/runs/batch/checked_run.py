@@ -1,4 +1,4 @@
-"""A further run that a hunt has made of a seed that passed; see ``raftkit/commands/gotest/hunt.py``."""
+"""A further run that was made to check a test that passed; see ``raftkit/runs/batch/second_runs``."""
 
 import msgspec
 
@@ -9,12 +9,17 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """All that is kept of it. To show a finding, raftkit makes the run again.
 
     Attributes:
+        seed: None for that of the run that passed.
         has_oracles: False if only the tester has judged it, as in a lab without a Raft.
-        broke: What it has found, if anything.
-        blind_spot: Why the oracles could not check all rules; mostly empty.
+        broke: What the oracles or the tester have found, if anything.
+        wrong_steps: What the rules on fields have found, once for each kind.
+        blind_spot: Why not all rules could be checked; mostly empty.
     """
 
+    seed: int | None = None
     has_pauses: bool = False
     has_oracles: bool = True
     broke: FailureSignature | None = None
+    wrong_steps: tuple[FailureSignature, ...] = ()
     blind_spot: str = ""
+    wall_seconds: float = 0.0

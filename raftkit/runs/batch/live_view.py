@@ -8,11 +8,11 @@ from typing import Any
 
 from raftkit.course.names import rename_tests, shown_part
 from raftkit.report.advised_commands import advised_commands
+from raftkit.report.finding_text import finding_head
 from raftkit.report.last_screen import COLUMNS
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal, open_screen, say
 from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.failure_groups import Group
-from raftkit.runs.batch.finding_text import finding_head
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import View

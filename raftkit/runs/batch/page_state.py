@@ -3,11 +3,11 @@
 from textwrap import dedent
 
 from raftkit.report.advised_commands import advised_commands
+from raftkit.report.finding_text import finding_sentence
 from raftkit.report.needs import needs_row
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import LABEL_WIDTH, LONGEST_TEXT, rows_below_title
 from raftkit.runs.batch.counts import RunCount, rate_text
-from raftkit.runs.batch.finding_text import finding_sentence
 from raftkit.runs.batch.live_page import PageProblem, PageProgress, PageRow, PageTest
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.summary import failure_title, left_lines, note_lines, progress_text, tests_of

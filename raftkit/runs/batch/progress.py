@@ -11,18 +11,20 @@ from typing import Any
 import msgspec
 
 from raftkit.model import Verdict
+from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.ending import CommandEnding, Counts
+from raftkit.report.finding_text import finding_listing
 from raftkit.report.json_report import VERSIONS
 from raftkit.report.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import is_silenced
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects, reported_run
 from raftkit.runs.batch.failure_groups import Group, Tally
-from raftkit.runs.batch.finding_text import finding_listing
-from raftkit.runs.batch.findings import Findings, HuntFinding
+from raftkit.runs.batch.findings import Findings
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.planner import Planner
 from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.support.files import AtomicFile, encode_json
@@ -71,6 +73,8 @@ class RunProgress:
         self._verdicts = Counter[Verdict]()
         self._listed: list[Entry] = []
         self._earlier_cpu_seconds = 0.0
+        self._plain_seconds = self._check_seconds = 0.0
+        """The real time of this session's runs, and of their checks."""
 
     @property
     def tally(self) -> Tally:
@@ -128,7 +132,13 @@ class RunProgress:
         size, done = self.planner.size, self.done
         if size is None or done <= self.before:
             return None
-        return (size - done) * self.seconds / (done - self.before)
+        pace = self.seconds / (done - self.before)
+        if not self._check_seconds or self.spec.mode.checks_rules:
+            return (size - done) * pace
+        # The early seeds have far more than their share of the checks, so the later ones go faster.
+        early = sum(max(0, EARLY_SEEDS - count.done) for count in self.tally.tests.values())
+        plain_pace = pace * self._plain_seconds / (self._plain_seconds + self._check_seconds)
+        return early * pace + (size - done - early) * min(pace, plain_pace * (1 + LATER_WORK))
 
     @property
     def failures_a_minute(self) -> float:
@@ -154,6 +164,7 @@ class RunProgress:
         """Count the runs of earlier sessions, except those that are made again."""
         self.before = sum(map(self.add, earlier_runs(self.folder, self.spec)))
         self._earlier_cpu_seconds = self._runs_cpu_seconds
+        self._plain_seconds = self._check_seconds = 0.0
         self.news.clear()
         for tally in self.tallies:
             tally.recent_failures.clear()
@@ -169,6 +180,8 @@ class RunProgress:
         self.update(entry)
         self.app_variables = self.app_variables or entry.app_variables
         self.findings.add(entry)
+        self._plain_seconds += entry.wall_seconds
+        self._check_seconds += sum(check.wall_seconds for check in entry.checks)
         if entry.is_excused and entry.result and (failure := entry.result.failure):
             self.excused_complaints.setdefault(entry.test, failure.variant or failure.summary)
         if entry.result is not None:  # it would be outdated once the failure in its folder has a cause
@@ -229,9 +242,13 @@ class RunProgress:
             self.folder, self.spec, alone or self.tally.groups[:GROUPS_IN_SUMMARY], self.is_kept
         )
 
-    def list_findings(self) -> list[HuntFinding]:
-        """Return the findings of a hunt, the one to start with first."""
-        return self.findings.by_defect(is_kept=self.is_kept)
+    def list_findings(self) -> list[ReportedFinding]:
+        """Return the findings, the one to start with first."""
+        return self.check_summary().findings
+
+    def check_summary(self) -> CheckSummary:
+        """Return what the checked runs have shown so far."""
+        return self.findings.summary(is_kept=self.is_kept)
 
     def write_run(self) -> None:
         """Write ``run.json`` before the end, in case the command is killed."""

@@ -7,6 +7,7 @@ from pathlib import Path
 import msgspec
 import typer
 
+from raftkit.model import schedules
 from raftkit.report.terminal import say
 from raftkit.runner.recipe import use_recorded_go
 from raftkit.runs.batch.batch_folder import lock_run
@@ -95,6 +96,7 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
     is_same = {
         f"--{name.replace('_', '-')}": value == mode[name] for name, value in asdict(options.mode).items()
     }
+    knows_checks = spec.is_gotest or schedules.FIELD_FINDINGS.is_in(spec.mode.schedule)
     is_same |= {
         "--impl": place == Path(tested.spec) or is_above_package or named == tested.named,
         "-k": all_fit,
@@ -103,7 +105,7 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
         "--seeds": options.seeds == spec.seeds.listed,
         "--sequential": spec.in_turn,
         "--real": options.mode.clock is spec.mode.clock,
-        "--oracles": is_same["--oracles"] and options.mode.checks_rules == spec.mode.checks_rules,
+        "--oracles": is_same["--oracles"] and (is_same["--checks-rules"] or not knows_checks),
         "--test-limit": options.limits.test_ns == spec.limits.test_ns,
         "--total-limit": options.limits.total_ns == spec.limits.total_ns,
         "--cpu-limit": options.limits.cpu_seconds == spec.limits.cpu_seconds,

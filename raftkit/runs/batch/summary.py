@@ -13,8 +13,15 @@ from raftkit.model import Blame
 from raftkit.report.advised_commands import advised_commands, more_text
 from raftkit.report.app_notes import COVERED, variable_lines
 from raftkit.report.console import in_one_row
-from raftkit.report.defects import Defect, defect_key
+from raftkit.report.defects import Defect
 from raftkit.report.ending import count_texts
+from raftkit.report.finding_text import (
+    beside_defects,
+    checked_lines,
+    closing_findings,
+    finding_report,
+    with_style,
+)
 from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
 from raftkit.report.needs import needs_row
@@ -24,13 +31,6 @@ from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
-from raftkit.runs.batch.finding_text import (
-    LABEL,
-    checked_lines,
-    closing_findings,
-    finding_head,
-    finding_report,
-)
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec
@@ -127,24 +127,22 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     lines += [(next_step, "")] if next_step else []
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
     notes, found = list(note_lines(progress)), progress.find_defects()
-    findings, checked = progress.list_findings(), progress.findings.runs
-    if not (found.defects or findings):
-        yield from (*rate, *((text, "") for text in checked_lines(progress.findings)), *notes, *lines, last)
+    checks = progress.check_summary()
+    if not (found.defects or checks.findings):
+        yield from (*rate, *((text, "") for text in checked_lines(checks)), *notes, *lines, last)
         return
     yield from [*notes, ("", "")] if notes else ()
     below = [*rate, *lines, (in_one_row(last[0], width), ending.style)]
     if not found.defects:
         yield from map(
-            _styled, closing_findings(findings, checked, [text for text, _ in below], width or COLUMNS)
+            with_style,
+            closing_findings(checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS),
         )
         yield from below
         return
-    failed = {defect_key(defect.shown) for defect in found.defects}
-    others = [each for each in findings if defect_key(each.record) not in failed]
-    for finding in reversed(others):
-        yield from map(_styled, [*finding_report(finding, checked, width or COLUMNS), ""])
-    for finding in (others or findings)[:1]:
-        below[:0] = map(_styled, finding_head(finding, width or COLUMNS, checked))
+    reports, reminder = beside_defects(checks, found.defects, width or COLUMNS)
+    yield from map(with_style, reports)
+    below[:0] = map(with_style, reminder)
     caveat = _without_causes(found.defects) if progress.lacks_causes else []
     below[:0] = ((text, "yellow") for text in caveat)
     report = partial(_defect_lines, progress, found)
@@ -170,10 +168,6 @@ def _without_causes(defects: list[Defect]) -> list[str]:
         "these may all be one bug: raftkit was stopped before it found their lines",
         *([f"to find a line: {why}"] if why else []),
     ]
-
-
-def _styled(text: str) -> Line:
-    return text, "bold yellow" if text.startswith(LABEL) else line_style(text)
 
 
 def publish_batch(progress: RunProgress) -> None:

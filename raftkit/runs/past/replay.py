@@ -20,6 +20,7 @@ from raftkit.runner.tested_source import (
 )
 from raftkit.runs.past.history import TRACE_FILE, SavedRun
 from raftkit.support.paths import relative_path
+from raftkit.support.stored_texts import read_failure
 from raftkit.trace import TestEnded
 
 
@@ -39,6 +40,12 @@ class ReplayPlan:
     request: RunRequest
     changes: list[str]
     has_other_go: bool = False
+
+    @property
+    def is_of_finding(self) -> bool:
+        """Whether a checked or slow run has failed. Few seeds may show its mistake, and any edit changes which."""
+        mode, is_gotest = self.request.mode, not self.request.suite
+        return bool(mode.sought_step) or (is_gotest and (mode.checks_rules or mode.harsh))
 
     @property
     def about(self) -> RunInfo:
@@ -185,6 +192,17 @@ class Replay(ReplayPlan):
             and self.result.verdict is Verdict.PASSED
             and not had_passed
         )
+
+    @property
+    def may_have_missed_finding(self) -> bool:
+        """Whether the run of a finding went another way before its wrong step. Then a pass does not show a fix."""
+        if not self.is_of_finding or self.parting is None or self.parting.is_in_logs:
+            return False
+        failure = read_failure(self.kept.failure)
+        moment = failure.code.moment if failure and failure.code else None
+        wrong_ns = moment.at_ns if moment else failure.findings.rule_broken_ns if failure else None
+        next_events = (*self.parting.first[:1], *self.parting.second[:1])
+        return wrong_ns is None or any(event.at_ns < wrong_ns for event in next_events)
 
     @property
     def is_judged_earlier(self) -> bool:

@@ -10,6 +10,7 @@ from raftkit.report.short_failure import cause_and_code
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
+from raftkit.runner.recipe import SavedFailure
 from raftkit.runs.options import gotest_options, mode_options, one_test_limits
 from raftkit.runs.past.replay import Replay, unchanged_text
 from raftkit.runs.past.test_names import test_name
@@ -28,12 +29,24 @@ def replay_lines(done: Replay, *, is_brief: bool) -> list[_Line]:
     """
 
     kept, result = done.kept, done.result
-    passes = [(f"PASSES NOW  {sanitize_line(kept.id)} passes with seed {kept.seed}", "bold green")]
+    passes = passing_lines(kept, is_other_run=done.may_have_missed_finding)
     lines = [f"raftkit: {sanitize_line(done.named)}   {kept.id}, seed {kept.seed}"]
     lines += [f"note: {sanitize_line(change)}" for change in done.changes]
+    lines += [f"warning: {sanitize_line(text)}" for text in result.warnings if done.is_of_finding]
     lines += [heading(result.part, result.title), ending(result)]
     rest = _repeated(done) if done.is_repeated else _not_repeated(done, is_brief)
     return [*(passes if done.passes_now else []), *_plain(*lines), *rest]
+
+
+def passing_lines(kept: SavedFailure, *, is_other_run: bool) -> list[_Line]:
+    """Say that a seed passes after a change, and whether that shows anything."""
+    passes = f"{sanitize_line(kept.id)} passes with seed {kept.seed}"
+    if not is_other_run:
+        return [(f"PASSES NOW  {passes}", "bold green")]
+    return [
+        (f"ANOTHER RUN  {passes}", "bold yellow"),
+        ("That shows no fix yet: the changed run may just have missed the wrong step.", "yellow"),
+    ]
 
 
 def _plain(*lines: str) -> list[_Line]:

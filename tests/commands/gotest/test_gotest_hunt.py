@@ -9,54 +9,20 @@ import pytest
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.commands.gotest.hunt import checked_modes, is_hunt
-from raftkit.model import Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
+from raftkit.model import Failure, Result, Verdict
+from raftkit.report.check_summary import ReportedFinding
+from raftkit.report.finding_text import finding_reason
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runs.batch.finding_text import finding_reason
-from raftkit.runs.batch.findings import HuntFinding
 from raftkit.runs.batch.live_page import LivePage
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import PageReporter
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec, load_spec
+from raftkit.runs.batch.spec import load_spec
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
 
 
 def in_go(test):
     return needs_go(pytest.mark.slow(test))
-
-
-@pytest.mark.parametrize(
-    ("seeds", "mode", "hunts"),
-    [
-        (9, RunMode(), False),
-        (10, RunMode(), True),
-        (None, RunMode(), True),
-        (10, RunMode(oracles=OracleSet.LAB), False),
-        (10, RunMode(checks_rules=True), False),
-        (10, RunMode(clock=Clock.REAL), False),
-    ],
-)
-def test_ten_seeds_make_a_hunt(seeds, mode, hunts):
-    assert (
-        is_hunt(BatchSpec(versions=(), tests=(), seeds=Seeds(count=seeds), limits=Limits(), mode=mode))
-        is hunts
-    )
-
-
-@pytest.mark.parametrize(
-    ("mode", "plain", "slow"),
-    [
-        (RunMode(), 12, 22),
-        (RunMode(calm=True), 12, 0),
-        (RunMode(schedule=4), 12, 0),
-        (RunMode(harsh=True), 0, 24),
-    ],
-)
-def test_a_long_hunt_checks_a_small_share(mode, plain, slow):
-    pauses = [each.harsh for place in range(1000) for each in checked_modes(mode, place)]
-    assert (pauses.count(False), pauses.count(True)) == (plain, slow)
 
 
 @pytest.mark.parametrize(
@@ -69,7 +35,7 @@ def test_a_long_hunt_checks_a_small_share(mode, plain, slow):
 def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
     failure = Failure(kind=kind, summary=summary)
     result = Result(id="TestA", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
-    finding = HuntFinding(ReportedResult(result=result, repeat=""), "", has_pauses=True, count=1)
+    finding = ReportedFinding(ReportedResult(result=result, repeat=""), "", has_pauses=True, count=1)
     assert finding_reason(finding) == reason
 
 
@@ -105,11 +71,16 @@ def hunt(lab):
 def test_a_finding_has_its_line_and_fails_nothing(hunt):
     done, report = hunt
     (finding,) = report["findings"]
-    assert (done.returncode, report["counts"]["passed"], report["checked"]["runs"]) == (0, 10, 8)
+    assert (
+        done.returncode,
+        report["counts"]["passed"],
+    ) == (0, 10)
     assert (finding["failure"]["kind"], finding["seed"]) == ("CommittedWithoutMajority", 1)
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
-    line = finding["failure"]["code"]["line"]
-    assert f"(replication.go:{line}). This happened in {finding['count']} of 8 checked runs." in last_screen
+    line, runs = finding["failure"]["code"]["line"], report["checked"]["runs"]
+    assert (
+        f"(replication.go:{line}). This happened in {finding['count']} of {runs} checked runs." in last_screen
+    )
 
 
 @in_go
@@ -133,7 +104,7 @@ def test_runs_shows_a_finding(lab, hunt):
     assert "PASS" in row
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
-    assert f"seed 1  in {finding['count']} of 8 checked runs" in shown
+    assert f"seed 1  in {finding['count']} of {hunt[1]['checked']['runs']} checked runs" in shown
     assert finding["repeat"] in shown
 
 
@@ -148,7 +119,7 @@ def test_the_page_shows_a_finding(lab, hunt, monkeypatch, tmp_path):
         reporter.finish(progress)
     (state,) = states
     (shown,) = state.findings
-    assert (state.failed, state.problems, state.checked) == (0, [], 8)
+    assert (state.failed, state.problems, state.checked) == (0, [], hunt[1]["checked"]["runs"])
     assert (shown.title, shown.count) == (finding["summary"], finding["count"])
     assert shown.folder == folder / finding["folder"]
 
@@ -178,8 +149,10 @@ def test_the_labs_checks_alone_give_the_same_runs(lab, hunt):
 @in_go
 def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     done, report = gotest(tmp_path, *HUNT, "--impl", str(LAB))
-    assert (report["findings"], report["checked"]) == ([], {"runs": 8, "with_slow_places": 4, "in_part": 0})
-    assert "no finding in 8 checked runs" in done.stdout
+    checked = report["checked"]
+    assert (report["findings"], checked["in_part"]) == ([], 0)
+    assert checked["runs"] > checked["with_slow_places"] >= 12
+    assert f"no finding in {checked['runs']} checked runs" in done.stdout
 
 
 def test_rules_cannot_be_checked_in_real_time(tmp_path):

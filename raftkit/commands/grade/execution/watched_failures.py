@@ -18,6 +18,7 @@ from raftkit.runner.watch_limits import (
     may_have_line,
 )
 from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.second_runs import FailureToExplain, choose_explained
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.support.paths import states_file
@@ -33,34 +34,59 @@ def runs_to_watch(grade: StudentGrade, rubric: Rubric, grading: Path) -> Iterato
     It is the group's quickest one. Groups that have been watched, or would take too long, are left out. Each failure
     of a key/value service is a group of its own, because each must say whether Raft or the service has failed.
     """
-    groups: dict[tuple[str, ...], list[tuple[int, RunGrade]]] = {}
-    complaints: dict[tuple[str, ...], list[tuple[int, RunGrade]]] = {}
-    for position, test in enumerate(grade.tests):
-        run = test.first_failure
-        if test.sees is Visibility.ALL and run and run.trace and run.broke and run.verdict.is_failure:
-            key = (test.name,) if has_open_blame(run.failure) else run.broke.key
-            is_of_course = rubric.tests[position].test.lab
-            (complaints if is_of_course else groups).setdefault(key, []).append((position, run))
-    for runs in complaints.values():
-        yield from _runs_to_trace(runs, grading)
-    for runs in groups.values():
-        position, run = min(runs, key=lambda each: each[1].lab_seconds)  # the same on every machine
-        is_watched = states_file(grading / run.trace / TRACE_FILE).exists()
-        has_line = run.failure is None or may_have_line(run.failure)
-        can_watch = has_line and not is_watched and expected_seconds(run.cpu_seconds) <= WATCH_SECONDS
-        if can_watch or has_open_blame(run.failure):
-            yield position, run
-
-
-def _runs_to_trace(runs: list[tuple[int, RunGrade]], grading: Path) -> Iterator[tuple[int, RunGrade]]:
-    """One complaint of a tester can have another cause in each test. Its quickest failure may take longer."""
-    seconds = LONG_WATCH_SECONDS
-    for position, run in sorted(runs, key=lambda each: each[1].lab_seconds):
-        folder = grading / run.trace
-        if run.failure and run.failure.kind in TRACED_KINDS and clock_of(folder) is Clock.VIRTUAL:
-            if TRACE_FACTOR * run.cpu_seconds <= seconds and not (folder / TRACE_FILE).exists():
+    seen = [
+        (position, run)
+        for position, test in enumerate(grade.tests)
+        if test.sees is Visibility.ALL and (run := test.first_failure)
+        if run.trace and run.broke and run.verdict.is_failure
+    ]
+    seen.sort(key=lambda each: each[1].lab_seconds)  # the same on every machine
+    of_course = [each for each in seen if rubric.tests[each[0]].test.lab]
+    failures = [
+        *_complaints(of_course, grading),
+        *(_of_suite(*each) for each in seen if each not in of_course),
+    ]
+    for chosen, _ in choose_explained(failures, most_long=None):
+        for position, run in chosen:
+            trace = grading / run.trace / TRACE_FILE
+            if rubric.tests[position].test.lab:
+                is_open = not trace.exists()
+            else:
+                can_have_line = run.failure is None or may_have_line(run.failure)
+                is_open = has_open_blame(run.failure) or (can_have_line and not states_file(trace).exists())
+            if is_open:
                 yield position, run
-            seconds = WATCH_SECONDS
+
+
+def _of_suite(position: int, run: RunGrade) -> FailureToExplain[tuple[int, RunGrade]]:
+    assert run.broke is not None
+    if has_open_blame(run.failure):
+        return FailureToExplain(run=(position, run), symptom=position, seconds=0.0)
+    seconds = expected_seconds(run.cpu_seconds)
+    return FailureToExplain(
+        run=(position, run), symptom=run.broke.key, seconds=seconds, most_seconds=WATCH_SECONDS
+    )
+
+
+def _complaints(
+    runs: list[tuple[int, RunGrade]], grading: Path
+) -> Iterator[FailureToExplain[tuple[int, RunGrade]]]:
+    """One complaint of a tester can have another cause in each test. Its quickest failure may take longer."""
+    known = set()
+    for position, run in runs:
+        assert run.broke is not None
+        if (
+            run.failure
+            and run.failure.kind in TRACED_KINDS
+            and clock_of(grading / run.trace) is Clock.VIRTUAL
+        ):
+            yield FailureToExplain(
+                run=(position, run),
+                symptom=position,
+                seconds=TRACE_FACTOR * run.cpu_seconds,
+                most_seconds=WATCH_SECONDS if run.broke.key in known else LONG_WATCH_SECONDS,
+            )
+            known.add(run.broke.key)
 
 
 def keep_watched(scratch: Path, result: Result | None) -> bool:

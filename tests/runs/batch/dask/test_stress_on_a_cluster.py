@@ -13,7 +13,6 @@ import pytest
 from dask_cluster import WITHOUT_DASK, LocalDaskCluster
 from waiting import wait_for
 
-from raftkit.commands.stress.worker import StressWorker
 from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.batch.dask.bundle import pack
 from raftkit.runs.batch.dask.cluster import DaskCluster
@@ -21,6 +20,7 @@ from raftkit.runs.batch.dask.pool import TaskChunk, run_chunk
 from raftkit.runs.batch.dask.results import receive_outcomes
 from raftkit.runs.batch.dask.version_check import engine
 from raftkit.runs.batch.journal import Entry, JournalReader
+from raftkit.runs.batch.suite_worker import SuiteWorker
 from raftkit.runs.batch.task import BatchTask
 
 pytestmark = pytest.mark.slow
@@ -173,7 +173,7 @@ def test_a_worker_that_came_with_another_raftkit_does_nothing(cluster: LocalDask
     """Each piece of work says what it wants: workers may come at any time."""
     bundle = pack([str(folder / "raft.py")], [])
     another = msgspec.structs.replace(bundle, engine=msgspec.structs.replace(engine(), raftkit="9.9"))
-    chunk = TaskChunk(StressWorker, (BatchTask(implementation=str(folder / "raft.py")),))
+    chunk = TaskChunk(SuiteWorker, (BatchTask(implementation=str(folder / "raft.py")),))
     with closing(DaskCluster(cluster.address)) as workers:
         [answer] = workers.answers(run_chunk, [(another, chunk)], lambda: False)
     assert answer.data is not None

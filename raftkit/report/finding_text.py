@@ -1,4 +1,4 @@
-"""What a hunt says of its checked runs and its findings."""
+"""What a command says of its checked runs and its findings."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -6,17 +6,19 @@ from typing import Any
 import msgspec
 
 from raftkit.report.advised_commands import more_text
+from raftkit.report.check_summary import CheckSummary, ReportedFinding
+from raftkit.report.defects import Defect, defect_key
 from raftkit.report.folding import wrap_words
 from raftkit.report.last_screen import ROWS, count_rows, shrunk
 from raftkit.report.short_failure import WHOLE, Detail, headline, short_place, short_report
-from raftkit.runs.batch.findings import Findings, HuntFinding
+from raftkit.report.source_listing import line_style
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
 LABEL = "finding: "
 LONGEST_HEADLINE = 100
 
 
-def finding_reason(finding: HuntFinding) -> str:
+def finding_reason(finding: ReportedFinding) -> str:
     """Return ``S2 became leader with too few votes (election.go:88)``."""
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     if failure.findings.rule_broken_ns is None and not (failure.code and failure.code.headline):
@@ -27,13 +29,14 @@ def finding_reason(finding: HuntFinding) -> str:
     return f"{what} ({place})" if place else what
 
 
-def finding_sentence(finding: HuntFinding) -> str:
+def finding_sentence(finding: ReportedFinding) -> str:
     """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
     when = "with slow places, " if finding.has_pauses else ""
-    return f"The course's test passed, but {when}{finding_reason(finding)}."
+    test = "The course's test" if finding.is_gotest else sanitize_line(finding.record.result.id)
+    return f"{test} passed, but {when}{finding_reason(finding)}."
 
 
-def finding_head(finding: HuntFinding, width: int, runs: int = 0) -> list[str]:
+def finding_head(finding: ReportedFinding, width: int, runs: int = 0) -> list[str]:
     """Return the sentence, and in how many of all checked ``runs`` it has happened."""
     rate = (
         f"This happened in {format_count(finding.count)} of {pluralize(runs, 'checked run')}." if runs else ""
@@ -43,7 +46,7 @@ def finding_head(finding: HuntFinding, width: int, runs: int = 0) -> list[str]:
     )
 
 
-def finding_report(finding: HuntFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
+def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
     """Return all that a summary says of a finding."""
     more = more_text(finding.record)
     return [
@@ -53,7 +56,9 @@ def finding_report(finding: HuntFinding, runs: int, width: int, detail: Detail =
     ]
 
 
-def closing_findings(found: Sequence[HuntFinding], runs: int, below: Sequence[str], width: int) -> list[str]:
+def closing_findings(
+    found: Sequence[ReportedFinding], runs: int, below: Sequence[str], width: int
+) -> list[str]:
     """Return all reports, the one to start with last. That one fits a screen with the lines ``below``."""
     first, *others = found
     above = [line for each in reversed(others) for line in (*finding_report(each, runs, width), "")]
@@ -71,21 +76,36 @@ def closing_findings(found: Sequence[HuntFinding], runs: int, below: Sequence[st
     return [*above, *shrunk(last, width, ROWS - count_rows(below, width))]
 
 
-def checked_lines(findings: Findings) -> list[str]:
-    """Say what a hunt without findings has checked."""
-    if not findings.runs:
+def beside_defects(
+    checks: CheckSummary, defects: Sequence[Defect], width: int
+) -> tuple[list[str], list[str]]:
+    """Return the lines above and below the reports of defects. A finding at a defect's line needs no second report."""
+    failed = {defect_key(defect.shown) for defect in defects}
+    others = [each for each in checks.findings if defect_key(each.record) not in failed]
+    above = [line for each in reversed(others) for line in (*finding_report(each, checks.runs, width), "")]
+    return above, finding_head((others or checks.findings)[0], width, checks.runs) if checks.findings else []
+
+
+def with_style(text: str) -> tuple[str, str]:
+    """Return a line of a finding with its colour."""
+    return text, "bold yellow" if text.startswith(LABEL) else line_style(text)
+
+
+def checked_lines(checks: CheckSummary) -> list[str]:
+    """Say what a command without findings has checked."""
+    if not checks.runs:
         return []
-    if not findings.has_oracles:
-        return [f"no finding in {pluralize(findings.runs, 'further run')} with slow places"]
-    slow = f", {format_count(findings.slow_runs)} of them with slow places" if findings.slow_runs else ""
-    lines = [f"no finding in {pluralize(findings.runs, 'checked run')}{slow}"]
-    if findings.blind_runs:
-        runs = pluralize(findings.blind_runs, "run")
-        lines.append(f"not all rules of Raft were checked in {runs}: {sanitize_line(findings.blind_spot)}")
+    if not checks.has_oracles:
+        return [f"no finding in {pluralize(checks.runs, 'further run')} with slow places"]
+    slow = f", {format_count(checks.slow_runs)} of them with slow places" if checks.slow_runs else ""
+    lines = [f"no finding in {pluralize(checks.runs, 'checked run')}{slow}"]
+    if checks.blind_runs:
+        runs = pluralize(checks.blind_runs, "run")
+        lines.append(f"not all rules of Raft were checked in {runs}: {sanitize_line(checks.blind_spot)}")
     return lines
 
 
-def finding_listing(finding: HuntFinding) -> dict[str, Any]:
+def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
     """Return a finding for ``run.json``. That says enough even if the hunt ends before it writes the folder."""
     record = finding.record
     return {
@@ -100,13 +120,13 @@ def finding_listing(finding: HuntFinding) -> dict[str, Any]:
     }
 
 
-def findings_json(findings: Findings, found: Sequence[HuntFinding]) -> dict[str, Any]:
+def findings_json(checks: CheckSummary) -> dict[str, Any]:
     """Return the fields of a JSON report."""
     return {
         "checked": {
-            "runs": findings.runs,
-            "with_slow_places": findings.slow_runs,
-            "in_part": findings.blind_runs,
+            "runs": checks.runs,
+            "with_slow_places": checks.slow_runs,
+            "in_part": checks.blind_runs,
         },
         "findings": [
             {
@@ -119,6 +139,6 @@ def findings_json(findings: Findings, found: Sequence[HuntFinding]) -> dict[str,
                 "folder": each.record.folder,
                 "failure": msgspec.to_builtins(each.record.failure),
             }
-            for each in found
+            for each in checks.findings
         ],
     }

@@ -1,36 +1,43 @@
-"""Stores and explains the findings of a hunt on this machine, while the hunt goes on."""
+"""Stores and explains the findings of checked runs on this machine, while a batch goes on."""
 
+from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import closing
-from functools import partial
+from typing import Generic, TypeVar
 
 import msgspec
 
-from raftkit.commands.gotest.explaining import LONG_SECONDS, Explainer
-from raftkit.commands.gotest.traceable import tracing_seconds
-from raftkit.commands.gotest.worker import GoTestWorker
+from raftkit.model import Result
 from raftkit.report.defects import defect_key
 from raftkit.report.terminal import open_screen
-from raftkit.runs.batch.findings import FindingRun
+from raftkit.runs.batch.findings import FindingRun, Findings
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import BatchReporter
 from raftkit.runs.batch.result_writer import complete_folder, result_of
-from raftkit.runs.batch.task import BatchTask
+from raftkit.runs.batch.second_runs import seconds_for_finding
+from raftkit.runs.batch.task import BatchTask, TaskWorker
 from raftkit.support.paths import RESULT_FILE
 
-MOST_EXPLAINED = 6
-"""A lab with more kinds of finding has enough to fix. ``raftkit why`` explains the others."""
+Worker = TypeVar("Worker", bound=TaskWorker[BatchTask])
 
 
-class FindingSearch(BatchReporter):
-    """Takes one finding at a time, in a thread of its own."""
+class FindingSearch(BatchReporter, Generic[Worker]):
+    """Takes one finding at a time, in a thread of its own.
 
-    def __init__(self, explainer: Explainer, progress: RunProgress) -> None:
-        self._explainer, self._progress = explainer, progress
-        self._pool = LocalPool(
-            1, partial(GoTestWorker, explainer.package, explainer.program, defers_causes=True)
-        )
+    Args:
+        explain: Adds the cause to the failed result of a task, unless that takes more than so many seconds.
+    """
+
+    def __init__(
+        self,
+        findings: Findings,
+        make_worker: Callable[[Callable[[], bool]], Worker],
+        explain: Callable[[Worker, BatchTask, Result, float], Result],
+        warn: Callable[[str], None],
+    ) -> None:
+        self._findings, self._explain, self._warn = findings, explain, warn
+        self._pool = LocalPool(1, make_worker)
         self._searches: dict[str, Future[None]] = {}  # by folder
         self._ended: set[str] = set()
         self._shown: set[tuple[str, ...]] = set()
@@ -38,11 +45,7 @@ class FindingSearch(BatchReporter):
 
     def show(self, progress: RunProgress) -> None:
         """Begin with the new kinds of finding, and hand those that have their cause to the view."""
-        for number, run in enumerate(progress.findings.first_runs):
-            if run.entry.folder not in self._searches:
-                self._searches[run.entry.folder] = self._pool.submit(
-                    self._search, run, explains=number < MOST_EXPLAINED
-                )
+        self._begin_new()
         ended = {folder for folder, search in self._searches.items() if search.done()}
         if ended == self._ended:
             return
@@ -58,6 +61,7 @@ class FindingSearch(BatchReporter):
 
     def wait(self) -> None:
         """Wait for all searches, and raise what one has raised."""
+        self._begin_new()
         if not self._searches:
             return
         with closing(open_screen()) as screen:
@@ -65,12 +69,16 @@ class FindingSearch(BatchReporter):
             for search in self._searches.values():
                 search.result()
 
-    def _search(self, run: FindingRun, *, explains: bool) -> None:
-        spec, folder, worker = (
-            run.spec,
-            (self._progress.folder / run.entry.folder).absolute(),
-            self._pool.worker,
-        )
+    def _begin_new(self) -> None:
+        for number, run in enumerate(self._findings.first_runs):
+            if run.entry.folder not in self._searches:
+                self._searches[run.entry.folder] = self._pool.submit(
+                    self._search, run, seconds_for_finding(number)
+                )
+
+    def _search(self, run: FindingRun, seconds: float) -> None:
+        spec, worker = run.spec, self._pool.worker
+        folder = (self._findings.folder / run.entry.folder).absolute()
         if (folder / RESULT_FILE).exists():  # from before --resume
             return
         task = BatchTask(
@@ -83,11 +91,9 @@ class FindingSearch(BatchReporter):
         )
         result = result_of(worker.make(task))
         if not result.verdict.is_failure:
-            self._progress.warn(f"the finding in {result.id} did not repeat with its seed, {result.seed}")
+            self._warn(f"the finding in {result.id} did not repeat with its seed, {result.seed}")
             return
         entry = msgspec.structs.replace(run.entry, result=result)
         complete_folder(folder, spec, entry, result)  # after Ctrl-C, `raftkit why` goes on from here
-        if entry.lacks_cause and explains and tracing_seconds(result) <= LONG_SECONDS:
-            complete_folder(
-                folder, spec, run.entry, self._explainer.explain(result, folder, worker.should_stop)
-            )
+        if entry.lacks_cause and (explained := self._explain(worker, task, result, seconds)) != result:
+            complete_folder(folder, spec, run.entry, explained)

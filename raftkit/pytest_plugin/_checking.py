@@ -1,0 +1,82 @@
+"""Checks the fields of the runs of ``raftkit test`` that have passed, once all of its verdicts are stored.
+
+The runs are described as a batch, so that their findings are stored and shown like those of ``stress``.
+"""
+
+import importlib
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+
+from raftkit.model import Result, Verdict
+from raftkit.pytest_plugin._watching import wait_for_threads
+from raftkit.pytest_plugin.chosen_runs import ChosenRuns
+from raftkit.pytest_plugin.options import Settings
+from raftkit.report.terminal import open_screen
+from raftkit.runner.request import RunRequest
+from raftkit.runner.tested_source import Implementation
+from raftkit.runner.watch_limits import can_be_checked
+from raftkit.runs.batch.finding_search import FindingSearch
+from raftkit.runs.batch.findings import Findings
+from raftkit.runs.batch.journal import Entry
+from raftkit.runs.batch.pool import LocalPool
+from raftkit.runs.batch.second_runs import choose_checked, has_checks
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.subjects import name_tests
+from raftkit.runs.batch.suite_worker import SuiteWorker
+
+
+class PassedRunChecks:
+    """The checks of one session. ``findings`` is up to date even if they are interrupted."""
+
+    def __init__(self, folder: Path, asked: Settings, tested: Implementation, chosen: ChosenRuns) -> None:
+        self._asked, self._checks_each = asked, chosen.checks_each
+        spec = BatchSpec(
+            versions=(tested,),
+            tests=name_tests([test for test, _ in chosen.tests]),
+            seeds=Seeds(listed=tuple(dict.fromkeys(seed for _, seeds in chosen.tests for seed in seeds))),
+            limits=asked.limits,
+            mode=asked.mode,
+        )
+        self._names = {(Path(test.suite).resolve(), test.id): test.name for test in spec.tests}
+        self.findings = Findings(folder, spec)
+
+    def check(self, results: list[tuple[str, Result]], jobs: int) -> None:
+        """Check the chosen ones of these results, each of which comes with its suite."""
+        if not (runs := self._choose(results)):
+            return
+        importlib.import_module("raftkit.runner.side_runs.checked_fields")  # once, and not in each child
+        with closing(open_screen()) as screen, closing(LocalPool(min(jobs, len(runs)), SuiteWorker)) as pool:
+            wait_for_threads()
+            pool.fork_children()
+            screen.live(
+                lambda: f"checking the fields of runs that passed: {self.findings.runs}/{len(runs)} done"
+            )
+            for entry in pool.each(runs, lambda worker, run: self._check_run(worker, *run)):
+                self.findings.add(entry)
+
+    def explain(self, warn: Callable[[str], None]) -> None:
+        """Store the findings, and look for their lines."""
+        with closing(FindingSearch(self.findings, SuiteWorker, SuiteWorker.explain_finding, warn)) as search:
+            search.wait()
+
+    def _choose(self, results: list[tuple[str, Result]]) -> list[tuple[RunRequest, Result]]:
+        if not has_checks(self._asked.mode):
+            return []
+        runs = [(self._asked.request(suite, result.id, result.seed, ""), result) for suite, result in results]
+        chosen = [result for _, result in runs if result.verdict is Verdict.PASSED]
+        if not self._checks_each:
+            chosen = choose_checked(chosen, needed_tests=())
+        keys = {(result.id, result.seed) for result in chosen}
+        return [
+            (request, result)
+            for request, result in runs
+            if (result.id, result.seed) in keys and can_be_checked(request, result)
+        ]
+
+    def _check_run(self, worker: SuiteWorker, request: RunRequest, passed: Result) -> Entry:
+        name = self._names[Path(request.suite).resolve(), passed.id]
+        return Entry(
+            test=name, seed=passed.seed, verdict=passed.verdict, checks=(worker.check(request, passed),)
+        )

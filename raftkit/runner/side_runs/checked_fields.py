@@ -1,0 +1,41 @@
+"""Repeats a run that has passed with a recording of the servers' fields, and gives that to the rules on fields."""
+
+import time
+from dataclasses import replace
+
+from raftkit.explain.wrong_steps import failure_of_step
+from raftkit.field_rules.check import check_fields
+from raftkit.model import Result, Verdict
+from raftkit.runner import progress
+from raftkit.runner.child.messages import FieldsChecked
+from raftkit.runner.request import RunRequest
+from raftkit.runner.side_runs.recording_parts import InvalidRecording
+from raftkit.runner.side_runs.watched_run import record_passed
+
+
+def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
+    """Return the wrong steps of a run. They have no lines yet, since no statements are recorded."""
+    try:
+        recording, events = record_passed(
+            replace(request, fields_only=True, first_trace_file=passed.trace_file), passed
+        )
+    except InvalidRecording:
+        return FieldsChecked(blind_spot="the recording of the fields cannot be read")
+    with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
+        check = check_fields(recording, events)
+    return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out)
+
+
+def with_sought_step(request: RunRequest, passed: Result) -> Result:
+    """Return the run of a finding as a failure, if it has the wrong step that its mode names."""
+    check = check_passed(request, passed)
+    for step in check.wrong_steps:
+        if step.variant == request.mode.sought_step:
+            failure = replace(step, is_watch_deferred=True)
+            return replace(
+                passed, verdict=Verdict.FAILED, reason=f"{step.kind}: {step.summary}", failure=failure
+            )
+    warnings = (
+        [f"not all rules of Raft were checked in {passed.id}: {check.blind_spot}"] if check.blind_spot else []
+    )
+    return replace(passed, warnings=(*passed.warnings, *warnings))

@@ -1,0 +1,35 @@
+"""Chooses which runs are made again: passing ones to check them, and failures and findings to explain them.
+
+A second run is instrumented, and costs several plain ones. The commands only describe their runs, and make those that
+are chosen here.
+"""
+
+from raftkit.runs.batch.second_runs._checks import (
+    EARLY_SEEDS,
+    LATER_WORK,
+    CheckPlan,
+    PlannedCheck,
+    choose_checked,
+    has_checks,
+)
+from raftkit.runs.batch.second_runs._explanations import (
+    LONGEST_SECONDS,
+    WATCHING,
+    FailureToExplain,
+    choose_explained,
+    seconds_for_finding,
+)
+
+__all__ = [
+    "EARLY_SEEDS",
+    "LATER_WORK",
+    "LONGEST_SECONDS",
+    "WATCHING",
+    "CheckPlan",
+    "FailureToExplain",
+    "PlannedCheck",
+    "choose_checked",
+    "choose_explained",
+    "has_checks",
+    "seconds_for_finding",
+]

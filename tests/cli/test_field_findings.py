@@ -1,0 +1,82 @@
+"""``test`` and ``stress`` check the fields of runs that pass. A wrong step is a finding, and fails nothing."""
+
+import json
+import shlex
+
+import pytest
+from raftkit_command import run_raftkit
+
+from raftkit.support.paths import impls_dir
+
+SOUND = (impls_dir() / "reference" / "raft.py").read_text()
+CUTS = "                self.log.truncate(index)\n"
+SAVES_OLD_TAIL = """\
+                self.log = Log(0, 0, [*self.log.entries[: index - 1], entry, *self.log.entries[index:]])
+                self._save()
+"""
+WRONG = SOUND.replace(CUTS, SAVES_OLD_TAIL + CUTS)
+"""It saves a new entry with the old tail behind it, and only then cuts the log. Only a crash in between would tell."""
+LINE = SOUND[: SOUND.index(CUTS)].count("\n") + 1
+TEST = "TestRejoin2B"
+
+
+def run(folder, *arguments):
+    done = run_raftkit(*arguments, "-j", "1", "--json", "report.json", cwd=folder)
+    return done, json.loads((folder / "report.json").read_text())
+
+
+def lines_of(report):
+    return [each["failure"]["code"]["line"] for each in report.get("findings", [])]
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("findings")
+    (folder / "raft.py").write_text(WRONG)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def stress(lab):
+    return run(lab, "stress", TEST, "-n", "10", "--seed", "1", "-o", "batch")
+
+
+def test_stress_names_the_line_once_and_passes(stress):
+    done, report = stress
+    assert (done.returncode, report["counts"]["passed"], lines_of(report)) == (0, 10, [LINE])
+    assert report["findings"][0]["count"] == report["checked"]["runs"] > 1
+    assert done.stdout.splitlines()[-1].startswith("PASS  10 runs, 1 finding")
+
+
+@pytest.mark.parametrize(("options", "code", "word"), [((), 0, "PASS"), (("--fail-on-remarks",), 1, "FAIL")])
+def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
+    done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:], *options)
+    assert (done.returncode, lines_of(report)) == (code, [LINE])
+    assert done.stdout.splitlines()[-1].startswith(f"{word}  1 passed, 1 finding")
+    assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
+
+
+def test_a_named_test_is_not_checked(lab):
+    done, report = run(lab, "test", TEST, "--seed", "1", "--fail-on-remarks")
+    assert (done.returncode, "checked" in report) == (0, False)
+
+
+def test_a_sound_raft_has_no_finding(tmp_path):
+    done, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all", "--fail-on-remarks")
+    assert (done.returncode, report["checked"]["runs"], report["findings"]) == (0, 1, [])
+
+
+@pytest.mark.parametrize(
+    ("source", "verdict"),
+    [
+        pytest.param(WRONG, "REPEATED", id="same"),
+        pytest.param(WRONG.replace(", *self.log.entries[index:]]", "]"), "PASSES NOW", id="mended"),
+        pytest.param(WRONG.replace("(0.5, 0.8)", "(0.5, 0.81)"), "NOT REPEATED", id="only-another-timeout"),
+        pytest.param(SOUND.replace("(0.5, 0.8)", "(0.5, 0.81)"), "ANOTHER RUN", id="differs-before-the-step"),
+    ],
+)
+def test_replay_suggests_a_fix_only_if_the_run_came_to_the_step(lab, stress, tmp_path, source, verdict):
+    (tmp_path / "raft.py").write_text(source)
+    said = run_raftkit("replay", "batch", "--impl", str(tmp_path / "raft.py"), cwd=lab).stdout
+    words = (line.partition("  ")[0] for line in said.splitlines())
+    assert [word for word in words if word.isupper()] == [verdict]

@@ -1,0 +1,145 @@
+"""Checks get a share of the work, and only as many failures are watched as it takes to find their lines."""
+
+import pytest
+
+from raftkit.commands.gotest.hunt import estimate_events
+from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
+from raftkit.runner.tested_source import Implementation
+from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.journal import Entry
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.second_runs import CheckPlan, FailureToExplain, choose_checked, choose_explained
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+
+CHEAP, COSTLY = 60, 50_000
+
+
+def rounds(failures: str, with_line: str = "", **options) -> list[list[str]]:
+    """The letter of a failure is its symptom, and the number is how many seconds it takes."""
+    described = [
+        FailureToExplain(run=each, symptom=each[0], seconds=int(each[1:])) for each in failures.split()
+    ]
+    return [runs for runs, _ in choose_explained(described, with_line.split().__contains__, **options)]
+
+
+def test_the_first_of_each_symptom_is_enough_if_it_has_a_line():
+    assert rounds("a1 b1 a2 a3 b2", with_line="a1 b1") == [["a1", "b1"]]
+
+
+def test_without_a_line_the_next_one_is_tried():
+    assert rounds("a1 b1 a2 a3 b2", with_line="a2 b1") == [["a1", "b1"], ["a2"]]
+
+
+def test_a_bug_without_a_line_gets_three_tries():
+    assert rounds("a1 a2 a3 a4 a5") == [["a1"], ["a2"], ["a3"]]
+
+
+def test_no_failures_are_no_work():
+    assert rounds("") == []
+
+
+def test_the_quickest_long_failure_of_a_group_without_a_quick_one_gets_more_time():
+    assert rounds("a11 a1 b25 c22 c20 d31") == [["a1"], ["c20"]]
+    assert rounds("a11 a1 b25 c22 c20 d31", most_long=None) == [["a1"], ["c20", "b25"]]
+
+
+def batch(seeds, *, tests=1, is_gotest=True, **mode):
+    planned = tuple(
+        PlannedTest(name=f"T{n}", id=f"T{n}", command="", suite="", part="2A", title="", servers=3, cost=1)
+        for n in range(tests)
+    )
+    return BatchSpec(
+        versions=(Implementation(named="lab", spec="/lab"),),
+        tests=planned,
+        seeds=Seeds(count=seeds),
+        limits=Limits(),
+        mode=RunMode(**mode),
+        is_gotest=is_gotest,
+    )
+
+
+def checks(seeds, events, **options):
+    plan = CheckPlan.of(batch(seeds, **options))
+    return [check for seed in range(seeds) for check in plan.checks_after(seed, events)]
+
+
+@pytest.mark.parametrize(
+    ("seeds", "mode", "in_gotest", "in_stress"),
+    [
+        (9, {}, False, False),
+        (10, {}, True, True),
+        (None, {}, True, True),
+        (10, {"oracles": OracleSet.LAB}, False, False),
+        (1, {"checks_rules": True}, False, True),
+        (10, {"checks_rules": True}, False, True),
+        (10, {"clock": Clock.REAL}, False, False),
+        (10, {"schedule": 5}, True, False),
+    ],
+)
+def test_ten_seeds_get_further_runs(seeds, mode, in_gotest, in_stress):
+    assert bool(CheckPlan.of(batch(seeds, **mode))) is in_gotest
+    assert bool(CheckPlan.of(batch(seeds, is_gotest=False, **mode))) is in_stress
+
+
+@pytest.mark.parametrize("options", [{}, {"tests": 28}, {"harsh": True}])
+def test_a_cheap_test_gets_dozens_of_different_slow_runs(options):
+    seeds = [check.seed for check in checks(10, CHEAP, **options) if check.has_pauses]
+    assert len(seeds) == len(set(seeds)) >= 36
+
+
+def test_a_costly_test_gets_plain_seeds_first_and_then_one_check_of_each_kind():
+    assert [(check.seed, check.has_pauses) for check in checks(10, COSTLY)] == [(4, False), (9, True)]
+
+
+@pytest.mark.parametrize("is_gotest", [True, False])
+def test_the_checks_grow_with_the_work(is_gotest):
+    short, long = (len(checks(seeds, COSTLY, is_gotest=is_gotest)) for seeds in (600, 6000))
+    assert 100 < long == 10 * short < 400
+
+
+@pytest.mark.parametrize(
+    ("mode", "pauses"), [({"calm": True}, False), ({"schedule": 4}, False), ({"harsh": True}, True)]
+)
+def test_the_mode_can_decide_on_slow_places(mode, pauses):
+    assert {check.has_pauses for check in checks(100, CHEAP, **mode)} == {pauses}
+
+
+def passed(test, seed=1, **numbers):
+    return Result(id=test, part="2A", title="", verdict=Verdict.PASSED, seed=seed, **numbers)
+
+
+def test_a_long_run_is_not_cheap_because_its_tester_prints_no_numbers():
+    silent, counted = passed("T", lab_ns=40 * SECOND), passed("T", lab_ns=40 * SECOND, rpcs=1000)
+    assert estimate_events(silent) > estimate_events(counted)
+
+
+def test_the_whole_test_checks_what_is_needed_and_a_share_that_the_seed_deals_out():
+    def chosen(seed):
+        results = [passed(f"T{n}", seed, events=1000) for n in range(100)]
+        return [each.id for each in choose_checked(results, ["T50", "Absent"])]
+
+    assert chosen(1) == chosen(1) != chosen(2)
+    assert chosen(1)[0] == "T50"
+    assert 1 < len(chosen(1)) <= 10
+
+
+@pytest.mark.parametrize(("check_seconds", "expected"), [(0, 990), (100, 990 * 1.2)])
+def test_the_time_left_does_not_take_the_early_checks_for_the_rule(
+    tmp_path, monkeypatch, check_seconds, expected
+):
+    progress = RunProgress(tmp_path, batch(1000), 1)
+    for seed in range(10):
+        made = (CheckedRun(wall_seconds=check_seconds),) if seed == 4 else ()
+        progress.add(Entry(test="T0", seed=seed, verdict=Verdict.PASSED, wall_seconds=1, checks=made))
+    monkeypatch.setattr(RunProgress, "seconds", 10 + check_seconds)
+    assert progress.seconds_left == pytest.approx(expected)
+
+
+def test_the_name_of_a_step_cannot_lead_out_of_the_folder(tmp_path):
+    progress = RunProgress(tmp_path, batch(10), 1)
+    step = FailureSignature.of(Failure(kind=WRONG_STEP, summary="", variant="/../../x"))
+    progress.add(Entry(test="T0", seed=0, verdict=Verdict.PASSED, checks=(CheckedRun(wrong_steps=(step,)),)))
+    (run,) = progress.findings.first_runs
+    assert (tmp_path / run.entry.folder).parent == tmp_path
