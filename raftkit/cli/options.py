@@ -186,7 +186,7 @@ LastFailedOption = Annotated[
     typer.Option(
         "--last-failed",
         "--lf",
-        help="Run only the tests that have failed last time, with the seeds and the options of that run.",
+        help="Repeat the failures and findings that have not passed since, with their seeds and options.",
     ),
 ]
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]

@@ -68,7 +68,6 @@ from raftkit.support.option_values import (
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.session import Options
     from raftkit.report.defects import Defect
-    from raftkit.runs.past.last_failed import LastFailed
 
 
 def run_tests(
@@ -222,10 +221,8 @@ def run_tests(
         )
     if stop and watch:
         raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
-    last = _find_last_failed() if last_failed else None
-    impl = impl or (last.implementation if last else None)
     answer_as_asked(impl, *names, keyword, go_run)
-    names = names if last else or_default(names, impl)
+    names = names if last_failed else or_default(names, impl)
     is_whole_service = [name.lower() for name in names] == [KV]
     if stop:
         from raftkit.cli.debug import debug_session
@@ -262,10 +259,11 @@ def run_tests(
         on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
         on_defects=lambda run, defects, warn: _find_needs(run, defects, workers, warn),
     )
-    if last is not None:
-        from raftkit.pytest_plugin.last_failed import repeating
+    if last_failed:
+        from raftkit.pytest_plugin.last_failed import last_failed_options
 
-        options = repeating(last, options)
+        options = last_failed_options(options)
+        answer_as_asked(options.implementation, *names, keyword, go_run)
     return _watch(options) if watch else run_session(options)
 
 
@@ -278,12 +276,6 @@ def _choose_seeds(seed: str | None, seeds: str | None, runs: str) -> list[int]:
     first = draw_seed() if seed is None else required("--seed", parse_seed, seed)
     count = parse_option("-n", parse_runs, runs) or 1
     return required("-n", parse_seeds, f"{first}..{first + count - 1}")
-
-
-def _find_last_failed() -> "LastFailed":
-    from raftkit.runs.past.last_failed import find_last_failed
-
-    return find_last_failed("test")
 
 
 def _watch(options: "Options") -> int:

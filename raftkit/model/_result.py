@@ -92,6 +92,7 @@ class Result:
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
         drawn: The dimensions that the seed has drawn, if the test has any.
         slow_ns: The part of ``lab_ns`` that had slow places, and so counts for no limit.
+        unpaused_ns: In ``gotest --harsh``, the time of the same seed without slow places. The total limit counts it.
         app_variables: Of an app, the variables that were read as its state.
     """
 
@@ -119,6 +120,7 @@ class Result:
     printed_lines: int = 0
     drawn: str = ""
     slow_ns: int = 0
+    unpaused_ns: int = 0
     app_variables: str = ""
 
     @property

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -51,11 +51,16 @@ class ChosenRuns:
             suite = Path(test.suite).resolve()
             for seed in seeds:
                 record = known.get((suite, test.id, seed))
+                outcome = junit_outcome(record) if record else NOT_RUN
+                if (
+                    outcome and outcome.text
+                ):  # as in pytest's own report, because some CI systems show only the message
+                    outcome = replace(outcome, message=outcome.text)
                 case = JunitCase(
                     classname=".".join(suite.relative_to(self.root).parts),
                     name=test.id if len(seeds) == 1 else f"{test.id}[{seed}]",
                     seconds=record.result.wall_seconds if record else 0,
-                    outcome=junit_outcome(record) if record else NOT_RUN,
+                    outcome=outcome,
                 )
                 cases.append(case)
         return command_junit_xml("pytest", cases, ending, seconds)

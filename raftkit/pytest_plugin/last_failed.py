@@ -2,74 +2,101 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raftkit.contract import locate
-from raftkit.runs.options import run_options
-from raftkit.runs.past.last_failed import (
-    LastFailed,
+from raftkit.pytest_plugin.session import Options, select_tests
+from raftkit.report.terminal import print_error
+from raftkit.runs.open_failures import (
+    FailedRuns,
     Outcomes,
+    find_repeats,
+    forget_tests,
+    none_has_failed,
+    open_entries,
     remember,
     whole_command,
     with_changes,
 )
-from raftkit.runs.past.test_names import test_name
-from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.runs.options import run_options
+from raftkit.runs.past.test_names import lasting_name
+from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin._results import RunResults
-    from raftkit.pytest_plugin.session import Options
 
 
-def repeating(last: LastFailed, options: Options) -> Options:
-    """Return the options that repeat the failed tests, or those of them that the user has named.
+def last_failed_options(options: Options) -> Options:
+    """Return the options that repeat the failed tests, or those of them that the user has chosen.
 
     Raises:
-        NothingToRepeat: None of the named tests has failed.
+        NothingToRepeat: No such test has failed.
     """
-    failed = last.failed_tests
-    if options.names:
-        named = set(map(_lasting_name, find_tests(options.names, suites_dir=suites_dir())))
-        failed = last.among(named)
+    spec = locate(options.implementation, impls=impls_dir()).spec if options.implementation else ""
+    for entry in find_repeats("test", spec):
+        if not (spec or entry.has_implementation):
+            forget_tests("test", entry.spec, entry.failed)
+            continue
+        gone = set(filter(_is_gone, entry.failed))
+        forget_tests("test", entry.spec, gone)
+        tests = entry.failed.keys() - gone
+        if options.names:
+            tests &= names_of(find_tests(options.names, suites_dir=suites_dir()))
+        if tests:  # -k may leave some out, and so may an implementation that now declares a part as missing
+            tests = names_of(select_tests(repeating(entry.among(tests), options)).tests)
+        if tests:
+            return repeating(entry.among(tests), options)
+    raise none_has_failed("test")
+
+
+def repeating(entry: FailedRuns, options: Options) -> Options:
+    """Return the options of an entry, with what the user has set now."""
     return replace(
         options,
-        names=failed,
+        names=entry.failed_tests,
+        implementation=options.implementation or entry.implementation,
         storms_last=False,
-        seeds=last.seeds_of(failed),
-        limits=with_changes(last.limits, options.limits),
-        mode=with_changes(last.mode, options.mode),
-        is_repeat=True,
+        seeds=entry.seeds,
+        limits=with_changes(entry.limits, options.limits),
+        mode=with_changes(entry.mode, options.mode),
+        check_determinism=entry.check_determinism or options.check_determinism,
+        repeat=entry,
     )
 
 
-def remember_failed(options: Options, named: str, tests: Sequence[Test], results: RunResults) -> LastFailed:
-    """Store which tests of a run have not passed, and return all that is left to repeat."""
-    names: defaultdict[str, list[str]] = defaultdict(list)
-    for (
-        test
-    ) in tests:  # a result has only the id, so tests of two suites that share one are repeated together
-        names[test.id].append(_lasting_name(test))
-    outcomes = Outcomes()
-    for result in results.results:
-        for name in names[result.id]:
-            outcomes.add(name, result.seed, result.verdict, is_over_total_limit=result.is_over_total_limit)
-    run = LastFailed(
+def names_of(tests: Sequence[Test]) -> set[str]:
+    """Return the names that these tests have in the record."""
+    return {lasting_name(test.suite, test.id) for test in tests}
+
+
+def remember_failed(options: Options, named: str, tests: Sequence[Test], results: RunResults) -> None:
+    """Bring the record up to date with a run."""
+    own = FailedRuns(
         named=named,
-        spec=locate(named, impls=impls_dir()).spec,
+        spec=results.tested.spec,
+        files=results.tested.files,
         limits=options.limits,
         mode=options.mode,
-        whole=whole_command("test", _arguments(options, named)),
-        tests=list(map(_lasting_name, tests)),
+        check_determinism=options.check_determinism,
+        whole=options.repeat.whole_from_here
+        if options.repeat
+        else whole_command("test", _arguments(options, named)),
+        tests=[lasting_name(test.suite, test.id) for test in tests],
     )
-    is_whole = not results.ending.counts.not_run
-    return remember(
-        "test", run, outcomes, is_repeat=options.is_repeat or bool(options.only), is_whole=is_whole
-    )
+    outcomes, name_of = Outcomes(own, open_entries("test")), cache(lasting_name)
+    for suite, result in results.with_suites:
+        outcomes.add(
+            name_of(suite, result.id),
+            result.seed,
+            result.verdict,
+            is_over_total_limit=result.is_over_total_limit,
+        )
+    remember("test", outcomes, lambda text: print_error(f"warning: {text}"))
 
 
 def _arguments(options: Options, named: str) -> list[str]:
@@ -84,6 +111,9 @@ def _arguments(options: Options, named: str) -> list[str]:
     ]
 
 
-def _lasting_name(test: Test) -> str:
-    suite = Path(test.suite).resolve()
-    return test_name(str(suite), test.id) if suite.is_relative_to(suites_dir()) else f"{suite}::{test.id}"
+def _is_gone(name: str) -> bool:
+    """Whether the user has removed or renamed a test of their own."""
+    suite, _, test = name.rpartition("::")
+    if not Path(suite).is_absolute():
+        return False
+    return not Path(suite).exists() or all(each.id != test for each in load_suite(suite).tests)

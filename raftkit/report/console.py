@@ -292,11 +292,16 @@ class Console:
             len(checks.findings),
         )
         if is_github_actions():
-            from raftkit.report.github import publish_run
+            from raftkit.report.github import finding_annotations, publish_run
 
             remarks = RemarksTold(result.remarks for result in results).lines()
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
-            publish_run(last, [*table(results, self._planned), *unchecked, *remarks], defects)
+            publish_run(
+                last,
+                [*table(results, self._planned), *unchecked, *remarks],
+                defects,
+                findings=finding_annotations(checks, ending),
+            )
         if self._failures or checks.findings:
             last = in_one_row(last, self._screen.width)
         below = [*(COVERED if self._is_app and ending.has_passed else ()), *next_step.splitlines()]

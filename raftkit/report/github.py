@@ -19,7 +19,10 @@ from urllib.parse import quote
 
 from raftkit.course.names import rename_tests
 from raftkit.model import Failure
+from raftkit.report.check_summary import CheckSummary
 from raftkit.report.defects import Defect
+from raftkit.report.ending import CommandEnding
+from raftkit.report.finding_text import LABEL, finding_report, finding_sentence
 from raftkit.report.last_screen import Report, defect_report
 from raftkit.report.short_failure import PLAIN_WIDTH, WHOLE, headline, own_frames
 from raftkit.report.source_listing import with_paths
@@ -58,7 +61,11 @@ class Annotation:
 
 
 def publish_run(
-    verdict_line: str, overview: Iterable[str], defects: Sequence[Defect], report: Report = defect_report
+    verdict_line: str,
+    overview: Iterable[str],
+    defects: Sequence[Defect],
+    report: Report = defect_report,
+    findings: Sequence[Annotation] = (),
 ) -> None:
     """Report a finished run to GitHub Actions; do nothing elsewhere. ``overview`` is its table, with any notes."""
     if not is_github_actions():
@@ -72,12 +79,26 @@ def publish_run(
         )
         for defect in defects
     ]
+    annotations += findings
     verdict, *columns = verdict_line.split("  ")
     # The current folder says nothing on GitHub's page.
     counts = " · ".join(column for column in columns if column != ".")
     head = f"## raftkit: {verdict}\n\n{_markdown(counts)}\n\n"
     _annotate(annotations)
     _append_summary([head, *map(_section, annotations), _code_block("\n".join(overview))])
+
+
+def finding_annotations(checks: CheckSummary, ending: CommandEnding) -> list[Annotation]:
+    """Return the findings as warnings, or as errors if they fail the command."""
+    return [
+        Annotation(
+            title=LABEL + finding_sentence(each),
+            message="\n".join(finding_report(each, checks.runs, PLAIN_WIDTH)),
+            place=_first_in_repository(_places(each.record.failure, each.record.implementation)),
+            level="error" if ending.fails_on_finding else "warning",
+        )
+        for each in checks.findings
+    ]
 
 
 def publish_refusal(text: str, package: str = "") -> None:

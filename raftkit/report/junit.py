@@ -3,15 +3,18 @@
 import platform
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from itertools import chain
 from typing import Literal
 from xml.etree import ElementTree as xml
 
 from raftkit.model import Verdict
 from raftkit.model.exit_codes import Exit
+from raftkit.report.check_summary import ReportedFinding
 from raftkit.report.ending import CommandEnding, count_texts
 from raftkit.report.failure_layout import failure_text
+from raftkit.report.finding_text import LABEL, finding_sentence
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.support.workflow_commands import escape_commands
@@ -31,12 +34,13 @@ class JunitOutcome:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class JunitCase:
-    """A test case. Without an outcome, it has passed."""
+    """A test case. Without an outcome, it has passed. ``output`` is a note that does not bear on that."""
 
     classname: str
     name: str
     seconds: float
     outcome: JunitOutcome | None
+    output: str = ""
 
 
 NOT_RUN = JunitOutcome("skipped", "not run: the command ended before this test")
@@ -54,12 +58,33 @@ def junit_outcome(record: ReportedResult) -> JunitOutcome | None:
     return JunitOutcome("error" if result.verdict.is_inconclusive else "failure", result.reason, text)
 
 
-def command_junit_xml(title: str, cases: Sequence[JunitCase], ending: CommandEnding, seconds: float) -> bytes:
+def finding_case(classname: str, name: str, finding: ReportedFinding) -> JunitCase:
+    """Return a finding in the run ``name`` as a case that has failed."""
+    text = escape_commands(f"{LABEL}{finding_sentence(finding)}\n{failure_text(finding.record)}")
+    outcome = JunitOutcome("failure", finding.record.result.reason, text)
+    return JunitCase(classname=classname, name=name, seconds=0, outcome=outcome)
+
+
+def command_junit_xml(
+    title: str,
+    cases: Sequence[JunitCase],
+    ending: CommandEnding,
+    seconds: float,
+    findings: Sequence[JunitCase] = (),
+) -> bytes:
     """Return the report of a command that has taken so many seconds.
 
     CI systems read only the cases. So if none of them shows that the command has not passed, as after Ctrl-C, one
-    more case says so.
+    more case says so. The ``findings`` become cases only if they fail the command. Otherwise each is the output of
+    its run's case, or of the suite if that run has no case.
     """
+    notes: dict[tuple[str, str], list[str]] = {}
+    for finding in findings:
+        if ending.fails_on_finding:
+            cases = [*cases, replace(finding, name=f"finding in {finding.name}")]
+        elif finding.outcome:
+            notes.setdefault((finding.classname, finding.name), []).append(finding.outcome.text)
+    cases = [replace(case, output="\n\n".join(notes.pop((case.classname, case.name), ()))) for case in cases]
     is_red = any(case.outcome and case.outcome.tag != "skipped" for case in cases)
     if ending.exit_code is not Exit.PASSED and not is_red:
         message = f"{ending.word}: {', '.join(count_texts(ending.counts.shown))}"
@@ -70,9 +95,9 @@ def command_junit_xml(title: str, cases: Sequence[JunitCase], ending: CommandEnd
     return junit_xml(
         title,
         cases,
-        f"verdict: {ending.verdict}",
+        "\n\n".join([f"verdict: {ending.verdict}", *chain(*notes.values())]),
         attributes={"time": f"{seconds:.3f}", "timestamp": began.isoformat(), "hostname": platform.node()},
-        properties={"verdict": ending.verdict, **ending.counts.shown},
+        properties={"verdict": ending.verdict, **ending.counts.shown, "findings": len(findings)},
     )
 
 
@@ -85,7 +110,7 @@ def junit_xml(
     properties: Mapping[str, object] | None = None,
 ) -> bytes:
     """Return a report with one test suite. Its title, its cases and the note may be untrusted."""
-    root = xml.Element("testsuites")
+    root = xml.Element("testsuites", name=_text(sanitize_line(f"{title} tests")))
     suite = xml.SubElement(root, "testsuite", name=_text(sanitize_line(title)), tests=str(len(cases)))
     suite.set("time", f"{sum(case.seconds for case in cases):.3f}")
     suite.attrib.update(attributes or {})
@@ -103,6 +128,8 @@ def junit_xml(
         )
         if outcome := case.outcome:
             xml.SubElement(element, outcome.tag, message=_text(outcome.message)).text = _text(outcome.text)
+        if case.output:
+            xml.SubElement(element, "system-out").text = _text(case.output)
     if note:
         xml.SubElement(suite, "system-out").text = _text(note)
     for kind, tag in (("failures", "failure"), ("errors", "error"), ("skipped", "skipped")):

@@ -57,11 +57,15 @@ class TotalLimit:
         if account in self.crossed_in:
             return _not_run(result, limit_ns, self.crossed_in[account])
         before_ns = self._spent_ns.get(account, 0)
-        self._spent_ns[account] = before_ns + result.lab_ns - result.slow_ns
+        self._spent_ns[account] = before_ns + _counted_ns(result)
         if self._spent_ns[account] <= limit_ns and not result.is_over_total_limit:
             return result
         self.crossed_in[account] = result.id
         return result if result.verdict.is_failure else _timed_out(result, limit_ns, before_ns)
+
+
+def _counted_ns(result: Result) -> int:
+    return result.lab_ns - result.slow_ns + result.unpaused_ns
 
 
 def _timed_out(result: Result, limit_ns: int, before_ns: int) -> Result:
@@ -71,7 +75,8 @@ def _timed_out(result: Result, limit_ns: int, before_ns: int) -> Result:
         kind=TOTAL_LIMIT,
         summary=reason,
         expected=f"all tests of a run together take at most {limit} of virtual time",
-        observed=f"{before_ns / SECOND:.1f} s for the tests before this one, {result.lab_seconds:.1f} s for this one",
+        observed=f"{before_ns / SECOND:.1f} s for the tests before this one, "
+        f"{_counted_ns(result) / SECOND:.1f} s for this one",
         advice="find the slowest tests: does it take too long to elect a leader, or to commit a command?",
     )
     return replace(

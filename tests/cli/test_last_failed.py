@@ -89,6 +89,46 @@ def test_without_an_earlier_failure_nothing_runs(lab, test, stored):
         (folder / ".raftkit" / "last-failed-test.json").write_text(stored)
     done = test("--lf")
     assert (done.returncode, done.stdout) == (5, "")
+    assert ("damaged" in done.stderr) is (stored is not None)
+    assert ("no test" in done.stderr) is (stored is None)
+
+
+def test_other_runs_and_one_that_stops_early_forget_no_failure(lab, test):
+    lab(*fails_if("(request.test, request.seed) in (('TestThird2A', 1), ('TestFirst2A', 2))"))
+    test("2A.yaml", "--impl", "raft.py", "--seed", "1")
+    assert test("2A.yaml", "--impl", "raft.py", "--seed", "3").returncode == 0
+    test("2A.yaml", "--impl", "raft.py", "--seed", "2", "-x")
+    test("--lf")
+    assert {("TestThird2A", 1), ("TestFirst2A", 2)} <= set(runs())
+
+
+def test_failures_with_other_options_are_named_and_come_next(lab, test):
+    lab(FAILS)
+    test("2A.yaml::TestFirst2A", "--impl", "raft.py", "--seed", "1", "--preempt")
+    test("2A.yaml::TestThird2A", "--impl", "raft.py", "--seed", "2")
+    lab()
+    assert "also open: 1 failure with --preempt" in test("--lf").stdout
+    assert runs() == [("TestThird2A", 2)]
+    assert "also open" not in test("--lf").stdout
+    assert runs() == [("TestFirst2A", 1)]
+
+
+def test_it_repeats_what_stress_has_found(lab, raftkit, test):
+    lab(*fails_if("(request.test, request.seed) == ('TestThird2A', 2)"))
+    raftkit("stress", "2A.yaml", "--impl", "raft.py", "--seeds", "1..3", "-j", "1")
+    lab()
+    assert "raftkit stress 2A.yaml --impl raft.py -n 3" in test("--lf").stdout
+    assert runs() == [("TestThird2A", 2)]
+
+
+def test_a_copied_folder_tests_its_own_code_and_its_own_suite(lab, test, monkeypatch, tmp_path_factory):
+    folder = lab(FAILS)
+    test("2A.yaml", "--impl", "raft.py", "--seed", "1")
+    monkeypatch.chdir(shutil.copytree(folder, tmp_path_factory.mktemp("copy") / "lab", symlinks=True))
+    for file, old, new in ((Path("raft.py"), FAILS, "pass"), (Path("2A.yaml"), "TestThird", "TestRenamed")):
+        file.write_text(file.read_text().replace(old, new))
+    assert (test("--lf").returncode, runs()) == (0, [("TestFirst2A", 1), ("TestSecond2A", 1)])
+    assert test("--lf").returncode == 5
 
 
 @pytest.mark.parametrize(

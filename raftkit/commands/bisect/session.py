@@ -52,6 +52,10 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
 def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
     progress = compared.progress
     say(first_lines(progress, pool.jobs, compared.labels))
+    if progress.spec.mode.isolate:
+        from raftkit.runner.isolation import isolation_warnings
+
+        say((f"warning: {text}", "yellow") for text in isolation_warnings())
     with (
         closing(open_view()) as view,
         BatchLoop(progress, pool, TaskFiles.of(progress.spec), [view], StopCondition()) as loop,

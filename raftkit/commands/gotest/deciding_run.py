@@ -43,6 +43,7 @@ class GoTestRun:
         ending: None for a pass.
         histories: The pages that the tester has drawn, each with its name in a run's folder.
         check: What the oracles say, if they were asked.
+        unpaused_ns: As in ``Result``.
     """
 
     ended: ProcessResult
@@ -51,6 +52,7 @@ class GoTestRun:
     histories: dict[Path, str]
     has_pauses: bool
     check: "RuleCheck | None" = None
+    unpaused_ns: int = 0
 
     @property
     def failure(self) -> Failure | None:
@@ -98,8 +100,10 @@ class SeedRunner:
         run = tapped if tapped and not (tapped.ending or mode.race) else start(program)
         if run.failure and (not mode.harsh or proves_bug(run.failure, run.output, self.package.root)):
             return run
-        if mode.harsh and not has_passed and (without_pauses := start(self.program)).failure:
-            return without_pauses
+        if mode.harsh and not has_passed:
+            if (without_pauses := start(self.program)).failure:
+                return without_pauses
+            run = replace(run, unpaused_ns=without_pauses.ended.lab_ns)
         if run.failure and program.tapped:
             tapped = tapped or start(with_taps(program))
         if tapped:

@@ -123,6 +123,7 @@ class GoTestWorker:
             clock=task.mode.clock,
             lab_ns=ended.lab_ns,
             slow_ns=max(ended.lab_ns, 1) if run.has_pauses else 0,
+            unpaused_ns=run.unpaused_ns,
             warnings=_warnings(test, run, task.mode),
             wall_seconds=ended.wall_seconds,
             cpu_seconds=ended.cpu_seconds,

@@ -217,12 +217,4 @@ def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> 
     head = [(f"raftkit: {tested}   {tests}, seeds {spec.seeds}, {jobs} at a time{done}", "bold")]
     roots = [locate(version.spec).roots[0] for version in spec.versions if version.go]
     head += dict.fromkeys(line for root in roots for line in go_lines(root))
-    return [*head, *((f"warning: {text}", "yellow") for text in _warnings(spec))]
-
-
-def _warnings(spec: BatchSpec) -> tuple[str, ...]:
-    if not spec.mode.isolate:
-        return ()
-    from raftkit.runner.isolation import isolation_warnings
-
-    return isolation_warnings()
+    return head

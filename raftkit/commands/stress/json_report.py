@@ -26,6 +26,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         "groups": [group_report(progress, group) for group in progress.tally.groups],
         "not_judged": progress.tally.unjudged.as_json(),
         "remarks": progress.tally.remarks.as_json(),
+        "warnings": progress.run_warnings.texts,
         **findings_json(progress.check_summary()),
     }
 

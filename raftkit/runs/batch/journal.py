@@ -35,7 +35,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
         remarks: What they noticed that does not fail the test.
-        is_excused: As in ``Result``, like ``app_variables``.
+        is_excused: As in ``Result``, like ``app_variables`` and ``warnings``.
         checks: The further runs that a hunt has made of its seed.
         result: The whole result of a Go package's own test, because ``--json`` lists these, also after ``--resume``.
     """
@@ -56,6 +56,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     remarks: tuple[Remark, ...] = ()
     is_excused: bool = False
     app_variables: str = ""
+    warnings: tuple[str, ...] = ()
     checks: tuple[CheckedRun, ...] = ()
     result: Result | None = None
 

@@ -4,6 +4,7 @@ import sys
 from abc import abstractmethod
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any
 
 from raftkit.course.names import rename_tests, shown_part
@@ -17,6 +18,7 @@ from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import View
 from raftkit.runs.batch.run_folder import repeat_run
+from raftkit.runs.batch.run_warnings import RunWarnings
 from raftkit.runs.batch.summary import (
     failure_title,
     first_test,
@@ -92,7 +94,9 @@ def open_view() -> View:
 class _TableView(View):
     """Counts the runs in a table. Above it stand new failures and warnings, and the tests' output."""
 
-    _warned: frozenset[str] = frozenset()
+    @cached_property
+    def _warnings(self) -> RunWarnings:
+        return RunWarnings()
 
     @abstractmethod
     def line(self, text: str, style: str = "") -> None:
@@ -101,10 +105,8 @@ class _TableView(View):
     def add(self, entry: Entry, printed: str = "") -> None:
         for text in output_lines(printed):
             self.line(text, "dim")
-        for warning in entry.result.warnings if entry.result else ():
-            if warning not in self._warned:
-                self._warned |= {warning}
-                self.line(f"warning: {sanitize_line(warning)}", "yellow")
+        for warning in self._warnings.add(entry):
+            self.line(f"warning: {sanitize_line(warning)}", "yellow")
 
     def _announce_failures(self, progress: RunProgress) -> None:
         while progress.news:

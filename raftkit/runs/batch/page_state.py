@@ -11,7 +11,7 @@ from raftkit.runs.batch.counts import RunCount, rate_text
 from raftkit.runs.batch.live_page import PageProblem, PageProgress, PageRow, PageTest
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.summary import failure_title, left_lines, note_lines, progress_text, tests_of
-from raftkit.support.text import format_duration
+from raftkit.support.text import format_duration, sanitize_line
 
 _LISTINGS = ("code", "waits", "fields", "values", "output")
 """Rows whose lines must stay as they are. The browser wraps the others to its own width."""
@@ -48,7 +48,10 @@ def page_state(progress: RunProgress, *, is_explaining: bool = False, is_over: b
         findings=findings,
         tests=[_test(name, count) for name, count in counts],
         pace=f"After {format_duration(progress.seconds)}: {progress_text(progress)}; {progress.spec.seeds_text}",
-        notes=[text for text, _ in (*note_lines(progress), *(left_lines(progress) if is_over else ()))],
+        notes=[
+            *(f"warning: {sanitize_line(text)}" for text in progress.run_warnings.texts),
+            *(text for text, _ in (*note_lines(progress), *(left_lines(progress) if is_over else ()))),
+        ],
         is_explaining=is_explaining,
         verdict=progress.ending.word if is_over else "",
     )

@@ -24,6 +24,7 @@ from raftkit.runs.batch.findings import Findings
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.planner import Planner
 from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.run_warnings import RunWarnings
 from raftkit.runs.batch.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.past.history import RUN_FILE
@@ -56,6 +57,7 @@ class RunProgress:
         self.is_under_way = False
         self.reports = ReportFiles(lambda: self.ending)
         self.warnings: list[str] = []
+        self.run_warnings = RunWarnings()
         self.is_stopping = False
         """Whether no further run begins."""
         self.before = 0
@@ -182,6 +184,7 @@ class RunProgress:
         self.findings.add(entry)
         self._plain_seconds += entry.wall_seconds
         self._check_seconds += sum(check.wall_seconds for check in entry.checks)
+        self.run_warnings.add(entry)
         if entry.is_excused and entry.result and (failure := entry.result.failure):
             self.excused_complaints.setdefault(entry.test, failure.variant or failure.summary)
         if entry.result is not None:  # it would be outdated once the failure in its folder has a cause

@@ -7,7 +7,14 @@ from pathlib import Path
 from typing import Any
 
 from raftkit.model import Verdict
-from raftkit.report.junit import NOT_RUN, JunitCase, JunitOutcome, command_junit_xml, junit_outcome
+from raftkit.report.junit import (
+    NOT_RUN,
+    JunitCase,
+    JunitOutcome,
+    command_junit_xml,
+    finding_case,
+    junit_outcome,
+)
 from raftkit.report.terminal import say
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.live_page import LOOKS_SECONDS, LivePage
@@ -112,11 +119,14 @@ class JunitFile(ResultFile):
         progress = self._progress
         entries = (self._entries[position] for position in sorted(self._entries))
         cases = [self._case(each.test, each.seed, self._outcome(each), each.wall_seconds) for each in entries]
-        for record in (each.record for each in progress.list_findings() if progress.fails_on_finding):
-            case = self._case(record.result.id, record.result.seed, junit_outcome(record))
-            cases.append(replace(case, name=f"finding in {case.name}"))
+        findings = []
+        for finding in progress.list_findings():
+            run = self._case(finding.record.result.id, finding.record.result.seed, None)
+            findings.append(finding_case(run.classname, run.name, finding))
         title = Path(progress.spec.versions[0].spec).name
-        return command_junit_xml(title, [*cases, *self._missing()], progress.ending, progress.seconds)
+        return command_junit_xml(
+            title, [*cases, *self._missing()], progress.ending, progress.seconds, findings
+        )
 
     def _missing(self) -> Iterator[JunitCase]:
         """Yield a case for each missing run or, if there are too many, for each test that has no run at all."""

@@ -64,6 +64,7 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         remarks=result.remarks,
         is_excused=result.is_excused,
         app_variables=result.app_variables,
+        warnings=() if spec.is_gotest else result.warnings,
         checks=outcome.checks,
         result=result if spec.is_gotest else None,
     )

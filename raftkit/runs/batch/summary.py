@@ -19,10 +19,9 @@ from raftkit.report.finding_text import (
     beside_defects,
     checked_lines,
     closing_findings,
-    finding_report,
     with_style,
 )
-from raftkit.report.github import publish_run
+from raftkit.report.github import finding_annotations, publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
 from raftkit.report.needs import needs_row
 from raftkit.report.short_failure import Detail
@@ -177,9 +176,8 @@ def publish_batch(progress: RunProgress) -> None:
     tally, found = progress.tally, progress.find_defects()
     *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
     overview = [text for text, _ in (*counts_table(tally.tests.items()), *note_lines(progress), *others)]
-    for finding in progress.list_findings():
-        overview += finding_report(finding, progress.findings.runs, COLUMNS)
-    publish_run(last, overview, found.defects, partial(_defect_lines, progress, found))
+    findings = finding_annotations(progress.check_summary(), progress.ending)
+    publish_run(last, overview, found.defects, partial(_defect_lines, progress, found), findings)
 
 
 def note_lines(progress: RunProgress) -> Iterator[Line]:

@@ -3,20 +3,18 @@
 import os
 import select
 import signal
-import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
-from typing import BinaryIO
 
-import msgspec
-
-from raftkit.errors import RaftkitError
-from raftkit.model import Result, Verdict
+from raftkit.errors import NothingToRepeat, RaftkitError
+from raftkit.model import RunMode
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import TerminalScreen, open_screen, print_error
 from raftkit.runs.batch.saved_files import SavedFiles
+from raftkit.runs.open_failures import Command, FailedRuns, open_entries
 from raftkit.support.paths import relative_path
 from raftkit.support.processes.fork import Fork
 from raftkit.support.text import sanitize_lines
@@ -26,12 +24,11 @@ STOP_SECONDS = 5.0
 """How long an interrupted session may take to write its results and end its processes."""
 MOST_NAMES = 3
 
-Retry = tuple[int, frozenset[str]]
-"""A seed, and the tests that have failed with it."""
-Session = Callable[[Retry | None, Callable[[list[Result]], None]], int]
-"""Runs some tests again, or else all. It passes on their results, and returns its exit code."""
-_Outcome = tuple[str, int, Verdict]
-"""A test, its seed, and how it ended."""
+Session = Callable[[FailedRuns | None], int]
+"""Repeats an entry of the record, or else runs all tests, and returns the exit code.
+
+It leaves out the tests of an entry that the user has not chosen. If none is left, it ends silently with ``NOTHING``.
+"""
 
 
 class _Saved(Exception):
@@ -39,14 +36,22 @@ class _Saved(Exception):
 
 
 class Watch:
-    """Decides what runs after a save: the last failures, and all tests once none of those fails."""
+    """Decides what runs after a save: the open failures and findings, and all tests once no failure is left.
 
-    def __init__(self, session: Session, saves: SavedFiles) -> None:
+    It repeats only what the implementation ``spec`` has shown in this ``mode``. A failure with other options might
+    never pass, and would then keep all tests from running.
+    """
+
+    def __init__(
+        self, command: Command, spec: str, mode: RunMode, session: Session, saves: SavedFiles
+    ) -> None:
+        self._command, self._spec, self._mode = command, spec, mode
         self._run_session = session
         self._saves = saves
         self._screen = open_screen()
-        self._first: dict[int, frozenset[str]] = {}
-        """The tests that go first, for each seed with which they have failed."""
+        self._not_chosen: set[str] = set()
+        self._has_all_failed = False
+        """Whether every run of the last whole session has failed, so that a repeat would be that session again."""
 
     def run(self) -> None:
         """Return only when the output has lost its reader."""
@@ -54,7 +59,7 @@ class Watch:
             with suppress(_Saved):
                 if self._retry_failures():
                     self._run_all()
-                first = "the failed tests run first" if self._first else "the tests run again"
+                first = "the failed tests run first" if any(self._repeats()) else "the tests run again"
                 self._screen.line(
                     f"watching: after a save, {first}, with the same seed. Ctrl-C quits.", "cyan"
                 )
@@ -74,56 +79,69 @@ class Watch:
         else:
             self._screen.line("")
 
+    def _entries(self) -> list[FailedRuns]:
+        def is_of_this_mode(entry: FailedRuns) -> bool:
+            ours, theirs = self._mode, entry.mode
+            if entry.is_finding:  # raftkit has chosen these options itself
+                ours = replace(
+                    ours,
+                    checks_rules=theirs.checks_rules,
+                    harsh=theirs.harsh,
+                    fail_on_remarks=theirs.fail_on_remarks,
+                )
+            return ours == theirs
+
+        entries = (each for each in open_entries(self._command) if each.spec == self._spec)
+        return sorted(filter(is_of_this_mode, entries), key=lambda entry: entry.is_finding)
+
+    def _repeats(self) -> Iterator[FailedRuns]:
+        """Yield one seed at a time, so that the answer to a save comes early."""
+        for entry in () if self._has_all_failed else self._entries():
+            for _, runs in entry.by_seed():
+                if any(test not in self._not_chosen for test, _ in runs):
+                    yield entry.with_runs(runs)
+
     def _retry_failures(self) -> bool:
-        """Return whether none of them fails any more."""
-        for seed, tests in list(self._first.items()):
-            code, outcomes = self._session((seed, tests))
-            if code == Exit.USAGE:  # a syntax error, for example
+        """Return whether none of them fails any more. A finding that is still there holds nothing up."""
+        has_repeated = False
+        for repeat in self._repeats():
+            code = self._session(repeat)
+            if code == Exit.NOTHING:
+                self._not_chosen |= repeat.failed.keys()
+                continue
+            fails_again = code == Exit.FAILED and not repeat.is_finding
+            if fails_again or code in (Exit.USAGE, Exit.INTERRUPTED):  # a syntax error, or a closed pipe
                 return False
-            if failed := _failures(outcomes):
-                self._first |= failed
-                return False
-            del self._first[seed]
+            has_repeated = True
             self._screen.line("")
-            if not self._first:
-                self._screen.line("--- now all tests", "bold cyan")
+        if has_repeated:
+            self._screen.line("--- now all tests", "bold cyan")
         return True
 
     def _run_all(self) -> None:
-        _, outcomes = self._session(None)
-        are_all = all(verdict.is_failure for _, _, verdict in outcomes)  # then a retry would be the same run
-        self._first = {} if are_all else _failures(outcomes)
+        self._has_all_failed = False
+        if self._session(None) == Exit.FAILED and len(entries := self._entries()) == 1:
+            (own,) = entries
+            self._has_all_failed = all(
+                len(own.failed.get(test, ())) == own.tried.get(test) for test in own.tests
+            )
 
-    def _session(self, retry: Retry | None) -> tuple[int, list[_Outcome]]:
-        """Run tests in a fork; return its exit code and outcomes.
+    def _session(self, repeat: FailedRuns | None) -> int:
+        """Run tests in a fork, and return its exit code.
 
         Raises:
             _Saved: A file was saved meanwhile, and the session was interrupted.
         """
-        with tempfile.TemporaryFile(buffering=0) as file:
-            end, their_end = os.pipe()
-            session = Fork(
-                partial(_run_forked, self._run_session, retry, file), {}, keep=[their_end, file.fileno()]
-            )
-            os.close(their_end)
-            try:
-                has_ended = end in select.select([end, self._saves.fileno()], [], [])[0]
-            finally:
-                _stop(session, end)
-            file.seek(0)
-            outcomes = msgspec.json.decode(file.read() or b"[]", type=list[_Outcome])
+        end, their_end = os.pipe()
+        session = Fork(partial(_run_forked, self._run_session, repeat), {}, keep=[their_end])
+        os.close(their_end)
+        try:
+            has_ended = end in select.select([end, self._saves.fileno()], [], [])[0]
+        finally:
+            _stop(session, end)
         if not has_ended:
-            self._first |= {} if retry else _failures(outcomes)
             raise _Saved
-        return session.wait(), outcomes
-
-
-def _failures(outcomes: list[_Outcome]) -> dict[int, frozenset[str]]:
-    failed: dict[int, frozenset[str]] = {}
-    for test, seed, verdict in outcomes:
-        if verdict.is_failure:
-            failed[seed] = failed.get(seed, frozenset()) | {test}
-    return failed
+        return session.wait()
 
 
 def _stop(session: Fork, end: int) -> None:
@@ -141,14 +159,13 @@ def _stop(session: Fork, end: int) -> None:
         os.close(end)
 
 
-def _run_forked(session: Session, retry: Retry | None, file: BinaryIO) -> int:
-    def keep(results: list[Result]) -> None:
-        file.write(msgspec.json.encode([(each.id, each.seed, each.verdict) for each in results]))
-
+def _run_forked(session: Session, repeat: FailedRuns | None) -> int:
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent passes Ctrl-C on, so that it comes only once
     die_with_parent(signal.SIGTERM)
     try:
-        return session(retry, keep)
+        return session(repeat)
+    except NothingToRepeat:
+        return Exit.NOTHING
     except RaftkitError as error:
         print_error(sanitize_lines(str(error)))
         return Exit.USAGE

@@ -17,6 +17,12 @@ def test_name(suite: str, test: str) -> str:
 test_name.__test__ = False  # type: ignore[attr-defined]  # pytest: not a test
 
 
+def lasting_name(suite: str, test: str) -> str:
+    """The name of one test that means the same in every folder."""
+    path = Path(suite).resolve()
+    return test_name(str(path), test) if path.is_relative_to(suites_dir()) else f"{path}::{test}"
+
+
 def suite_name(suite: str) -> str:
     """The name of a suite: its path below the suites' folder without the ending, else its path."""
     folder = suites_dir()

@@ -1,0 +1,31 @@
+"""The record of the failures and findings that have not passed since. ``--last-failed`` and ``--watch`` repeat them.
+
+``_entries.py`` says what is recorded, ``_outcomes.py`` when an entry leaves the record, ``_files.py`` where it is
+stored, and ``_repeats.py`` what runs next.
+"""
+
+from raftkit.runs.open_failures._entries import Command, FailedRuns, whole_command
+from raftkit.runs.open_failures._files import forget_tests, open_entries, remember
+from raftkit.runs.open_failures._outcomes import Outcomes
+from raftkit.runs.open_failures._repeats import (
+    find_repeats,
+    next_after_repeat,
+    none_has_failed,
+    repeat_notes,
+    with_changes,
+)
+
+__all__ = [
+    "Command",
+    "FailedRuns",
+    "Outcomes",
+    "find_repeats",
+    "forget_tests",
+    "next_after_repeat",
+    "none_has_failed",
+    "open_entries",
+    "remember",
+    "repeat_notes",
+    "whole_command",
+    "with_changes",
+]

@@ -1,0 +1,162 @@
+"""When a failure or a finding enters the record, and when it leaves."""
+
+import json
+from dataclasses import replace
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from raftkit.errors import NothingToRepeat
+from raftkit.model import SECOND, Limits, RunMode, Verdict
+from raftkit.runs.open_failures import FailedRuns, Outcomes, find_repeats, open_entries, remember
+
+FILE = Path(".raftkit/last-failed-test.json")
+EDITED = {"files": {"raft.py": "new"}}
+RACE, CHECKED = RunMode(race=True), RunMode(checks_rules=True)
+VERDICTS = {
+    "+": Verdict.PASSED,
+    "-": Verdict.FAILED,
+    "?": Verdict.ERROR,
+    "s": Verdict.NOT_APPLICABLE,
+    "c": Verdict.NOT_RUN,
+    "t": Verdict.TIMED_OUT,
+    "f": Verdict.PASSED,
+}
+
+
+@pytest.fixture(autouse=True)
+def _folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path(".raftkit/runs").mkdir(parents=True)
+
+
+def command(runs: str, warn=pytest.fail, **settings) -> None:
+    """``A1-`` is a failure of test A with seed 1. ``t`` crosses the total limit, and ``f`` has a finding."""
+    usual = {
+        "named": "raft.py",
+        "spec": "/lab/raft.py",
+        "files": {"raft.py": "old"},
+        "limits": Limits(),
+        "mode": RunMode(),
+        "whole": runs,
+        "tests": sorted({run[0] for run in runs.split()}),
+    }
+    own = FailedRuns(**usual | settings)
+    outcomes = Outcomes(own, open_entries("test"))
+    for test, seed, end in runs.split():
+        outcomes.add(test, int(seed), VERDICTS[end], is_over_total_limit=end == "t")
+        if end == "f":
+            outcomes.add_finding(test, int(seed), replace(own.mode, checks_rules=True))
+    remember("test", outcomes, warn)
+
+
+def still_open() -> str:
+    return " ".join(sorted(f"{test}{seed}" for entry in open_entries("test") for test, seed in entry.runs))
+
+
+@pytest.mark.parametrize(
+    ("first", "then", "settings", "left"),
+    [
+        pytest.param("A1- B1-", "A1+", {}, "B1", id="the-same-run-passes"),
+        pytest.param("A1-", "A1-", {}, "A1", id="it-fails-again"),
+        pytest.param("A1-", "A2+ B1+", {}, "A1", id="other-runs-pass"),
+        pytest.param("A1-", "A2-", {}, "A1 A2", id="another-seed-fails"),
+        pytest.param("A1-", "A1c B1c", {}, "A1", id="cancelled"),
+        pytest.param("A1-", "A1+", {"mode": RACE}, "A1", id="another-mode"),
+        pytest.param("A1-", "A1+", {"spec": "/lab/other.py"}, "A1", id="another-raft"),
+        pytest.param("A1-", "A1+", {"limits": Limits(test_ns=200 * SECOND)}, "A1", id="higher-limit"),
+        pytest.param("A1-", "A1+", {"limits": Limits(test_ns=SECOND)}, "", id="lower-limit"),
+        pytest.param("A1-", "A1+", {"limits": Limits(total_ns=900 * SECOND)}, "", id="idle-total-limit"),
+        pytest.param("A1-", "A2+", {"files": {"kv.py": "new"}}, "A1", id="other-files-are-no-edit"),
+        pytest.param("A1- B1-", "A2+", EDITED, "B1", id="edit-and-as-many-seeds"),
+        pytest.param("A1- A2+", "A3+", EDITED, "A1", id="edit-and-fewer-seeds"),
+        pytest.param("A1- A2+", "A1+", EDITED | {"mode": RACE}, "", id="edit-and-more-options"),
+        pytest.param("A1-", "A2s", EDITED, "A1", id="edit-and-a-skip"),
+        pytest.param("A1-", "A2?", EDITED, "A1 A2", id="edit-and-an-error"),
+        pytest.param("A1+ B1t", "B1+", {}, "A1 B1", id="total-limit-needs-all-tests"),
+        pytest.param("A1+ B1t", "A1+ B1+", {}, "", id="total-limit-is-kept"),
+        pytest.param(
+            "A1t", "A1+", {"limits": Limits(total_ns=900 * SECOND)}, "A1", id="total-limit-is-raised"
+        ),
+        pytest.param("A1f", "A1+", EDITED, "A1", id="finding-is-not-checked"),
+        pytest.param("A1f", "A1+", {"mode": CHECKED}, "", id="finding-is-gone"),
+        pytest.param("A1f B1f", "A1f B1+", {"mode": CHECKED}, "A1 B1", id="finding-is-reported-once"),
+        pytest.param("A1f", "A2f", {}, "A1 A2", id="another-finding"),
+        pytest.param("A1f B1f", "A2f", EDITED, "A2 B1", id="edit-and-another-finding"),
+    ],
+)
+def test_what_a_later_command_leaves(first, then, settings, left):
+    command(first)
+    command(then, **settings)
+    assert still_open() == left
+
+
+@pytest.mark.parametrize("settings", [{"mode": RACE}, {"check_determinism": True}])
+def test_a_run_that_checks_less_closes_nothing_even_after_an_edit(settings):
+    command("A1-", **settings)
+    command("A1+ A2+", **EDITED)
+    assert still_open() == "A1"
+
+
+def test_a_seed_that_fails_again_stays_as_rare_as_it_was():
+    command("A1- A2+ B1+ B2+")
+    command("A1-")
+    command("A3+", **EDITED)
+    assert [(each.runs, each.whole) for each in find_repeats("test")] == [({("A", 1)}, "A1- A2+ B1+ B2+")]
+
+
+def test_the_newest_failures_are_repeated_first_and_findings_last():
+    command("A1-")
+    command("B2-", mode=RACE)
+    command("C3- D3f")
+    assert [each.failed for each in find_repeats("test")] == [{"A": [1], "C": [3]}, {"B": [2]}, {"D": [3]}]
+
+
+def test_a_folder_below_keeps_the_list_above_it_up_to_date(monkeypatch):
+    command("A1- B1-")
+    Path("below/.raftkit/runs").mkdir(parents=True)
+    monkeypatch.chdir("below")
+    command("A1+ B1-")
+    command("C1-", spec="/other/raft.py")
+    monkeypatch.chdir("..")
+    assert still_open() == "B1"
+
+
+def test_the_list_of_release_1_3_0_opens_and_is_continued():
+    stored = {
+        "named": "raft.py",
+        "spec": "/lab/raft.py",
+        "limits": {"test_ns": 120 * SECOND},
+        "mode": {"schedule": 5},
+        "whole": "raftkit test --impl raft.py",
+        "tests": ["A", "B"],
+        "failed": {"A": [1], "B": [1, 2]},
+        "started_in": str(Path.cwd()),
+    }
+    FILE.write_text(json.dumps(stored))
+    command("A1+", mode=RunMode(schedule=5))
+    (left,) = find_repeats("test")
+    assert (left.failed, left.mode.schedule, left.whole) == ({"B": [1, 2]}, 5, stored["whole"])
+
+
+def test_a_damaged_list_is_replaced_with_one_warning():
+    FILE.write_text("[]")
+    command("A1+", warn=(warnings := []).append)
+    command("A1-")
+    assert (len(warnings), still_open()) == (1, "A1")
+
+
+def test_any_damage_gives_a_list_or_a_refusal():
+    command("A1- B1t A2f")
+    whole, refused = FILE.read_bytes(), 0
+    for random in map(Random, range(300)):
+        at = random.randrange(len(whole))
+        FILE.write_bytes(
+            whole[:at] + random.randbytes(random.randrange(2)) + whole[at + random.randrange(30) :]
+        )
+        try:
+            assert find_repeats("test")
+        except NothingToRepeat:
+            refused += 1
+    assert 0 < refused < 300
