@@ -13,10 +13,10 @@ from stored_copies import STORED, lay_out
 from raftkit.cli.commands import run
 from raftkit.suite import suites_dir
 
-collect_ignore = ["v1", "v2", "v3", "v4", "v5", "v6", "v7"]  # their suites are data
+collect_ignore = ["v1", "v2", "v3", "v4", "v5", "v6", "v7", "v8"]  # their suites are data
 
 PROGRAMS_OF_V5 = ("class", "files", "go", "forgets_its_log.py", "reference.py", "rubric.yaml")
-"""The data of v6 and v7 was made with these, and does not store them again."""
+"""The data since v6 was made with these, and does not store them again."""
 
 Command = Callable[..., str]
 
@@ -41,7 +41,7 @@ def lab(release: str, same_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Lay out the data of a release, and go there."""
     folder = same_path / "lab"
     lay_out(STORED / release / "lab", folder)
-    for name in PROGRAMS_OF_V5 if release in ("v6", "v7") else ():
+    for name in PROGRAMS_OF_V5 if release in ("v6", "v7", "v8") else ():
         lay_out(STORED / "v5/lab" / name, folder / name)
     paths = {b"@LAB@": folder, b"@SUITES@": suites_dir(), b"@PACKAGES@": Path(sysconfig.get_path("purelib"))}
     for file in folder.rglob("*"):
@@ -49,7 +49,12 @@ def lab(release: str, same_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
             if file.is_file() and name in (data := file.read_bytes()):
                 file.write_bytes(data.replace(name, bytes(path)))
     (folder / ".raftkit").mkdir()
-    for name in ("runs", "explore"):  # git ignores .raftkit
+    for name in (
+        "runs",
+        "explore",
+        "last-failed-test.json",
+        "last-failed-gotest.json",
+    ):  # git ignores .raftkit
         if (folder / name).exists():
             (folder / name).rename(folder / ".raftkit" / name)
     monkeypatch.chdir(folder)

@@ -1,8 +1,10 @@
 """What the releases since 1.1.0 left is opened, repeated and continued, and their seeds give the same traces.
 
 The failures of v6 (1.1.0, e9c85381) have the histories of fields, and above Raft the call that has failed. Those of v7
-(1.2.0, 7ac66ea7) need a pause at a slow place, and its ``gotest --harsh`` has inconclusive runs. ``whole/`` has what the
-same commands wrote when they made all their runs, and the digests of runs under the release's schedule.
+(1.2.0, 7ac66ea7) need a pause at a slow place, and its ``gotest --harsh`` has inconclusive runs. v8 (1.3.0, c3310c45)
+has an app, a hunt with a finding, the lists of ``--last-failed``, what a defect needs, and a decision about a grade.
+``whole/`` has what the same commands wrote when they made all their runs, and the digests of runs under the release's
+schedule.
 """
 
 import json
@@ -18,11 +20,12 @@ from test_stored_v5 import folder_of, runs
 from raftkit.worlds.sandbox import Level, isolation_here
 
 Command = Callable[..., str]
-SCHEDULES = {"v6": 3, "v7": 4}
+SCHEDULES = {"v6": 3, "v7": 4, "v8": 5}
 PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
 GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
 PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
 HARSH = "failed/TestManyElections2A-1"
+APP, FINDING = ".raftkit/runs/2*/TestPersist12C-1", "hunt/TestManyElections2A-5+harsh"
 
 SHOWN = {
     ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
@@ -32,6 +35,10 @@ SHOWN = {
     ("v7", PYTHON_PAUSE): ["term 2 has two leaders", "S0 was held for 624 ms"],
     ("v7", GO_PAUSE): ["index out of range", "S3 was held for 49.1 ms"],
     ("v7", HARSH): ["index out of range", "S4 was held for 418 ms"],
+    ("v8", APP): ["acknowledged index 1 without saving its log", "node.py"],
+    ("v8", FINDING): ["term 7 has two leaders", "S6 read currentTerm and role at line 78"],
+    ("v8", PYTHON_PAUSE): ["term 2 has two leaders", "no more than partitions and a slow thread"],
+    ("v8", GOTEST): ["applied 12 at index 1, where 11 had been applied", "with a log that ends at index 0"],
 }
 """What the release said about each failure."""
 DIGESTS = {
@@ -122,3 +129,23 @@ def test_an_interrupted_grading_goes_on(lab: Path, raftkit: Command, release: st
     gradebook = json.loads((lab / "grades/grades.json").read_text())
     assert (gradebook["is_complete"], gradebook["schedule"]) == (True, SCHEDULES[release])
     assert (lab / "grades/grades.csv").read_text() == (lab / "whole/grades.csv").read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize(("command", "test"), [("test", "TestCrashStorm"), ("gotest", "TestPersist12C")])
+@pytest.mark.parametrize("release", ["v8"])
+def test_the_last_failed_tests_are_repeated(lab: Path, raftkit: Command, command: str, test: str) -> None:
+    before = set(lab.glob(".raftkit/runs/2*/*/result.json"))
+    raftkit(command, "--last-failed", "-j", "1", code=1)
+    made = set(lab.glob(".raftkit/runs/2*/*/result.json")) - before
+    assert [each.parent.name for each in made] == [f"{test}-1"]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize("release", ["v8"])
+def test_a_hunt_keeps_its_finding(raftkit: Command) -> None:
+    screen = raftkit("gotest", "--resume", "hunt", "-j", "1")
+    assert "term 7 has two leaders" in screen
+    assert "10 runs, 1 finding" in screen

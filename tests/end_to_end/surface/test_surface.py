@@ -21,7 +21,18 @@ def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
 
 
 @pytest.mark.parametrize(
-    "file", ["v1.yaml", "v1_exports.yaml", "v2.yaml", "v3.yaml", "v4.yaml", "v5.yaml", "v6.yaml", "v7.yaml"]
+    "file",
+    [
+        "v1.yaml",
+        "v1_exports.yaml",
+        "v2.yaml",
+        "v3.yaml",
+        "v4.yaml",
+        "v5.yaml",
+        "v6.yaml",
+        "v7.yaml",
+        "v8.yaml",
+    ],
 )
 def test_all_that_a_release_offered_is_still_there(file: str) -> None:
     """Left out of the help is fine, gone from the parser is not."""

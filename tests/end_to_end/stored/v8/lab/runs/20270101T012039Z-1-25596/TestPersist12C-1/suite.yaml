@@ -1,0 +1,1 @@
+../../../../../v6/lab/runs/20261230T004637Z-1-15440/TestPersist12C-1/suite.yaml

@@ -1,0 +1,1 @@
+../../../../../v7/lab/runs/20261231T100742Z-1-21878/TestCrashStorm-1/suite.yaml

@@ -1,0 +1,1 @@
+../../v7/lab/unlocks_before_it_takes_a_command.py

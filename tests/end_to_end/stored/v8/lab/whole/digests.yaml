@@ -1,0 +1,37 @@
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl reference.py --seeds 1:
+  TestLateMessagesStorm-1: 8f8acfe42e21d32fb0a8f9e912acf7888399e55f2b0f553894bc3dce943532bf
+  TestRejoin2B-1: 2c9611c1c9469e93eb527d18cf1b82519586058840757322c8e7430c1d9f9436
+  TestSnapshotCrashStorm-1: 4ac98c1106e213f705e4e4c9ce9e82c19ede06e1dd9100a738757fb54c72b0b7
+  TestSwarm6-1: a6c031d6fddd710c25a9749ea82ff4b0fe5596cf117be5351a6c4337780966fb
+  TestUnreliableAgree2C-1: ab3290547e6d3f7d9a3a3791b03fa87bb8929ba31e2a1229ea374e2a44a6b330
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl go --seeds 1:
+  TestLateMessagesStorm-1: fc1a7cbaef8d4d2f068595cdcc713f193a2dd659e73eba3b3774f75969209877
+  TestRejoin2B-1: d7f12781f1bb56c1b7d4c8087a6844f712099a67bd303c8576564d25d0375130
+  TestSnapshotCrashStorm-1: fc158aa51a5c412766c50eb644a5cd0bc4c410bc593e8bfdde3169f2ef20cda9
+  TestSwarm6-1: ee3540f6d5f5691f8dda31b276a614ed634269d9233bdbf9f774e8def06f4965
+  TestUnreliableAgree2C-1: e556a8f0daf93682ae4128a1aa94676a54e430f680ec4044ae3fda01a22db5a5
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl files --seeds 1:
+  TestLateMessagesStorm-1: 07468dd56450ce825dda9b7d6b5086823e6a31ba7977f15b4546f17008ff40b8
+  TestRejoin2B-1: 859bb50a4829e29b64c54a718c7be01eaedeaad5020cc3afe0814f96295192ab
+  TestSnapshotCrashStorm-1: 5e3b61ed80cb45951b6ee3e6d8c01f8ca596607ea123d6687e919a5db8a9aaea
+  TestSwarm6-1: 2ba82599468345e0aaf277d343ecafe22c8adc26161c077045411673acf2233e
+  TestUnreliableAgree2C-1: b8e02d9b98fa7bc6a31043f23398ce68e947f20e2a750d3c653ea65afceefd86
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_grpc --seeds 1:
+  TestLateMessagesStorm-1: 529e70733c3abf0c92cd8a5509ed997bb805dc4826a20d4e53f51d12afb0f4a5
+  TestPersist12C-1: 461b669161d901c4395851a114aaeb2996e78cac583c185a06045e5c7d325b65
+  TestReElection2A-1: 5d694d21cadb8b4aabd405954cf963863fddabbc6c8f6e943dd258501e3658cd
+  TestRejoin2B-1: 95cffe6705e41758262e7a2f6196ab6f023f99b5ca91fb498f349e9668dfb998
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_fastapi --seeds 1:
+  TestLateMessagesStorm-1: 6773b24a7c3bcecc1902afdb2f4e6fe98e644bc91daa7ad7e2c1798da292bb99
+  TestPersist12C-1: 1a12c40394d8dc9c80d9e714d36258f3018800e1e71a3a37b9f510201dff7bec
+  TestReElection2A-1: ff5c61bad7560423a7f06af4f6c98f9ddcd45e13bf2947ed5dbbc4d5799042ec
+  TestRejoin2B-1: 57b3256be2d58eb7e8d6fff11c4ef82a7ab2f65819c0ccc7c2e50c4f1952b53c
+stress TestUnreliableOneKey3A --impl reference.py --seeds 1:
+  TestUnreliableOneKey3A-1: 6ff85e6dc5f37148c5923fc35264755688200eb90b92845c1b46059ee1a39ea5
+chaos --harsh --impl reference.py --seeds 1:
+  TestChaos-1: 94f61a15c8295320f75bf2442c1be3c385c74576066999864d97a562c4fa4e8d
+gotest TestReElection2A TestPersist12C --impl go --seed 1:
+  TestPersist12C-1: a89d6d4b7efb05a078e4f4d780ec6a38863d2a9dabcfc633edfd436aae45442b
+  TestReElection2A-1: 1cbc54aad1d4d681bdd840258b3a116479fd33c009c60680e41a53c19694b046
+gotest TestManyElections2A --harsh --impl go --seed 1:
+  TestManyElections2A-1: e23fdba173038a4a4245bdf0ebd8eda3dae7e8a90dac260060ba077f0467ce0b
