@@ -104,3 +104,11 @@ HELD_REQUESTS = ScheduleChange(5)
 
 FIELD_FINDINGS = ScheduleChange(6)
 """``test`` and ``stress`` check the fields of passing runs. With ``--fail-on-remarks``, a finding fails the command."""
+APP_CONNECTIONS = ScheduleChange(6)
+"""An app's connections can time out, be not ready, and end their calls when they close. gRPC limits message sizes."""
+EARLY_REPLIES = ScheduleChange(6)
+"""An app's HTTP reply leaves as soon as it is written, even if its handler goes on."""
+HOST_HEADER = ScheduleChange(6, is_in_learning=True)
+"""An app's handler sees the address that was called, in the place of ``localhost``."""
+INPUT_READS_STDIN = ScheduleChange(6, is_in_learning=True)
+"""An app's ``input()`` reads what the app has put into ``sys.stdin``."""

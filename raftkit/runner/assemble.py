@@ -37,11 +37,13 @@ def assemble_test(
     simulation = Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
     if watcher is not None:
         watcher.attach(simulation, trace, request)
+    schedule = test.schedule_in(request.mode.schedule)
     cluster_options = ClusterOptions(
         servers=test.servers,
         unreliable=test.network == "unreliable",
         steady=test.network == "steady",
-        rough=schedules.ROUGH_NETWORK.is_in(test.schedule_in(request.mode.schedule)) and test.may_be_rough,
+        rough=schedules.ROUGH_NETWORK.is_in(schedule) and test.may_be_rough,
+        tells_reach=request.location.is_app and schedules.APP_CONNECTIONS.is_in(schedule),
         network_salt=request.network_salt,
         timeouts=test.timeouts,
         voters=test.voters,

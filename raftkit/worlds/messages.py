@@ -212,6 +212,21 @@ class DeliverReply(_Message, frozen=True, tag="DeliverReply", gc=False):
     line: int = 0
 
 
+class Reach(StrEnum):
+    """What an attempt to connect to a server meets."""
+
+    OPEN = "open"
+    REFUSED = "refused"  # the server is down
+    CUT = "cut"  # nothing answers
+
+
+class SetReach(_Message, frozen=True, tag="SetReach", gc=False):
+    """What this server of an app meets at each of the servers from now on. Until the first one, all are open."""
+
+    server: int
+    targets: tuple[Reach, ...]
+
+
 class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
     """The service has taken this server's oldest pending ApplyMessage: its ``put`` may return."""
 
@@ -558,6 +573,7 @@ ToWorld = (
     | Invoke
     | DeliverRequest
     | DeliverReply
+    | SetReach
     | TakeApply
     | ReportLocks
 )

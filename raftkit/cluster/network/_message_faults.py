@@ -102,21 +102,21 @@ class LinkCut:
         learns_after_ms: tuple[int, int] = LEARNS_AFTER_MS,
     ) -> None:
         self._learns_after_ms = learns_after_ms
-        self._links = links
+        self.links = links
         self._why = why
         self._random = random
         self._bite = bite
 
     def on_sent(self, message: SentMessage) -> DeliveryPlan | None:
         """Lose what is sent over a cut link."""
-        if message.link not in self._links:
+        if message.link not in self.links:
             return None
         self._bite(f"{message} is lost")
         return DeliveryPlan(lost=self._why, learns_ns=self._random.randint(*self._learns_after_ms) * MS)
 
     def on_arrival(self, link: Link) -> str:
         """Lose what was on its way."""
-        if link not in self._links:
+        if link not in self.links:
             return ""
         self._bite(f"a message on its way from S{link[0]} to S{link[1]} is lost")
         return self._why
@@ -206,10 +206,12 @@ class Rules:
 
     Attributes:
         in_force: The rules, in the order in which they came; mostly none.
+        on_change: Called when one has come or gone.
     """
 
     def __init__(self) -> None:
         self.in_force: list[Rule] = []
+        self.on_change: Callable[[], None] = lambda: None
 
     @property
     def spare_only_replies(self) -> bool:
@@ -220,7 +222,16 @@ class Rules:
     def add(self, rule: Rule) -> Callable[[], None]:
         """Put a rule in force, until the function that is returned is called."""
         self.in_force.append(rule)
-        return lambda: self.in_force.remove(rule)
+        self.on_change()
+        return lambda: self._remove(rule)
+
+    def _remove(self, rule: Rule) -> None:
+        self.in_force.remove(rule)
+        self.on_change()
+
+    def cut(self, link: Link) -> bool:
+        """Whether a rule lets nothing pass a link."""
+        return any(isinstance(rule, LinkCut) and link in rule.links for rule in self.in_force)
 
     def on_sent(self, message: SentMessage) -> DeliveryPlan:
         """What becomes of a message."""

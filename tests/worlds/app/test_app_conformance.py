@@ -5,7 +5,7 @@ import shutil
 import socket
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -26,8 +26,20 @@ def is_listening(port):
         return client.connect_ex(("127.0.0.1", port)) == 0
 
 
+@contextmanager
+def silent_port():
+    """Once the queue of a port is full, an attempt to connect gets no answer, as across a partition."""
+    with ExitStack() as sockets:
+        address = sockets.enter_context(socket.create_server(("127.0.0.1", 0), backlog=1)).getsockname()
+        for _ in range(5):
+            client = sockets.enter_context(socket.socket())
+            client.setblocking(False)
+            client.connect_ex(address)
+        yield address[1]
+
+
 def on_loopback(server):
-    with socket.socket() as dead:
+    with socket.socket() as dead, silent_port() as cut:
         dead.bind(("127.0.0.1", 0))
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
@@ -36,7 +48,7 @@ def on_loopback(server):
         call = [
             sys.executable,
             "-Bc",
-            f"import probe; probe.probe({server!r}, {port}, {dead.getsockname()[1]})",
+            f"import probe; probe.probe({server!r}, {port}, {dead.getsockname()[1]}, {cut})",
         ]
         with subprocess.Popen(serve, stdout=subprocess.DEVNULL, **options) as process:
             try:
@@ -50,14 +62,15 @@ def in_raftkit(child, folder, server):
     shutil.copytree(PROGRAMS, folder, dirs_exist_ok=True)
     write_adapter(
         folder,
-        f"def argv(self): return ['probe.py', {server!r}, 5000 + self.me, *[5001, 5002] * (not self.me)]",
+        f"def argv(self): return ['probe.py', {server!r}, 5000 + self.me, *[5001, 5002, 5003] * (not self.me)]",
     )
-    result = run_steps(child, folder, "crash: 2", "sleep: 5s")
+    write_adapter(folder, "unreachable = ['127.0.0.1:5003']")  # the run that learns names has three servers
+    result = run_steps(child, folder, "crash: 2", "disconnect: 3", "sleep: 8s", servers=4)
     assert result.verdict is Verdict.PASSED, result.failure
     return result
 
 
-@pytest.mark.parametrize("server", SERVERS + WITH_ONE_WORKER)
+@pytest.mark.parametrize("server", [*SERVERS, "plain fastapi", *WITH_ONE_WORKER])
 def test_each_client_sees_what_it_sees_on_loopback(child, tmp_path, server):
     real = on_loopback(server)
     assert len(real) >= 3

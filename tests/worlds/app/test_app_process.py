@@ -83,3 +83,18 @@ db.execute('create table if not exists starts (n)'); db.execute('insert into sta
 print(*db.execute('select count(*) from starts').fetchone())
 """
     assert run_code(child, tmp_path, code, "restart: 0") == (["1", "2"], ["1"])
+
+
+def test_input_reads_the_stdin_that_the_app_has_set(child, tmp_path):
+    code = """
+import io; sys.stdin = io.StringIO(f'{me}\\n\\nlast')
+print([input('number: '), input(), input()])
+try: input()
+except EOFError: print('end')
+"""
+    assert run_code(child, tmp_path, code)[1] == ["['1', '', 'last']", "end"]
+
+
+def test_the_default_timeout_of_sockets_is_its_own(child, tmp_path):
+    code = "import socket; print(socket.getdefaulttimeout()); socket.setdefaulttimeout(2.0); print(socket.getdefaulttimeout())"
+    assert run_code(child, tmp_path, code) == (["None", "2.0"], ["None", "2.0"])

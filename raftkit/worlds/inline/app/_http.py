@@ -9,6 +9,7 @@ from urllib.parse import parse_qsl
 
 import msgspec
 
+from raftkit.model import schedules
 from raftkit.worlds.inline.app._network import DROPPED, AppCall, AppReply, AppRequest, Served
 
 if TYPE_CHECKING:
@@ -28,7 +29,10 @@ _NUMBER = re.compile(r"-?\d{1,18}", re.ASCII)
 
 def send(server: "AppServer", address: str, verb: str, path: str, headers: Headers, body: bytes) -> AppCall:
     """Send a request. Its fields may be in its query, too."""
+    headers = list(headers)
     request = AppRequest(verb, path, _carried(headers), body)
+    if schedules.HOST_HEADER.is_in(server.world.schedule):
+        request.headers[:0] = [("host", value) for name, value in headers if name.lower() == "host"]
     fields = _fields(request.headers, body)
     if "?" in path and type(fields) is dict:
         fields = _form(path.partition("?")[2]) | fields
@@ -44,8 +48,7 @@ def served(status: int, headers: Headers, body: bytes) -> Served:
 
 def all_headers(message: AppRequest | AppReply) -> list[tuple[str, str]]:
     """Return the headers that the receiver of a message gets."""
-    host = [("host", "localhost")] if type(message) is AppRequest else []
-    return [*host, *message.headers, ("content-length", str(len(message.body)))]
+    return [*message.headers, ("content-length", str(len(message.body)))]
 
 
 def _carried(headers: Headers) -> list[tuple[str, str]]:
@@ -96,6 +99,15 @@ def served_bytes(data: bytes) -> Served:
         case [_, status, *_], headers, body if status.isdecimal():
             return served(int(status), headers, body)
     return AppReply(DROPPED), {"error": "connection closed without a reply"}
+
+
+def is_whole_reply(request: AppRequest, data: bytes) -> bool:
+    """Whether a client knows that a reply has ended, while its connection is still open (RFC 9112, §6.3)."""
+    match split_message(data):
+        case [_, status, *_], headers, _:
+            has_no_body = request.verb == "HEAD" or status in ("204", "304")
+            return has_no_body or any(name in ("content-length", "transfer-encoding") for name, _ in headers)
+    return False
 
 
 def split_message(data: bytes) -> tuple[list[str], list[tuple[str, str]], bytes] | None:

@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from raftkit.contract.app_adapter import AppAdapter
-from raftkit.model import SECOND
+from raftkit.model import SECOND, schedules
 from raftkit.simulator.race import SyncPoint
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._lock_over_call import report_lock_over_call
 from raftkit.worlds.inline._waits import Wait, loop_future
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._views import request_view, title_of
-from raftkit.worlds.messages import DeliverRequest, RpcReply, RpcRequest
+from raftkit.worlds.messages import DeliverRequest, Reach, RpcReply, RpcRequest
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
@@ -52,6 +52,7 @@ class AppReply(msgspec.Struct, array_like=True, gc=False):
 
 Served = tuple[AppReply, Any]
 """A reply, and its fields for the trace."""
+SendReply = Callable[[Served], None]
 _encode = msgspec.msgpack.Encoder().encode
 _decode_request = msgspec.msgpack.Decoder(tuple[int, AppRequest]).decode
 _decode_reply = msgspec.msgpack.Decoder(AppReply).decode
@@ -62,12 +63,13 @@ class Listener:
     """A server of one of the packages.
 
     Attributes:
-        serve: Takes a ``AppRequest``, and returns a ``Served``. With a ``loop``, it is a coroutine function.
+        serve: Takes an ``AppRequest``, and returns a ``Served``. With a ``loop``, it is a coroutine function. Its
+            second argument sends the reply earlier, for a handler that goes on after it has written it.
         holdings: Objects in which the app's state may be, such as a servicer.
         grpc_methods: The handlers by their paths; None for HTTP.
     """
 
-    serve: Callable[[AppRequest], Any]
+    serve: Callable[[AppRequest, SendReply], Any]
     loop: Any = None
     holdings: tuple[Any, ...] = ()
     grpc_methods: dict[str, Any] | None = None
@@ -80,19 +82,52 @@ def host_and_port(address: str) -> tuple[str, int] | None:
     return match and ("localhost" if match[1] in _THIS_MACHINE else match[1], int(match[2]))
 
 
+class AppLinks:
+    """What one server meets when it connects to the others, as the harness has last told."""
+
+    def __init__(self) -> None:
+        self._targets: tuple[Reach, ...] = ()
+        self._watchers: dict[Callable[[], None], None] = {}
+
+    def reach(self, target: int) -> Reach:
+        """Return what it meets at a server."""
+        return self._targets[target] if self._targets else Reach.OPEN
+
+    def set_reach(self, targets: tuple[Reach, ...]) -> None:
+        """Take a change."""
+        self._targets, watchers, self._watchers = targets, self._watchers, {}
+        for watcher in watchers:
+            watcher()
+
+    def on_next_change(self, watcher: Callable[[], None]) -> None:
+        """Call a function once, at the next change."""
+        self._watchers[watcher] = None
+
+
 class AppCall:
     """A request that is under way.
 
-    Waiting for it returns the reply, or raises what a socket would: ``TimeoutError``, ``ConnectionRefusedError`` or
-    ``ConnectionResetError``.
+    Waiting for it returns the reply, or raises what a socket would: ``TimeoutError``, ``ConnectionRefusedError``,
+    ``ConnectionResetError``, or after ``abort`` a ``ConnectionAbortedError``.
+
+    Attributes:
+        is_connected: False if the server was down or cut off when the call began. The package's timeout and errors for
+            connecting then apply. The request is in the trace all the same, as a lost one.
     """
 
     def __init__(self, server: "AppServer", wait: str) -> None:
         self._server, self._wait = server, wait
         self._reply: AppReply | None = None
         self._on_end: Callable[[], object] = lambda: None
-        self._is_given_up = False
+        self._is_given_up = self._is_aborted = False
+        self.is_connected = True
         self.number = 0
+
+    def abort(self) -> None:
+        """End the wait for the reply, because the caller has closed its connection."""
+        if self._reply is None and not self._is_given_up:
+            self._is_given_up = self._is_aborted = True
+            self._on_end()
 
     def end(self, data: bytes | None) -> None:
         """Take the reply, or None if the network has lost the call."""
@@ -107,7 +142,7 @@ class AppCall:
         kernel = self._server.world.kernel
         task, since_ns = kernel.current, kernel.now_ns
         assert task is not None
-        if self._reply is None:
+        if self._reply is None and not self._is_aborted:
             self._on_end = lambda: kernel.wake(task)
             kernel.park(Wait(self._wait), None if timeout is None else max(0, round(timeout * SECOND)))
             self._is_given_up = True
@@ -117,7 +152,7 @@ class AppCall:
 
     async def wait_async(self, timeout: float | None) -> AppReply:
         """Like ``wait``, while other coroutines run."""
-        if self._reply is None:
+        if self._reply is None and not self._is_aborted:
             ended, self._on_end = loop_future()
             timer = None if timeout is None else asyncio.get_running_loop().call_later(timeout, self._on_end)
             try:
@@ -129,6 +164,8 @@ class AppCall:
         return self._outcome()
 
     def _outcome(self) -> AppReply:
+        if self._is_aborted:
+            raise ConnectionAbortedError(103, "Software caused connection abort")
         if self._reply is None:
             raise TimeoutError("timed out")
         if (recorder := self._server.world.recorder) is not None:
@@ -146,6 +183,7 @@ class AppNetwork:
     Attributes:
         listeners: By their ports.
         port: The one at which the other servers call it.
+        default_timeout: What the app has given to ``socket.setdefaulttimeout``.
     """
 
     def __init__(self, server: "AppServer", adapter: AppAdapter) -> None:
@@ -158,6 +196,7 @@ class AppNetwork:
         self._listening = SyncPoint()
         self.listeners: dict[int, Listener] = {}
         self.port = self._ends[server.number][1]
+        self.default_timeout: float | None = None
 
     def listen(self, port: int, listener: Listener) -> None:
         """Give the requests for a port to a listener."""
@@ -176,8 +215,12 @@ class AppNetwork:
         assert target is not None
         title, view = title_of(request.path), request_view(fields, server.number)
         call = AppCall(server, f"the reply of S{target} to {title}")
+        call.is_connected = server.links.reach(target) is Reach.OPEN
         if not server.cut:
             call.number = world.begin_call(call.end)
+            # The receiver adds the usual Host again. On the network, it would count as the Raft's own bytes.
+            usual_host = self._host_header(target, port)
+            request.headers = [each for each in request.headers if each != usual_host]
             data = _encode((port, request))
             world.emit(
                 RpcRequest(call.number, server.number, server.incarnation, target, title, data, _packed(view))
@@ -195,6 +238,20 @@ class AppNetwork:
 
         self._serve(port, request, f"{title} from a client", None, answer)
         return call
+
+    def reach(self, address: str) -> Reach:
+        """Return what an attempt to connect to an address meets now."""
+        target, _ = self._find(address)
+        if target is None:
+            return Reach.REFUSED
+        return Reach.OPEN if target == self._server.number else self._server.links.reach(target)
+
+    def _host_header(self, server: int, port: int) -> tuple[str, str]:
+        """Return the header of a request to the address that the adapter gives."""
+        if not schedules.HOST_HEADER.is_in(self._server.world.schedule):
+            return "host", "localhost"
+        host = self._addresses[server].rpartition(":")[0].rpartition("/")[2]
+        return "host", f"{host or 'localhost'}:{port}"
 
     def _find(self, address: str) -> tuple[int | None, int]:
         """Return the server at an address, and the port. A server may have more ports, as one for its clients."""
@@ -240,6 +297,17 @@ class AppNetwork:
         if listener is None or not _takes(listener, request):
             spawn(server, name, answer, AppReply(REFUSED), {"error": "connection refused"})
             return
+        if request.verb != GRPC and "host" not in dict(request.headers):
+            request = msgspec.structs.replace(
+                request, headers=[self._host_header(server.number, port), *request.headers]
+            )
+        has_replied = False
+
+        def reply(served: Served) -> None:
+            nonlocal has_replied
+            if not has_replied:
+                has_replied = True
+                answer(*served)
 
         def handle() -> Any:
             world.take_over(self._listening)
@@ -247,16 +315,18 @@ class AppNetwork:
                 world.recorder.received(server, message.line)
             if message is not None and world.debugger is not None:
                 world.debugger.before_handler(server.number, message.method, message.call)
-            return listener.serve(request)
+            return listener.serve(
+                request, reply if schedules.EARLY_REPLIES.is_in(world.schedule) else lambda _: None
+            )
 
         async def handle_in_loop() -> None:
-            answer(*await handle())
+            reply(await handle())
 
         if listener.loop is not None:
             listener.loop.begin(handle_in_loop(), name)
         else:
             task = world.kernel.spawn(
-                lambda: answer(*handle()), name=name, group=server.group, may_be_late=True
+                lambda: reply(handle()), name=name, group=server.group, may_be_late=True
             )
             task.served = message is not None
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from raftkit.contract.app_adapter import AppAdapter
+from raftkit.model import schedules
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 
@@ -101,16 +102,28 @@ class AppProcess:
                     return
         self._server.refuse(_mistakes.no_such_program(self.argv))
 
+    def _input(self, prompt: object = "") -> str:
+        """The prompt is left out: it has no end of line, so the trace would show it before another thread's text."""
+        line: str = self._space.import_module("sys").stdin.readline()
+        if not line:
+            raise EOFError("EOF when reading a line")
+        return line.removesuffix("\n")
+
     def _replace_system(self) -> None:
-        space, stdin = self._space, _Input(self._server)
+        space, network, stdin = self._space, self._server.network, _Input(self._server)
         # `src` is where `pip install -e .` would find the project's packages.
         added = [*filter(None, self._environ.get("PYTHONPATH", "").split(os.pathsep)), "src"]
         space.path[1:1] = [str(self._project / folder) for folder in added]
-        space.builtins.update(input=stdin.readline, exit=sys.exit, quit=sys.exit)
+        reads_stdin = schedules.INPUT_READS_STDIN.is_in(self._server.world.schedule)
+        space.builtins.update(
+            input=self._input if reads_stdin else stdin.readline, exit=sys.exit, quit=sys.exit
+        )
         vars(space.import_module("sys")).update(argv=self._arguments, stdin=stdin, __stdin__=stdin)
         vars(space.import_module("os")).update(environ=self._environ, _exit=self._server.exit)
         vars(space.import_module("socket")).update(
-            gethostbyname=lambda host: "127.0.0.1" if host == "localhost" else host
+            gethostbyname=lambda host: "127.0.0.1" if host == "localhost" else host,
+            setdefaulttimeout=lambda timeout: setattr(network, "default_timeout", timeout),
+            getdefaulttimeout=lambda: network.default_timeout,
         )
         # A server ends only by a crash, so no handler of a signal ever runs.
         signal = space.import_module("signal")

@@ -19,7 +19,7 @@ from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._client import AppClient
 from raftkit.worlds.inline.app._getters import Getters, StateReading
-from raftkit.worlds.inline.app._network import AppNetwork, Listener
+from raftkit.worlds.inline.app._network import AppLinks, AppNetwork, Listener
 from raftkit.worlds.inline.app._process import AppProcess
 from raftkit.worlds.inline.app._state import AppState, is_in_motion
 from raftkit.worlds.inline.app._variables import AppVariables
@@ -46,6 +46,7 @@ class AppServer(Server):
     def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
         super().__init__(world, number, incarnation, servers)
         self.state = AppState(self)
+        self.links = AppLinks()
         self._client = AppClient(self)
         self._process: AppProcess | None = None
         self._holdings: list[tuple[str, Any]] = []

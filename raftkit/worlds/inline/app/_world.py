@@ -7,7 +7,7 @@ from raftkit.simulator import Task
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._world import InlineWorld
 from raftkit.worlds.inline.app._server import AppServer
-from raftkit.worlds.messages import DeliverRequest, Role
+from raftkit.worlds.messages import DeliverRequest, Role, SetReach
 
 
 class AppWorld(InlineWorld):
@@ -19,6 +19,7 @@ class AppWorld(InlineWorld):
         super().__init__(location, seed, **options)
         self._running: AppServer | None = None
         self._takers[DeliverRequest] = self._deliver
+        self._takers[SetReach] = self._set_reach
         self.kernel.observe(self._before_step, self._after_step)
         self.kernel.on_polling = self._on_polling
 
@@ -26,6 +27,10 @@ class AppWorld(InlineWorld):
         server = self._servers[message.target]
         assert isinstance(server, AppServer)
         server.network.deliver(message)
+
+    def _set_reach(self, message: SetReach) -> None:
+        if isinstance(server := self._servers.get(message.server), AppServer):
+            server.links.set_reach(message.targets)
 
     def _before_step(self, task: Task) -> None:
         if isinstance(server := self._server_of(task), AppServer):

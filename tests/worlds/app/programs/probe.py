@@ -1,4 +1,4 @@
-"""``probe.py SERVER PORT`` serves. With two more ports, a live one and a dead one, it also calls them with each client."""
+"""``probe.py SERVER PORT`` serves. With three more ports, a live, a dead and a cut one, it also calls those."""
 
 import json
 import os
@@ -7,10 +7,10 @@ import threading
 import time
 
 from clients import GRPC_CLIENTS, HTTP_CLIENTS
+from connections import IMPATIENT, PATIENT, grpc_cases, http_cases
 from servers import SERVERS
 
 term, role, log, commit_index = 0, "follower", [], 0
-PATIENT, IMPATIENT = 60, 0.15
 
 
 def outcome(client, *arguments):
@@ -24,16 +24,33 @@ def outcome(client, *arguments):
         return kind, getattr(error, "status", None)
 
 
-def probe(server, live, dead):
+def probe(server, live, dead, cut):
     clients = GRPC_CLIENTS if "grpc" in server else HTTP_CLIENTS
     calls = {method: (live, method, PATIENT) for method in ("echo", "broken", "refusing", "unknown")}
     calls |= {"down": (dead, "echo", PATIENT), "slow": (live, "slow", IMPATIENT)}
+    if "grpc" not in server:
+        calls["host"] = live, "host", PATIENT
     if "one worker" in server:
         clients = dict([next(iter(clients.items()))])
         calls = {"echo": calls["echo"], "slow": (live, "slow", 1), "behind it": (live, "echo", IMPATIENT)}
-    for name, client in clients.items():
-        for case, arguments in calls.items():
-            print(json.dumps([f"{name}: {case}", outcome(client, *arguments)]))
+    cases = {
+        f"{name}: {case}": (client, *arguments)
+        for name, client in clients.items()
+        for case, arguments in calls.items()
+    }
+    if server in ("grpc", "grpc.aio"):
+        cases |= grpc_cases(live, dead, cut)
+    if server == "http.server":
+        cases |= http_cases(live, dead, cut)
+    if server in (
+        "flask",
+        "plain fastapi",
+        "aiohttp",
+        "http.server",
+    ):  # it comes last, because it blocks an event loop
+        cases["work after the reply"] = clients["requests"], live, "after", PATIENT
+    for case, call in cases.items():
+        print(json.dumps([case, outcome(*call)]))
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import aiohttp
 from aiohttp import client, client_reqrep, connector, web, web_protocol, web_runner
 
 from raftkit.worlds.inline.app import _http, _mistakes
-from raftkit.worlds.inline.app._network import AppCall, AppRequest, Listener, Served
+from raftkit.worlds.inline.app._network import AppCall, AppRequest, Listener, SendReply, Served
 from raftkit.worlds.inline.app.packages.seams import replaces, use_servers_module
 
 if TYPE_CHECKING:
@@ -23,6 +23,7 @@ def _make_task(coroutine: Any, *, loop: Any, eager_start: bool = False) -> Any:
 for _module in (client, client_reqrep, connector, web, web_protocol, web_runner):
     use_servers_module(_module, "asyncio", Task=_make_task)
 _run_app = web.run_app
+_ConnectTimeout = getattr(aiohttp, "ConnectionTimeoutError", aiohttp.ServerTimeoutError)  # since aiohttp 3.10
 
 
 class _Transport(asyncio.Transport):
@@ -58,14 +59,21 @@ class _Transport(asyncio.Transport):
 
 
 @replaces(aiohttp.TCPConnector, "_create_connection")
-async def _connect(server: "AppServer", self: Any, request: Any, *_: Any) -> Any:
+async def _connect(server: "AppServer", self: Any, request: Any, traces: Any, timeout: Any) -> Any:
     if request.is_ssl() or "upgrade" in request.headers:
         server.refuse(_mistakes.unsupported("TLS" if request.is_ssl() else "a WebSocket"))
     protocol, waiting = self._factory(), list[asyncio.Task[None]]()
 
     async def receive(call: AppCall) -> None:
+        seconds = None
+        if not call.is_connected:  # aiohttp thinks that it is, and has begun its timeout for reading
+            seconds = min(filter(None, (timeout.connect, timeout.sock_connect)), default=None)
+            protocol._read_timeout = None
+            protocol._drop_timeout()
         try:
-            protocol.data_received(_http.to_bytes(await call.wait_async(None)))
+            protocol.data_received(_http.to_bytes(await call.wait_async(seconds)))
+        except TimeoutError:
+            protocol.set_exception(_ConnectTimeout(f"Connection timeout to host {request.url}"))
         except ConnectionResetError:
             transport.close()
         except OSError as error:
@@ -88,16 +96,18 @@ async def _connect(server: "AppServer", self: Any, request: Any, *_: Any) -> Any
 async def _listen(server: "AppServer", site: Any) -> None:
     loop = asyncio.get_running_loop()
 
-    async def serve(request: AppRequest) -> Served:
-        protocol, written = site._runner.server(), loop.create_future()
+    async def serve(request: AppRequest, send_reply: SendReply) -> Served:
+        protocol = site._runner.server()
+        written: asyncio.Future[Served] = loop.create_future()
 
         def on_written(data: bytes) -> None:
             if not written.done() and (transport.is_closing() or _http.split_message(data)):
-                written.set_result(data)
+                written.set_result(_http.served_bytes(data))
+                send_reply(written.result())
 
         transport = _Transport(protocol, on_written)
         protocol.data_received(_http.to_bytes(request))
-        return _http.served_bytes(await written)
+        return await written
 
     site._runner._reg_site(site)
     server.network.listen(

@@ -11,7 +11,7 @@ import werkzeug.serving
 from werkzeug.test import run_wsgi_app
 
 from raftkit.worlds.inline.app import _http
-from raftkit.worlds.inline.app._network import AppRequest, Listener, Served
+from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
 from raftkit.worlds.inline.app._workers import Workers
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off
 
@@ -39,14 +39,19 @@ class _WsgiServer:
         self._server.network.listeners.pop(self.port, None)
         self._stopped.set()
 
-    def _serve(self, request: AppRequest) -> Served:
+    def _serve(self, request: AppRequest, send_reply: SendReply) -> Served:
         with self._workers:
             try:
-                parts, status, headers = run_wsgi_app(self._app, self._environ(request), buffered=True)
+                parts, status, headers = run_wsgi_app(self._app, self._environ(request))
+                try:
+                    send_reply(reply := _http.served(int(status[:3]), headers, b"".join(parts)))
+                finally:
+                    if hasattr(parts, "close"):
+                        parts.close()  # it runs the functions of Response.call_on_close
             except Exception as error:  # with debug=True, Flask leaves that to the server
                 self._server.on_handler_error(error)
                 return _http.served(500, [], b"Internal Server Error")
-        return _http.served(int(status[:3]), headers, b"".join(parts))
+        return reply
 
     def _environ(self, request: AppRequest) -> dict[str, Any]:
         path, _, query = request.path.partition("?")

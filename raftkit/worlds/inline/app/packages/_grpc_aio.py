@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 import grpc
 
-from raftkit.worlds.inline.app._network import AppRequest, Served
+from raftkit.worlds.inline.app._network import AppRequest, SendReply, Served
 from raftkit.worlds.inline.app.packages._grpc_client import BaseChannel, Invocation, Method
 from raftkit.worlds.inline.app.packages._grpc_messages import converted
 from raftkit.worlds.inline.app.packages._grpc_server import TOO_LATE, BaseServer, HandlerContext
@@ -25,15 +25,19 @@ class _Call:
         self._task = asyncio.get_running_loop().create_task(self._run())
         self.cancel, self.cancelled, self.done = self._task.cancel, self._task.cancelled, self._task.done
         self.time_remaining = invocation.time_remaining
+        invocation.channel.open_calls[self._task] = None
 
     async def _run(self) -> None:
         invocation = self._invocation
-        while invocation.reply is None:
-            try:
-                invocation.reply = await invocation.send().wait_async(invocation.time_remaining())
-            except OSError as error:
-                if pause := invocation.fail(error):
-                    await asyncio.sleep(pause)
+        try:
+            while invocation.reply is None:
+                try:
+                    invocation.receive(await invocation.send().wait_async(invocation.time_remaining()))
+                except OSError as error:
+                    if pause := invocation.fail(error):
+                        await asyncio.sleep(pause)
+        finally:
+            invocation.channel.open_calls.pop(self._task, None)
 
     def __hash__(self) -> int:
         return hash(self._task)
@@ -70,13 +74,23 @@ class _Channel(BaseChannel):
     method = _Method
 
     def get_state(self, try_to_connect: bool = False) -> Any:
-        return grpc.ChannelConnectivity.SHUTDOWN if self.is_closed else grpc.ChannelConnectivity.READY
+        return self.connectivity.state(try_to_connect)
+
+    async def wait_for_state_change(self, last_observed_state: Any) -> None:
+        if self.is_closed:
+            raise grpc.aio.UsageError("Channel is closed.")
+        await self.connectivity.wait_for_change_async(last_observed_state)
 
     async def channel_ready(self) -> None:
-        pass
+        if self.connectivity.is_simulated:
+            while (state := self.get_state(try_to_connect=True)) is not grpc.ChannelConnectivity.READY:
+                await self.wait_for_state_change(state)
 
     async def close(self, grace: float | None = None) -> None:
         self.is_closed = True
+        if grace and self.open_calls and self.connectivity.is_simulated:
+            await asyncio.wait(list(self.open_calls), timeout=grace)
+        self._close()
 
     async def __aenter__(self) -> Self:
         return self
@@ -118,7 +132,7 @@ class _Server(BaseServer):
     async def _find(self, call: Any) -> Any:
         return self._methods.get(call.method)
 
-    async def _serve(self, request: AppRequest) -> Served:
+    async def _serve(self, request: AppRequest, send_reply: SendReply) -> Served:
         context: HandlerContext = _Context(self._server, request)
         handler = await self._intercepted(self._find, request, context)
         if refusal := self._refusal(handler, request):
@@ -129,10 +143,12 @@ class _Server(BaseServer):
                 async with deadline:
                     message = converted(handler.request_deserializer, request.body)
                     if inspect.iscoroutinefunction(handler.unary_unary):
-                        return context.returned(handler, await handler.unary_unary(message, context))
+                        return context.returned(
+                            handler, await handler.unary_unary(message, context), self._limits
+                        )
                     context, loop = HandlerContext(self._server, request), asyncio.get_running_loop()
                     response = await loop.run_in_executor(self._pool, handler.unary_unary, message, context)
-                    return context.returned(handler, response)
+                    return context.returned(handler, response, self._limits)
             except Exception as error:
                 return (
                     TOO_LATE

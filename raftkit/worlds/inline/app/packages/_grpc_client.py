@@ -1,7 +1,6 @@
 """grpcio's channels for threads. The real ones are in C, with sockets and threads of their own, so these stand in."""
 
 from collections.abc import Callable
-from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 import grpc
@@ -10,9 +9,12 @@ from grpc._channel import _InactiveRpcError, _RPCState
 from raftkit.model import SECOND
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._network import GRPC, AppCall, AppReply, AppRequest
+from raftkit.worlds.inline.app.packages._grpc_connectivity import Connectivity
+from raftkit.worlds.inline.app.packages._grpc_futures import CallFuture
 from raftkit.worlds.inline.app.packages._grpc_messages import (
     CODES,
     Metadatum,
+    SizeLimits,
     converted,
     fields_of,
     status_reply,
@@ -24,6 +26,7 @@ if TYPE_CHECKING:
 
 RECONNECT_SECONDS = 0.1
 """The time between two tries of a call with ``wait_for_ready``."""
+_CLOSED, _ = status_reply(grpc.StatusCode.CANCELLED, "Channel closed!")
 
 
 class Invocation:
@@ -42,7 +45,10 @@ class Invocation:
         self._waits_for_ready = options.get("wait_for_ready")
         self._metadata = [tuple(each) for each in metadata or ()]
         self._body, self._fields = converted(method.serialize, request), fields_of(request)
-        self.reply: AppReply | None = None
+        self.channel = method.channel
+        self._call: AppCall | None = None
+        refusal = self.channel.limits.refusal_to_send(self._body)
+        self.reply = refusal[0] if refusal else None
 
     def time_remaining(self) -> float | None:
         """Return the seconds until its deadline."""
@@ -51,7 +57,20 @@ class Invocation:
     def send(self) -> AppCall:
         """Send the request."""
         request = AppRequest(GRPC, self._method.path, self._metadata, self._body, self.time_remaining())
-        return self.server.network.call(self._method.channel.target, request, self._fields)
+        self.channel.connectivity.state(try_to_connect=True)
+        self._call = self.server.network.call(self.channel.target, request, self._fields)
+        return self._call
+
+    def receive(self, reply: AppReply) -> None:
+        """Take the server's reply."""
+        refusal = None if reply.status else self.channel.limits.refusal_to_receive(reply.body)
+        self.reply = refusal[0] if refusal else reply
+
+    def cancel(self) -> None:
+        """End the call for the thread that waits for it, because its channel is closed."""
+        self.reply = self.reply or _CLOSED
+        if self._call is not None:
+            self._call.abort()
 
     def fail(self, error: OSError) -> float:
         """Take the status for an error of the network; or return the pause before another try."""
@@ -62,15 +81,22 @@ class Invocation:
             self.reply, _ = status_reply(grpc.StatusCode.UNAVAILABLE, "failed to connect to all addresses")
         return 0 if self.reply else min(RECONNECT_SECONDS, left or RECONNECT_SECONDS)
 
-    def wait(self, call: AppCall) -> None:
+    def begin(self) -> None:
+        """Send the request of a thread, unless it is too large."""
+        self.channel.open_calls[self] = None
+        if self.reply is None:
+            self.send()
+
+    def wait(self) -> None:
         """Block until the call has a status."""
         while self.reply is None:
             try:
-                self.reply = call.wait(self.time_remaining())
+                self.receive((self._call or self.send()).wait(self.time_remaining()))
             except OSError as error:
-                if pause := self.fail(error):
+                self._call = None
+                if self.reply is None and (pause := self.fail(error)):
                     self.server.world.kernel.sleep(round(pause * SECOND))
-                    call = self.send()
+        del self.channel.open_calls[self]
 
     def code(self) -> Any:
         """Return the status of a call that has ended."""
@@ -94,60 +120,6 @@ class Invocation:
         return self.server.space.clock_ns() / SECOND
 
 
-class _Future:
-    """What ``method.future()`` returns. A thread waits for the reply, and runs the callbacks."""
-
-    def __init__(self, invocation: Invocation) -> None:
-        space = invocation.server.space
-        self._invocation, self._future = invocation, space.import_module("concurrent.futures").Future()
-        self.cancel, self.cancelled, self.done = (
-            self._future.cancel,
-            self._future.cancelled,
-            self._future.done,
-        )
-        self.time_remaining, self._serial = invocation.time_remaining, space.kernel.serial()
-        space.import_module("threading").Thread(
-            target=self._run, args=(invocation.send(),), name="gRPC"
-        ).start()
-
-    def __hash__(self) -> int:
-        return self._serial
-
-    def _run(self, call: AppCall) -> None:
-        self._invocation.wait(call)
-        if self._future.set_running_or_notify_cancel():
-            self._future.set_result(None)
-
-    def running(self) -> bool:
-        return not self.done()
-
-    def result(self, timeout: float | None = None) -> Any:
-        try:
-            self._future.result(timeout)
-        except Exception:
-            raise (grpc.FutureCancelledError if self.cancelled() else grpc.FutureTimeoutError)() from None
-        return self._invocation.response()
-
-    def exception(self, timeout: float | None = None) -> Any:
-        try:
-            self.result(timeout)
-        except grpc.RpcError as error:
-            return error
-        return None
-
-    def code(self) -> Any:
-        with suppress(grpc.FutureCancelledError):
-            self.exception()
-        return grpc.StatusCode.CANCELLED if self.cancelled() else self._invocation.code()
-
-    def details(self) -> str:
-        self.code()
-        return self._invocation.details()
-
-    def add_done_callback(self, callback: Callable[[Self], object]) -> None:
-        self._future.add_done_callback(lambda _: callback(self))
-
-
 class Method:
     """A unary method of a stub."""
 
@@ -160,12 +132,13 @@ class Method:
     def with_call(self, *args: Any, **options: Any) -> tuple[Any, Invocation]:
         """Make the call, and also return its status."""
         invocation = self._invoke(*args, **options)
-        invocation.wait(invocation.send())
+        invocation.begin()
+        invocation.wait()
         return invocation.response(), invocation
 
-    def future(self, *args: Any, **options: Any) -> _Future:
+    def future(self, *args: Any, **options: Any) -> CallFuture:
         """Begin the call."""
-        return _Future(self._invoke(*args, **options))
+        return CallFuture(self._invoke(*args, **options))
 
     def _invoke(self, *args: Any, **options: Any) -> Invocation:
         if self.channel.is_closed:
@@ -174,13 +147,20 @@ class Method:
 
 
 class BaseChannel:
-    """A channel that is always connected: whether a server can be reached shows at each call."""
+    """A channel, for threads and for asyncio.
+
+    Attributes:
+        open_calls: Those that closing it would cancel, in the order in which they began.
+    """
 
     method: type[Method] = Method
 
-    def __init__(self, server: "AppServer", target: str, *_: Any, **options: Any) -> None:
+    def __init__(self, server: "AppServer", target: str, options: Any = None, *_: Any, **more: Any) -> None:
         self.server, self.target, self.is_closed = server, target, False
-        if options.get("interceptors"):
+        self.connectivity = Connectivity(server, target)
+        self.limits = SizeLimits(options, server.world.schedule)
+        self.open_calls: dict[Any, None] = {}
+        if more.get("interceptors"):
             server.refuse(_mistakes.unsupported("interceptors on a channel of grpc.aio"))
 
     def unary_unary(
@@ -200,20 +180,55 @@ class BaseChannel:
 
     unary_stream = stream_unary = stream_stream
 
+    def _close(self) -> None:
+        self.is_closed = True
+        self.connectivity.shut_down()
+        if self.connectivity.is_simulated:
+            for call in list(self.open_calls):
+                call.cancel()
+
 
 @replaces(grpc, "insecure_channel")
 class _Channel(BaseChannel):
-    def subscribe(self, callback: Callable[[Any], object], try_to_connect: bool = False) -> None:
-        callback(grpc.ChannelConnectivity.READY)
+    def __init__(self, *args: Any, **options: Any) -> None:
+        super().__init__(*args, **options)
+        self._subscribers: dict[
+            Callable[[Any], object], Any
+        ] = {}  # each with the state that it was last told
+        self._is_watched = False
 
-    def unsubscribe(self, callback: object) -> None:
-        pass
+    def subscribe(self, callback: Callable[[Any], object], try_to_connect: bool = False) -> None:
+        if not self.connectivity.is_simulated:
+            callback(grpc.ChannelConnectivity.READY)
+            return
+        self._subscribers[callback] = None
+        self.connectivity.state(try_to_connect)
+        if self._is_watched:
+            self.connectivity.wake_waiters()
+        else:
+            self._is_watched = True
+            self.server.space.import_module("threading").Thread(target=self._watch, name="gRPC").start()
+
+    def unsubscribe(self, callback: Callable[[Any], object]) -> None:
+        self._subscribers.pop(callback, None)
+
+    def _watch(self) -> None:
+        """Tell the subscribers each new state. As in grpcio, one thread does that for a channel."""
+        while self._subscribers and not self.is_closed:
+            state = self.connectivity.state()
+            behind = [callback for callback, told in self._subscribers.items() if told is not state]
+            self._subscribers.update(dict.fromkeys(behind, state))
+            for callback in behind:
+                callback(state)
+            if not behind:
+                self.connectivity.wait_for_change(state)
+        self._is_watched = False
 
     def __enter__(self) -> Self:
         return self
 
     def close(self, *_: object) -> None:
-        self.is_closed = True
+        self._close()
 
     __exit__ = close
 

@@ -6,9 +6,12 @@ from typing import Any, NamedTuple
 
 import grpc
 
+from raftkit.model import schedules
 from raftkit.worlds.inline.app._network import AppReply, Served
 
 CODES = {code.value[0]: code for code in grpc.StatusCode}
+USUAL_RECEIVE_LIMIT = 4 * 1024 * 1024
+"""Bytes. Without an option, gRPC sends a message of any size, but receives none that is larger."""
 _SCALARS = frozenset({int, bool, float, str, bytes})
 
 
@@ -22,6 +25,33 @@ class Metadatum(NamedTuple):
 def status_reply(code: Any, details: str, metadata: Any = ()) -> Served:
     """Return the reply of a call that has failed."""
     return AppReply(code.value[0], [*metadata], details.encode(errors="replace")), {"error": code.name}
+
+
+class SizeLimits:
+    """The largest messages of a channel or a server, by its ``options``. A negative limit is none."""
+
+    def __init__(self, options: Any, schedule: int) -> None:
+        self._sent = self._received = -1
+        if schedules.APP_CONNECTIONS.is_in(schedule):
+            numbers = {name: value for name, value in options or () if isinstance(value, int)}
+            self._sent = numbers.get("grpc.max_send_message_length", -1)
+            self._received = numbers.get("grpc.max_receive_message_length", USUAL_RECEIVE_LIMIT)
+
+    def refusal_to_send(self, body: bytes) -> Served | None:
+        """Return the status with which the call ends, if this message is too large."""
+        return _too_large("Sent", body, self._sent)
+
+    def refusal_to_receive(self, body: bytes) -> Served | None:
+        """The same for a message that has come."""
+        return _too_large("Received", body, self._received)
+
+
+def _too_large(verb: str, body: bytes, limit: int) -> Served | None:
+    if not 0 <= limit < len(body):
+        return None
+    return status_reply(
+        grpc.StatusCode.RESOURCE_EXHAUSTED, f"{verb} message larger than max ({len(body)} vs. {limit})"
+    )
 
 
 def converted(convert: Callable[[Any], Any] | None, message: Any) -> Any:

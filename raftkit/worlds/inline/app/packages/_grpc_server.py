@@ -10,9 +10,22 @@ import grpc
 
 from raftkit.model import SECOND
 from raftkit.worlds.inline.app import _mistakes
-from raftkit.worlds.inline.app._network import AppReply, AppRequest, Listener, Served, host_and_port
+from raftkit.worlds.inline.app._network import (
+    AppReply,
+    AppRequest,
+    Listener,
+    SendReply,
+    Served,
+    host_and_port,
+)
 from raftkit.worlds.inline.app._workers import Workers
-from raftkit.worlds.inline.app.packages._grpc_messages import Metadatum, converted, fields_of, status_reply
+from raftkit.worlds.inline.app.packages._grpc_messages import (
+    Metadatum,
+    SizeLimits,
+    converted,
+    fields_of,
+    status_reply,
+)
 from raftkit.worlds.inline.app.packages.seams import replaces
 
 if TYPE_CHECKING:
@@ -76,7 +89,7 @@ class HandlerContext:
             self._server.refuse(_mistakes.unsupported(f"{name}() of a gRPC context"))
         raise AttributeError(f"the context of a call has no attribute {name!r}")
 
-    def returned(self, handler: Any, response: Any) -> Served:
+    def returned(self, handler: Any, response: Any, limits: SizeLimits) -> Served:
         """Return the reply of a handler that has returned."""
         if self._code not in (None, grpc.StatusCode.OK):
             return status_reply(self._code, self._details or "", self._metadata)
@@ -84,7 +97,7 @@ class HandlerContext:
             body = converted(handler.response_serializer, response)
         except Exception:
             return status_reply(grpc.StatusCode.INTERNAL, "Failed to serialize response!")
-        return AppReply(0, [*self._metadata], body), fields_of(response)
+        return limits.refusal_to_send(body) or (AppReply(0, [*self._metadata], body), fields_of(response))
 
     def raised(self, error: Exception, details: str) -> Served:
         """Return the reply of a handler that has raised."""
@@ -112,6 +125,7 @@ class BaseServer:
         self._interceptors = list(interceptors or ())
         self._most_calls, self._calls = maximum_concurrent_rpcs, 0
         self._methods: dict[str, Any] = {}
+        self._limits = SizeLimits(options, server.world.schedule)
         self._ports: list[int] = []
         self.add_generic_rpc_handlers(handlers or ())
 
@@ -158,7 +172,7 @@ class BaseServer:
             self._server.refuse(_mistakes.unsupported(f"the gRPC stream {request.path}"))
         if self._calls == self._most_calls:
             return status_reply(grpc.StatusCode.RESOURCE_EXHAUSTED, "Concurrent RPC limit exceeded!")
-        return None
+        return self._limits.refusal_to_receive(request.body)
 
     @contextmanager
     def _counted(self) -> Iterator[None]:
@@ -187,7 +201,7 @@ class _Server(BaseServer):
     def wait_for_termination(self, timeout: float | None = None) -> bool:
         return not self._stopped.wait(timeout)
 
-    def _serve(self, request: AppRequest) -> Served:
+    def _serve(self, request: AppRequest, send_reply: SendReply) -> Served:
         context = HandlerContext(self._server, request)
         handler = self._intercepted(lambda call: self._methods.get(call.method), request, context)
         if refusal := self._refusal(handler, request):
@@ -199,4 +213,4 @@ class _Server(BaseServer):
                 response = handler.unary_unary(converted(handler.request_deserializer, request.body), context)
             except Exception as error:
                 return context.raised(error, f"Exception calling application: {error}")
-            return context.returned(handler, response)
+            return context.returned(handler, response, self._limits)

@@ -2,8 +2,10 @@
 
 import http.client
 import io
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from raftkit.model import schedules
 from raftkit.worlds.inline.app import _http, _mistakes
 from raftkit.worlds.inline.app.packages.seams import replaces
 
@@ -17,18 +19,29 @@ class ClientSocket:
     Args:
         waits_to_send: Whether ``sendall`` already waits for the reply. ``urllib`` turns a refusal into its ``URLError``
             only while it sends. But ``requests`` sets its timeout for the reply only afterwards.
+        connect_error: Returns the package's exception for an attempt to connect that has failed.
     """
 
-    def __init__(self, server: "AppServer", connection: Any, *, waits_to_send: bool) -> None:
+    def __init__(
+        self,
+        server: "AppServer",
+        connection: Any,
+        *,
+        waits_to_send: bool,
+        connect_error: Callable[[OSError], Exception] = lambda error: error,
+    ) -> None:
         self._server, self._address = server, f"{connection.host}:{connection.port}"
-        self._waits_to_send = waits_to_send
+        self._waits_to_send, self._connect_error = waits_to_send, connect_error
         self._written = b""
         self._outcome: bytes | OSError | None = None
         self.settimeout(connection.timeout)
+        self._connect_timeout = self._timeout
 
     def settimeout(self, timeout: object) -> None:
-        """Limit the wait for the reply. Without a timeout, the packages pass an object of their own."""
-        self._timeout = timeout if isinstance(timeout, int | float) else None
+        """Limit the wait for the reply. For the default timeout, the packages pass an object of their own."""
+        has_default = schedules.APP_CONNECTIONS.is_in(self._server.world.schedule)
+        default = self._server.network.default_timeout if has_default else None
+        self._timeout = timeout if timeout is None or isinstance(timeout, int | float) else default
 
     def sendall(self, data: bytes) -> None:
         """Take a part of the request."""
@@ -54,8 +67,12 @@ class ClientSocket:
     def _exchange(self) -> None:
         if (call := _http.send_if_whole(self._server, self._address, self._written)) is not None:
             try:
-                self._outcome = _http.to_bytes(call.wait(self._timeout))
+                self._outcome = _http.to_bytes(
+                    call.wait(self._timeout if call.is_connected else self._connect_timeout)
+                )
             except OSError as error:
+                if not call.is_connected:
+                    raise self._connect_error(error) from None
                 self._outcome = error
 
 

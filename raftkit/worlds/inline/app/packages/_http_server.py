@@ -2,12 +2,13 @@
 
 import io
 import socketserver
+from collections.abc import Callable
 from contextlib import nullcontext
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import TYPE_CHECKING, Any
 
 from raftkit.worlds.inline.app import _http, _mistakes
-from raftkit.worlds.inline.app._network import AppRequest, Listener, Served
+from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
 from raftkit.worlds.inline.app._workers import Workers
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off
 
@@ -18,18 +19,29 @@ turn_off(socketserver.TCPServer, "server_close")
 turn_off(BaseHTTPRequestHandler, "log_message")  # the trace has each request
 
 
-class _ServerSocket(io.BytesIO):
-    """Gives a handler its request, and keeps what it writes."""
+class _ServerSocket:
+    """Gives a handler its request. ``on_sent`` gets all that it has sent so far, whenever that has grown."""
 
-    def __init__(self, request: bytes) -> None:
-        super().__init__()
-        self._request = request
+    closed = False
 
-    def makefile(self, mode: str, *_: object) -> io.BytesIO:
+    def __init__(self, request: bytes, on_sent: Callable[[bytes], None] = lambda _: None) -> None:
+        self._request, self._on_sent = request, on_sent
+        self.written = b""
+
+    def makefile(self, mode: str, *_: object) -> Any:
+        """Only a handler with a ``wbufsize`` asks for a file to write to, and that sends when it is flushed."""
         return self if "w" in mode else io.BytesIO(self._request)
+
+    def write(self, data: bytes) -> int:
+        self.written += data
+        return len(data)
+
+    def flush(self) -> None:
+        self._on_sent(self.written)
 
     def sendall(self, data: bytes) -> None:
         self.write(data)
+        self.flush()
 
     def close(self, *_: object) -> None:
         pass
@@ -58,14 +70,18 @@ def _construct(
 def _serve_forever(server: "AppServer", self: Any, *_: Any, **__: Any) -> None:
     workers = nullcontext() if isinstance(self, socketserver.ThreadingMixIn) else Workers(server, 1)
 
-    def serve(request: AppRequest) -> Served:
-        connection = _ServerSocket(_http.to_bytes(request))
+    def serve(request: AppRequest, send_reply: SendReply) -> Served:
+        def on_sent(data: bytes) -> None:
+            if _http.is_whole_reply(request, data):
+                send_reply(_http.served_bytes(data))
+
+        connection = _ServerSocket(_http.to_bytes(request), on_sent)
         with workers:
             try:
                 self.finish_request(connection, _http.CLIENT)
             except Exception as error:
                 server.on_handler_error(error)
-        return _http.served_bytes(connection.getvalue())
+        return _http.served_bytes(connection.written)
 
     server.network.listen(self.server_port, Listener(serve, holdings=(vars(self),)))
     self._raftkit_stopped.wait()

@@ -10,7 +10,7 @@ import uvicorn
 import uvicorn.importer
 
 from raftkit.worlds.inline.app import _http, _mistakes
-from raftkit.worlds.inline.app._network import AppRequest, Listener, Served
+from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
 
 if TYPE_CHECKING:
@@ -82,17 +82,19 @@ class _AsgiServer:
             await lifespan
             raise SystemExit(3)
 
-    async def _serve(self, request: AppRequest) -> Served:
+    async def _serve(self, request: AppRequest, send_reply: SendReply) -> Served:
         """The app has a task of its own, because its background tasks run on after the reply."""
         limit = self._config.limit_concurrency
         if limit is not None and self._requests + 1 >= limit:
             return _http.served(503, [], b"Service Unavailable")
         replied: asyncio.Future[Served] = self._loop.create_future()
         self._requests += 1
-        self._loop.create_task(self._call_app(request, replied))
+        self._loop.create_task(self._call_app(request, replied, send_reply))
         return await replied
 
-    async def _call_app(self, request: AppRequest, replied: "asyncio.Future[Served]") -> None:
+    async def _call_app(
+        self, request: AppRequest, replied: "asyncio.Future[Served]", send_reply: SendReply
+    ) -> None:
         unread, sent = [{"type": "http.request", "body": request.body}], list[dict[str, Any]]()
 
         async def receive() -> Any:
@@ -109,6 +111,7 @@ class _AsgiServer:
                 ]
                 body = b"".join(each.get("body", b"") for each in sent)
                 replied.set_result(_http.served(sent[0]["status"], headers, body))
+                send_reply(replied.result())
 
         try:
             await self._app(self._scope(request), receive, send)
