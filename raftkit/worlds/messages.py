@@ -327,6 +327,14 @@ class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):
     view: bytes
 
 
+class ConnectLost(_Message, frozen=True, tag="ConnectLost", gc=False):
+    """An app's server has tried to connect over a cut link. The cut has had an effect, even if no call follows."""
+
+    server: int
+    incarnation: int
+    target: int
+
+
 class RpcReply(_Message, frozen=True, tag="RpcReply", gc=False):
     """The handler of ``call`` has returned."""
 
@@ -584,6 +592,7 @@ ToHarness = (
     | AppCompacted
     | AppWarning
     | SetUpMistake
+    | ConnectLost
     | RpcRequest
     | RpcReply
     | ApplyMessage

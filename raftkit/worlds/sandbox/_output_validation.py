@@ -21,6 +21,7 @@ from raftkit.worlds.messages import (
     ApplySeen,
     AppStarted,
     AppWarning,
+    ConnectLost,
     CreateServer,
     Declared,
     DeliverReply,
@@ -109,6 +110,7 @@ class OutputValidator:
             NamesGiven: self._names,
             Declared: self._declared,
             **dict.fromkeys((AppStarted, AppCompacted, AppWarning, SetUpMistake), self._of_app),
+            ConnectLost: self._connect_lost,
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
@@ -191,6 +193,11 @@ class OutputValidator:
             raise InvalidOutput(f"{type(output).__name__}, although it is no app")
         self._from(output, output.server, output.incarnation)
         self._text(*(each for each in msgspec.structs.astuple(output) if type(each) is str))
+
+    def _connect_lost(self, output: ConnectLost) -> None:
+        if not self._is_app or not 0 <= output.target < self._servers:
+            raise InvalidOutput(f"an attempt to connect to {output.target}, which is no server of an app")
+        self._from(output, output.server, output.incarnation)
 
     def _request(self, output: RpcRequest) -> None:
         self._from(output, output.source, output.incarnation)

@@ -25,7 +25,7 @@ PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist1
 GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
 PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
 HARSH = "failed/TestManyElections2A-1"
-APP, FINDING = ".raftkit/runs/2*/TestPersist12C-1", "hunt/TestManyElections2A-5+harsh"
+APP, FINDING = ".raftkit/runs/2*-25596/TestPersist12C-1", "hunt/TestManyElections2A-5+harsh"
 
 SHOWN = {
     ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
@@ -93,6 +93,9 @@ def test_a_seed_gives_the_same_trace_under_its_schedule(
     raftkit(
         *arguments.split(), "--schedule", str(SCHEDULES[release]), "--keep", "all", "-j", "1", "-o", "traces"
     )
+    if arguments.startswith("gotest"):  # it makes a trace only when somebody asks for it
+        for folder in lab.glob("traces/Test*"):
+            raftkit("logs", str(folder))
     traces = lab.glob("traces/*/trace.jsonl")
     digests = {each.parent.name: sha256(each.read_bytes()).hexdigest() for each in traces}
     assert digests == DIGESTS[release, arguments]

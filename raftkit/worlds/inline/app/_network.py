@@ -17,7 +17,7 @@ from raftkit.worlds.inline._lock_over_call import report_lock_over_call
 from raftkit.worlds.inline._waits import Wait, loop_future
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._views import request_view, title_of
-from raftkit.worlds.messages import DeliverRequest, Reach, RpcReply, RpcRequest
+from raftkit.worlds.messages import ConnectLost, DeliverRequest, Reach, RpcReply, RpcRequest
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
@@ -245,6 +245,12 @@ class AppNetwork:
         if target is None:
             return Reach.REFUSED
         return Reach.OPEN if target == self._server.number else self._server.links.reach(target)
+
+    def try_to_connect(self, address: str) -> None:
+        """Begin to connect without a request. Only a cut link has to know of that."""
+        server, (target, _) = self._server, self._find(address)
+        if target is not None and self.reach(address) is Reach.CUT and not server.cut:
+            server.world.emit(ConnectLost(server.number, server.incarnation, target))
 
     def _host_header(self, server: int, port: int) -> tuple[str, str]:
         """Return the header of a request to the address that the adapter gives."""

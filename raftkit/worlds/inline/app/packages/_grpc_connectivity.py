@@ -26,6 +26,8 @@ class Connectivity:
         """Return the state. As in grpcio, an idle channel that is told to connect still answers that it is idle."""
         self._update()
         state = self._state
+        if try_to_connect and state not in (State.READY, State.SHUTDOWN):
+            self._server.network.try_to_connect(self._target)
         if try_to_connect and state is State.IDLE:
             self._enter(State.CONNECTING)
             self._update()
