@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 if TYPE_CHECKING:
+    from raftkit.report.check_summary import ReportedFinding
     from raftkit.report.ending import CommandEnding
     from raftkit.report.reported_result import ReportedResult
     from raftkit.suite import Test
@@ -40,27 +41,45 @@ class ChosenRuns:
         return Counter(test.part for test, seeds in self.tests for _ in seeds)
 
     def junit_xml(
-        self, records: Iterable[tuple[str, ReportedResult]], ending: CommandEnding, seconds: float
+        self,
+        records: Iterable[tuple[str, ReportedResult]],
+        ending: CommandEnding,
+        seconds: float,
+        findings: Sequence[ReportedFinding],
     ) -> bytes:
         """Return a report with a case for each run, named as pytest names it. Each record comes with its suite."""
-        from raftkit.report.junit import NOT_RUN, JunitCase, command_junit_xml, junit_outcome
+        from raftkit.report.junit import NOT_RUN, JunitCase, command_junit_xml, finding_case, junit_outcome
 
         known = {(Path(suite), record.result.id, record.result.seed): record for suite, record in records}
-        cases = []
+        cases: dict[tuple[str, str, int], JunitCase] = {}
         for test, seeds in self.tests:
             suite = Path(test.suite).resolve()
             for seed in seeds:
                 record = known.get((suite, test.id, seed))
                 outcome = junit_outcome(record) if record else NOT_RUN
-                if (
-                    outcome and outcome.text
-                ):  # as in pytest's own report, because some CI systems show only the message
+                # As in pytest's own report, the message has all the text. Some CI systems show nothing else.
+                if outcome and outcome.text:
                     outcome = replace(outcome, message=outcome.text)
-                case = JunitCase(
+                cases[test.suite, test.id, seed] = JunitCase(
                     classname=".".join(suite.relative_to(self.root).parts),
                     name=test.id if len(seeds) == 1 else f"{test.id}[{seed}]",
                     seconds=record.result.wall_seconds if record else 0,
                     outcome=outcome,
                 )
-                cases.append(case)
-        return command_junit_xml("pytest", cases, ending, seconds)
+        found = []
+        for test, finding in with_tests(findings, [test for test, _ in self.tests]):
+            run = cases[test.suite, test.id, finding.record.result.seed]
+            found.append(finding_case(run.classname, run.name, finding))
+        return command_junit_xml("pytest", list(cases.values()), ending, seconds, found)
+
+
+def with_tests(
+    findings: Sequence[ReportedFinding], tests: Sequence[Test]
+) -> list[tuple[Test, ReportedFinding]]:
+    """Return each finding with its test. A finding names it as a batch would, since two suites may share an id."""
+    if not findings:
+        return []
+    from raftkit.runs.batch.subjects import name_tests  # slow to import
+
+    by_name = {planned.name: test for planned, test in zip(name_tests(tests), tests, strict=True)}
+    return [(by_name[finding.record.result.id], finding) for finding in findings]

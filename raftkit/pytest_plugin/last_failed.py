@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raftkit.contract import locate
+from raftkit.pytest_plugin.chosen_runs import with_tests
 from raftkit.pytest_plugin.session import Options, select_tests
 from raftkit.report.terminal import print_error
 from raftkit.runs.open_failures import (
@@ -96,6 +97,11 @@ def remember_failed(options: Options, named: str, tests: Sequence[Test], results
             result.verdict,
             is_over_total_limit=result.is_over_total_limit,
         )
+    checks = results.check_summary()
+    outcomes.lacks_checks = checks.runs < results.ending.counts.passed
+    for test, finding in with_tests(checks.findings, tests):
+        mode = replace(options.mode, checks_rules=True)
+        outcomes.add_finding(name_of(test.suite, test.id), finding.record.result.seed, mode)
     remember("test", outcomes, lambda text: print_error(f"warning: {text}"))
 
 

@@ -2,6 +2,7 @@
 
 import json
 import shlex
+from xml.etree import ElementTree
 
 import pytest
 from raftkit_command import run_raftkit
@@ -54,6 +55,26 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     assert (done.returncode, lines_of(report)) == (code, [LINE])
     assert done.stdout.splitlines()[-1].startswith(f"{word}  1 passed, 1 finding")
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
+
+
+@pytest.mark.parametrize(
+    ("command", "level", "tag"),
+    [("stress -n 1", "warning", "system-out"), ("test --fail-on-remarks", "error", "failure")],
+)
+def test_it_is_in_every_output_and_stays_open_until_it_is_mended(tmp_path, monkeypatch, command, level, tag):
+    (tmp_path / "raft.py").write_text(WRONG)
+    monkeypatch.setenv("GITHUB_ACTIONS", "true")
+    done, report = run(
+        tmp_path, *command.split(), TEST, "--seed", "1", "--oracles", "all", "--junit", "r.xml"
+    )
+    assert f"::{level} file=raft.py,line={LINE},title=finding" in done.stderr
+    (told,) = ElementTree.parse(tmp_path / "r.xml").findall(".//testcase/*")
+    assert told.tag == tag
+    assert report["findings"][0]["summary"] in told.text
+
+    assert lines_of(run(tmp_path, "test", "--lf")[1]) == [LINE]
+    (tmp_path / "raft.py").write_text(SOUND)
+    assert [run_raftkit("test", "--lf", cwd=tmp_path).returncode for _ in range(2)] == [0, 5]
 
 
 def test_a_named_test_is_not_checked(lab):

@@ -54,6 +54,7 @@ class FailedRunsReporter(BatchReporter):
             )
             result = finding.record.result
             self._outcomes.add_finding(self._names[result.id], result.seed, mode)
+        self._outcomes.lacks_checks = progress.was_interrupted
         remember(self._command, self._outcomes, progress.warn)
 
 

@@ -29,6 +29,8 @@ class Outcomes:
 
     def __init__(self, command: FailedRuns, earlier: Iterable[FailedRuns]) -> None:
         self.command = command
+        self.lacks_checks = False
+        """Whether a run has passed without the checks that the mode asks for, as after Ctrl-C."""
         self._open_seeds = {seed for entry in earlier if entry.spec == command.spec for seed in entry.seeds}
         self._made_again: set[Run] = set()
         self._new_seeds = Counter[str]()
@@ -84,7 +86,7 @@ class Outcomes:
         command = self.command
         if entry.spec != command.spec or (entry.check_determinism and not command.check_determinism):
             return
-        if entry.is_finding and self._findings:
+        if entry.is_finding and (self._findings or self.lacks_checks):
             return  # a mistake is reported once, so a run without a finding of its own may still have it
         is_edited = _is_edited(entry, command)
         if not (_has_options_of(entry, command) if is_edited else _is_as_strict(entry, command)):
