@@ -123,6 +123,7 @@ class Evidence:
         difference: Where the two values in a tester's complaint differ, if its summary has only their ends.
         traced_as: The kind and summary with which the trace ends, if they differ: a seed's trace never changes.
         pause_site: In a repeat with a ``LastPause``, the lines of that pause: ``raft.go:31/raft.go:88``.
+        checked_until_ns: For a wrong step in a test of the lab, up to when the rules on fields have read the run.
         rule_broken_ns: When an oracle objected, if that has failed a test of the course. The test went on.
     """
 
@@ -150,6 +151,7 @@ class Evidence:
     traced_as: str = ""
     pause_site: str = ""
     rule_broken_ns: int | None = None
+    checked_until_ns: int | None = None
 
 
 NO_EVIDENCE = Evidence()

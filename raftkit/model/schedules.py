@@ -112,3 +112,7 @@ HOST_HEADER = ScheduleChange(6, is_in_learning=True)
 """An app's handler sees the address that was called, in the place of ``localhost``."""
 INPUT_READS_STDIN = ScheduleChange(6, is_in_learning=True)
 """An app's ``input()`` reads what the app has put into ``sys.stdin``."""
+KILLED_RAFTS_APPLY = ScheduleChange(6)
+"""A trace of ``gotest`` has what a killed Raft applies, and the oracles go on after its harmless requests."""
+GOTEST_CHECKS_FIELDS = ScheduleChange(6)
+"""With ``gotest --oracles all``, a wrong step in a server's fields fails the run."""

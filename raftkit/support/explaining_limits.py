@@ -19,6 +19,8 @@ LONGEST_TRACE_BYTES = 128 << 20
 """Almost a million events. In memory they take about six times as much."""
 MOST_FIELD_EVENTS = 20_000
 """The fields of a run are checked up to this event. A wrong step recurs, so the rest of a long run adds little."""
+MOST_FIELD_CALLS = MOST_FIELD_EVENTS // 4
+"""The same in a lab's own test. The run that explains a step has more events than its check, but no more calls."""
 LOOK_SECONDS = 0.2
 
 _Found = TypeVar("_Found")

@@ -383,6 +383,17 @@ class SnapshotApplied(Event, frozen=True, tag="snapshot_applied"):
     bytes: int
 
 
+class AppliedAfterKill(Event, frozen=True, tag="applied_after_kill"):
+    """In a lab's own test, a killed Raft has still applied a command or a snapshot. ``is_replaced`` is true if its
+    server had started again by then."""
+
+    server: int
+    incarnation: int
+    index: int
+    is_snapshot: bool
+    is_replaced: bool
+
+
 class SnapshotTaken(Event, frozen=True, tag="snapshot_taken"):
     """A server's service made a snapshot and gave it to its Raft."""
 

@@ -1,7 +1,8 @@
 """The runs that one test makes with one seed, and which of them decides its verdict. Mostly there is only one.
 
 With ``--oracles all``, the program with taps runs. If the tester complains, the one without runs too, and decides: taps
-use memory, and show in stacks.
+use memory, and show in stacks. A wrong step in the fields fails only a run to which nothing else objects, unless the
+mode seeks that very step.
 
 With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/slow_runs.py``:
 
@@ -26,9 +27,9 @@ from raftkit.commands.gotest.harsh import excused, proves_bug
 from raftkit.commands.gotest.history_pages import find_histories, with_kept_names
 from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
 from raftkit.commands.gotest.verdict import Ending, judge
-from raftkit.model import Failure, RunMode, Verdict
+from raftkit.model import Failure, RunMode, Verdict, schedules
 from raftkit.model.slow_places import LONGEST_PAUSE_NS, LastPause
-from raftkit.worlds.go import NO_SERVERS
+from raftkit.worlds.go import FIELDS_OF_ALL, NO_SERVERS
 
 if TYPE_CHECKING:
     from raftkit.commands.gotest.tracing.rule_check import RuleCheck
@@ -51,6 +52,7 @@ class GoTestRun:
     ending: Ending | None
     histories: dict[Path, str]
     has_pauses: bool
+    has_fields: bool = False
     check: "RuleCheck | None" = None
     unpaused_ns: int = 0
 
@@ -92,10 +94,26 @@ class SeedRunner:
 
             yield start
 
-    def decide(self, start: Start, mode: RunMode, *, has_passed: bool = False) -> GoTestRun:
+    def decide(
+        self, start: Start, mode: RunMode, *, has_passed: bool = False, checks_fields: bool = True
+    ) -> GoTestRun:
         """Return the run that decides. ``has_passed`` says that the seed is known to pass without pauses."""
-        program = replace(self.program, has_pauses=mode.harsh)
-        tapped = start(with_taps(program)) if mode.checks_rules and program.tapped else None
+        program, tapped = replace(self.program, has_pauses=mode.harsh), None
+        if mode.checks_rules and program.tapped:
+            has_fields = checks_fields and schedules.GOTEST_CHECKS_FIELDS.is_in(mode.schedule)
+            tapped = start(with_taps(program, has_fields=has_fields))
+        if tapped and mode.sought_step:
+            check = self.check(tapped)
+            if step := check.find_step(mode.sought_step):
+                return replace(tapped, check=check, ending=Ending(Verdict.FAILED, step))
+        run = self._decide_without_fields(start, mode, program, tapped, has_passed)
+        if run.check and run.check.wrong_steps and not (run.failure or mode.sought_step):
+            return replace(run, ending=Ending(Verdict.FAILED, run.check.wrong_steps[0]))
+        return run
+
+    def _decide_without_fields(
+        self, start: Start, mode: RunMode, program: GoTestProgram, tapped: GoTestRun | None, has_passed: bool
+    ) -> GoTestRun:
         # The program with taps has no race detector.
         run = tapped if tapped and not (tapped.ending or mode.race) else start(program)
         if run.failure and (not mode.harsh or proves_bug(run.failure, run.output, self.package.root)):
@@ -123,7 +141,8 @@ class SeedRunner:
         """Give a run of the program with taps to the oracles."""
         from raftkit.commands.gotest.tracing.rule_check import check_rules  # slow to import
 
-        return check_rules(self._reader, tapped.ended, seeks_stall=seeks_stall)
+        sources = self.program.sources if tapped.has_fields else None
+        return check_rules(self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources)
 
     @cached_property
     def _reader(self) -> "TapReader":
@@ -157,14 +176,19 @@ class SeedRunner:
             test, ended, output, program.limits, package.root, package.folder, isolate=program.isolate
         )
         return GoTestRun(
-            ended=ended, output=output, ending=ending, histories=histories, has_pauses=program.has_pauses
+            ended=ended,
+            output=output,
+            ending=ending,
+            histories=histories,
+            has_pauses=program.has_pauses,
+            has_fields=program.watched == FIELDS_OF_ALL,
         )
 
 
-def with_taps(program: GoTestProgram) -> GoTestProgram:
-    """Return the twin of a program that records what the oracles read."""
+def with_taps(program: GoTestProgram, *, has_fields: bool = False) -> GoTestProgram:
+    """Return the twin of a program that records what the oracles read, and perhaps the fields."""
     assert program.tapped is not None
-    return replace(program, path=program.tapped, watched=NO_SERVERS)
+    return replace(program, path=program.tapped, watched=FIELDS_OF_ALL if has_fields else NO_SERVERS)
 
 
 def _moved(stacks: str, old: str, new: str) -> str:

@@ -29,7 +29,7 @@ def check_seed(runner: SeedRunner, plan: CheckPlan, passed: Result) -> Iterator[
             continue
         mode, began = replace(runner.built_for, checks_rules=True, harsh=check.has_pauses), time.monotonic()
         with runner.starting(passed.id, check.seed) as start:
-            run = runner.decide(start, mode, has_passed=True)
+            run = runner.decide(start, mode, has_passed=True, checks_fields=check.checks_fields)
         has_other_failure = run.failure is not None and run.failure.kind != WRONG_STEP
         yield CheckedRun(
             seed=None if check.seed == passed.seed else check.seed,

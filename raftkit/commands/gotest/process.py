@@ -18,6 +18,7 @@ from raftkit.model.slow_places import LastPause
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
 from raftkit.worlds.go import WATCHED_SERVERS, runtime_settings
+from raftkit.worlds.messages import SourceLoaded
 from raftkit.worlds.sandbox import kill_running_thread, sample_of
 
 LOOK_SECONDS = 0.1
@@ -73,6 +74,7 @@ class GoTestProgram:
         last_pause: Where the slow places end, in a run that looks for the pause that mattered.
         remarks: What would keep ``go test`` from running these tests.
         tapped: The same tests with the taps that the oracles need, if they are built.
+        sources: The files of Raft that this twin can record.
     """
 
     path: Path
@@ -86,6 +88,7 @@ class GoTestProgram:
     last_pause: LastPause | None = None
     remarks: tuple[Remark, ...] = ()
     tapped: Path | None = None
+    sources: tuple[SourceLoaded, ...] = ()
 
     @property
     def virtual_settings(self) -> dict[str, str]:

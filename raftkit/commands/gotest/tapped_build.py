@@ -1,21 +1,27 @@
-"""Builds the twin of a test program whose runs the oracles can read."""
+"""Builds the twin of a test program whose runs the oracles can read. Checks and explanations share it."""
 
+from functools import partial
 from pathlib import Path
 from tempfile import mkdtemp
 
 from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.gotest.labs import WITHOUT_RAFT, raft_beside
-from raftkit.contract import has_make
+from raftkit.contract import Location, has_make
 from raftkit.course.editions import shared_name
 from raftkit.errors import ContractError
-from raftkit.model import Clock, RunMode
+from raftkit.model import Clock, Layer, RunMode
 from raftkit.report.terminal import say
 from raftkit.support.text import sanitize_line, shorten
 from raftkit.worlds.go import Replacements, Survey, put_taps
+from raftkit.worlds.messages import SourceLoaded
 
 
-def build_tapped(package: Package, mode: RunMode, program: Path) -> Path | None:
-    """Put it beside the program, where its tests find their data. Return None if there are no rules to check.
+def build_tapped(
+    package: Package, mode: RunMode, program: Path
+) -> tuple[Path | None, tuple[SourceLoaded, ...]]:
+    """Put it beside the program, where its tests find their data.
+
+    Return it, or None if there are no rules to check; and the files that it can record.
 
     Raises:
         ContractError: It cannot be built, and the mode asks that every run is checked.
@@ -31,23 +37,43 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> Path | None:
                     )
                 ]
             )
-        return None
+        return None, ()
     if mode.clock is Clock.REAL:
         raise ContractError(
             "this tester runs only in real time, where raftkit cannot check rules",
             advice="leave out --oracles all",
         )
 
-    def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
-        put_taps(seen, survey, files, raft, records=False)
-
-    folder = Path(mkdtemp(prefix="tapped-", dir=program.parent))
+    build = partial(build_with_taps, package, mode, raft, program.parent)
     try:
-        return build_tests(package, mode, folder, add_taps).replace(program.with_name("tapped"))
+        try:
+            built, sources = build(Layer.RAFT)
+        except ContractError:  # its messages can still be checked
+            built, sources = build(None)
+        return built.replace(program.with_name("tapped")), sources
     except ContractError as error:
         why = "the lab does not compile with the code that raftkit adds to record messages"
         said = sanitize_line(shorten(" ".join(error.found.split()), 200))
         if mode.checks_rules:
             raise ContractError(why, found=said, advice="leave out --oracles all") from None
         say([(f"warning: Raft's rules are not checked, because {why}: {said}", "yellow")])
-        return None
+        return None, ()
+
+
+def build_with_taps(
+    package: Package, mode: RunMode, raft: Location, parent: Path, layer: Layer | None, *, reuse: bool = True
+) -> tuple[Path, tuple[SourceLoaded, ...]]:
+    """Build a program that can record a layer, in a new folder below ``parent``. Return it, and that layer's files.
+
+    Raises:
+        ContractError: It does not compile.
+    """
+    sources: list[SourceLoaded] = []
+
+    def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
+        sources[:] = put_taps(
+            seen, survey, files, raft, records=layer is not None, watches_service=layer is Layer.SERVICE
+        )
+
+    built = build_tests(package, mode, Path(mkdtemp(prefix="tapped-", dir=parent)), add_taps, reuse=reuse)
+    return built, tuple(sources)

@@ -36,8 +36,9 @@ def can_be_traced(result: Result) -> bool:
 def early_stops(result: Result) -> list[int]:
     """Return the times at which the second run of a hang or a broken rule may end, the earliest first."""
     if result.failure and (broken_ns := result.failure.findings.rule_broken_ns) is not None:
+        last_ns = result.failure.findings.checked_until_ns or broken_ns
         # A run that ends at about that time anyway could end before it is stopped.
-        return [broken_ns + AFTER_RULE_NS] if broken_ns + SECOND < result.lab_ns else []
+        return [last_ns + AFTER_RULE_NS] if last_ns + SECOND < result.lab_ns else []
     progress = result.failure.findings.progress if result.failure else None
     if progress is None or not progress.stuck_since_ns:
         return []

@@ -13,6 +13,7 @@ from raftkit.model.slow_places import PlaceKind
 from raftkit.support.text import short_repr
 from raftkit.trace import (
     Applied,
+    AppliedAfterKill,
     ChangeAnswered,
     ChangeAsked,
     Connected,
@@ -169,6 +170,11 @@ def _members_read(event: MembersRead) -> Wording:
 def _applied(event: Applied) -> Wording:
     what = f"{short_repr(event.command)} at index {event.index}"
     return _by_server(event, "apply", what, f"applies {event.index}: {format_value(event.command)}")
+
+
+def _applied_after_kill(event: AppliedAfterKill) -> Wording:
+    what = f"a snapshot up to index {event.index}" if event.is_snapshot else f"index {event.index}"
+    return _by(f"S{event.server}'s killed Raft", "apply", what, f"its killed Raft applies {what}")
 
 
 def _snapshot_applied(event: SnapshotApplied) -> Wording:
@@ -378,6 +384,7 @@ _WORDINGS: dict[type[Event], Callable[[Any], Wording]] = {
     Applied: _applied,
     SnapshotApplied: _snapshot_applied,
     SnapshotTaken: _snapshot_taken,
+    AppliedAfterKill: _applied_after_kill,
     Restored: _restored,
     Logged: _logged,
     Raised: _raised,

@@ -265,6 +265,18 @@ class History:
         """Whether a leader has committed an index before a position."""
         return index <= 0 or self._committed.get(index, (None, position))[1] < position
 
+    def is_committed_unrecorded(self, index: int, at_ns: int) -> bool:
+        """Whether a leader that is not recorded has sent such a commit index. In a lab's test, a killed one goes on."""
+        return any(
+            call.request.at_ns <= at_ns and index <= (call.leader_commit or 0)
+            for call in self._unrecorded_appends
+        )
+
+    @cached_property
+    def _unrecorded_appends(self) -> list[PaperCall]:
+        recorded = {id(place.sent) for place in self.emitted}
+        return [call for call in self.trace.appends if id(call) not in recorded]
+
     def committed_term(self, index: int, position: int) -> int | None:
         """Return the term of the entry that a leader has committed at an index before a position."""
         return self._committed[index][0] if index > 0 and self.is_committed(index, position) else None

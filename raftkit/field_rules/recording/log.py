@@ -76,6 +76,8 @@ class Log:
 
     def lacking_in(self, other: "Log") -> Iterator[tuple[int, int]]:
         """Yield index and term of each entry that the other log does not have, nor covers with its snapshot."""
+        if self is other:
+            return
         index = self.base + 1
         for last, term in self.runs:
             while index <= last:

@@ -3,9 +3,10 @@
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any
 
-from raftkit.field_rules.recording.log import Entries, Log
+from raftkit.field_rules.recording.log import Entries, Log, Runs
 from raftkit.trace.messages import normalize_name
 
 
@@ -41,8 +42,7 @@ class LogPositions:
         base = first_index if is_dummy else first_index - 1
         if type(base_term) is not int:
             base_term = entries.runs[0][1] if is_dummy else None
-        runs = tuple((first_index + at, term) for at, term in entries.runs if first_index + at > base)
-        return Log(base, base_term, runs)
+        return _numbered(entries.runs, first_index, base, base_term)
 
     def _start(self, entries: Entries, values: Mapping[str, Any]) -> tuple[int, bool] | None:
         """Return the index of position 0, and whether that element is a dummy; None if that is not known."""
@@ -60,6 +60,14 @@ class LogPositions:
             return origin + shift - 1, True
         lacks_dummy = is_dummy and not entries.runs  # as in the middle of an update
         return None if lacks_dummy else (origin + shift, is_dummy)
+
+
+@lru_cache(maxsize=32)
+def _numbered(runs: Runs, first_index: int, base: int, base_term: int | None) -> Log:
+    """Most steps leave a log as it is, so the same few are asked for again and again."""
+    return Log(
+        base, base_term, tuple((first_index + at, term) for at, term in runs if first_index + at > base)
+    )
 
 
 def after_a_snapshot(source: str, shift: int, has_dummy: bool) -> list[tuple[int, bool]]:

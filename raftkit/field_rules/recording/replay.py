@@ -362,14 +362,30 @@ def _unfinished(
 def _saves_only_snapshot(
     recording: Recording, events: Sequence[Event], write_at: int, position: int, log_names: set[str]
 ) -> bool:
-    """Whether a record is a save of a snapshot, for which no statement has read the log since a write of it."""
+    """Whether a record is a save of a snapshot, for which no statement can have read the log since a write of it."""
     write, save = recording.records[write_at], recording.records[position]
     event = events[save.line - 1] if type(save) is Emitted and 0 < save.line <= len(events) else None
     if type(event) is not Persisted or not event.snapshot_bytes:
         return False
     assert isinstance(write, Changed | EntriesChanged)
     assert isinstance(save, Emitted)
-    ran = {each.site for each in recording.records[write_at:position] if type(each) is Ran}
-    # A statement is recorded when it ends: those of the write come after it, and those of the save are still missing.
-    since = (ran - {*write.stack}) | {*save.stack}
-    return all(log_names.isdisjoint(recording.sites[number].reads) for number in since)
+    return all(
+        log_names.isdisjoint(site.reads) for site in _sites_between(recording.sites, write.stack, save.stack)
+    )
+
+
+def _sites_between(sites: Sequence[Site], write: tuple[int, ...], save: tuple[int, ...]) -> Iterator[Site]:
+    """Yield the statements that may run between a write and a save. A recording of fields does not say which did."""
+    written_at = {sites[number].function: number for number in write}
+    saved_at = {sites[number].function: number for number in save}
+    pending = [
+        site
+        for number, site in enumerate(sites)
+        if number in save or written_at.get(site.function, -1) < number < saved_at.get(site.function, -1)
+    ]
+    entered = {*written_at, *saved_at}
+    while pending:
+        yield from pending
+        callees = {name for site in pending for name in site.calls} - entered
+        entered |= callees
+        pending = [site for site in sites if site.function in callees]

@@ -63,6 +63,8 @@ def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
     breach, step = Breach.FOLLOWER_COMMITTED, Taken(write, flaw=Flaw.VALUE)
     committed_term = history.committed_term(index, write.position)
     if not history.is_committed(index, write.position):
+        if history.is_committed_unrecorded(index, write.at_ns):
+            return
         got = write.message_at_hand()
         if got and got.answered:  # a deposed leader still counts the replies to its old requests
             text = f"{did} it handles a reply of term {got.answered.term}, and does not lead term {write.state.term}"

@@ -5,6 +5,7 @@ from raftkit.explain.wording import brief_text, safe
 from raftkit.report.log_view.line import Line, LineStyle
 from raftkit.trace import (
     Applied,
+    AppliedAfterKill,
     ChangeAnswered,
     ChangeAsked,
     Connected,
@@ -64,6 +65,7 @@ _LOOKS: dict[type[Event], tuple[str, LineStyle]] = {
     Applied: ("CMIT", LineStyle.PLAIN),
     SnapshotApplied: ("SNAP", LineStyle.PLAIN),
     SnapshotTaken: ("SNAP", LineStyle.PLAIN),
+    AppliedAfterKill: ("WARN", LineStyle.PLAIN),
     Restored: ("SNAP", LineStyle.PLAIN),
     Logged: ("INFO", LineStyle.PLAIN),
     Raised: ("ERRO", LineStyle.BAD),

@@ -31,7 +31,7 @@ from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._tapping import NO_SERVERS, WATCHED_SERVERS, put_taps
+from raftkit.worlds.go._tapping import FIELDS_OF_ALL, NO_SERVERS, WATCHED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
     Toolchain,
     find_toolchain,
@@ -46,6 +46,7 @@ from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
+    "FIELDS_OF_ALL",
     "NOT_OPTIMIZED",
     "NO_SERVERS",
     "RESERVED_BYTES",

@@ -5,14 +5,16 @@ import pytest
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.build import Package
+from raftkit.commands.gotest.complaints import OWN_CHECK
 from raftkit.commands.gotest.notes import SHARED_FILE, TAPS_AT
 from raftkit.commands.gotest.process import ProcessResult
 from raftkit.commands.gotest.tracing import taps
+from raftkit.commands.gotest.tracing.causes import explained_in_raft
 from raftkit.commands.gotest.tracing.rule_check import check_rules
 from raftkit.commands.gotest.tracing.tap_reader import TapReader
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun
-from raftkit.model import SCHEDULE, Limits, Result, RunMode, Verdict
-from raftkit.trace import RpcAnswered, RpcFailed, RpcSent, SnapshotApplied
+from raftkit.model import SCHEDULE, SECOND, Failure, Limits, Result, RunMode, Verdict
+from raftkit.trace import AppliedAfterKill, RpcAnswered, RpcFailed, RpcSent, SnapshotApplied, read_trace
 
 
 def making(number):
@@ -67,10 +69,117 @@ def test_the_vote_of_a_killed_raft_counts_if_it_arrives(schedule, arrives, end, 
     assert (type(last), objection(run), run.judge_groups().blind_spot) == (end, kind, "")
 
 
-def test_a_request_of_a_killed_raft_is_shown_and_leaves_the_rest_of_a_test_unchecked():
-    run = tapped(*KILLED, *election(2, 0, 1), making(3))
-    assert [each.source for each in run.events() if type(each) is RpcSent] == [0, 0]
-    assert run.judge_groups().blind_spot
+def heartbeat(call, term, leader, follower, *, commit=0, entries=()):
+    args = {
+        "Term": term,
+        "LeaderId": leader,
+        "PrevLogIndex": 0,
+        "PrevLogTerm": 0,
+        "Entries": entries,
+        "LeaderCommit": commit,
+    }
+    request = msgspec.Raw(msgspec.msgpack.encode(args))
+    return [
+        taps.Sent(0, call, leader, 0, 10 * leader + follower, "Raft.AppendEntries", request),
+        taps.Delivered(0, call, follower),
+    ]
+
+
+def replicated(call, term, leader, follower):
+    entries = [{"Term": term, "Command": 5}]
+    reply = msgspec.Raw(msgspec.msgpack.encode({"Term": term, "Success": True}))
+    request = heartbeat(call, term, leader, follower, entries=entries)
+    return [
+        *request,
+        taps.SaveReturned(0, follower, 9, 0, False),
+        taps.Replied(0, call, follower, reply),
+        taps.Returned(0, call, True),
+    ]
+
+
+UNELECTED = taps.GetStateReturned(0, 2, 9, True)
+
+
+@pytest.mark.parametrize(
+    ("deeds", "schedule", "is_blind"),
+    [
+        pytest.param(election(2, 0, 1), SCHEDULE, False, id="asks-for-votes"),
+        pytest.param(heartbeat(7, 1, 0, 1), SCHEDULE, False, id="repeats-itself"),
+        pytest.param([*election(2, 0, 1), *heartbeat(7, 2, 0, 1)], SCHEDULE, True, id="wins"),
+        pytest.param(heartbeat(7, 1, 0, 1, commit=2), SCHEDULE, True, id="commits-alone"),
+        pytest.param(
+            [*replicated(6, 1, 0, 1), *heartbeat(7, 1, 0, 1, commit=1)], SCHEDULE, False, id="commits"
+        ),
+        pytest.param(
+            [taps.StartReturned(0, 0, 0, 5, 1, 1, True), *replicated(6, 1, 0, 1)],
+            SCHEDULE,
+            True,
+            id="unsaved-entry",
+        ),
+        pytest.param(election(2, 0, 1), 5, True, id="recorded-earlier"),
+    ],
+)
+def test_the_checks_go_on_unless_a_killed_raft_achieves_something(deeds, schedule, is_blind):
+    run = tapped(*KILLED, *deeds, making(3), UNELECTED, schedule=schedule)
+    judged = run.judge_groups()
+    assert [each.source for each in run.events() if type(each) is RpcSent][:2] == [0, 0]
+    assert objection(run) == (None if is_blind else "ElectedWithoutMajority")
+    assert (bool(judged.blind_spot), judged.checked_lines < judged.lines - 1) == (is_blind, is_blind)
+
+
+def test_a_successor_need_not_know_the_term_in_which_its_killed_raft_stood():
+    later = taps.GetStateReturned(5 * SECOND, 3, 1, False)
+    run = tapped(*KILLED, making(3), *election(2, 0, 1), later, making(4))
+    assert (objection(run), run.judge_groups().blindness) == (None, None)
+
+
+def explained(run, summary, folder):
+    file = folder / "trace.jsonl"
+    written = run.write(file, has_crashed=False)
+    failure = Failure(kind="TestFailed", summary=summary, explanation=OWN_CHECK)
+    result = Result(
+        id="T", part="", title="", verdict=Verdict.FAILED, seed=1, failure=failure, trace_file=str(file)
+    )
+    return explained_in_raft(result, written, list(read_trace(file)), lambda line: None, []).failure
+
+
+def test_no_cause_is_named_where_the_trace_is_blind(tmp_path):
+    run = tapped(*KILLED, *election(2, 0, 1), *heartbeat(7, 2, 0, 1), making(3), UNELECTED)
+    failure = explained(run, "expected one leader, got none", tmp_path)
+    assert (failure.explanation.broken_by, failure.explanation.also_seen) == ("", ())
+    assert "a killed Raft" in failure.watch_note
+
+
+LATE_APPLY = taps.TookAfterStop(0, 0, 40, False)
+
+
+@pytest.mark.parametrize(
+    ("then", "complaint", "is_cause"),
+    [
+        ([making(3), LATE_APPLY], "server 0 apply out of order 40", True),
+        (
+            [making(3), LATE_APPLY, taps.TookCommand(0, 3, 1, 1)],
+            "server 0 apply out of order, expected index 41, got 1",
+            True,
+        ),
+        ([LATE_APPLY, making(3)], "server 0 apply out of order 40", False),
+        ([making(3), LATE_APPLY], "server 1 apply out of order 40", False),
+        ([making(3), LATE_APPLY], "server 0 apply out of order 7", False),
+        ([making(3), LATE_APPLY], "one(40) failed to reach agreement", False),
+    ],
+)
+def test_what_a_killed_raft_applies_is_the_cause_only_of_a_complaint_about_it(
+    tmp_path, then, complaint, is_cause
+):
+    failure = explained(tapped(*KILLED, *then), complaint, tmp_path)
+    assert (failure.explanation.cause == "applied_after_kill") is is_cause
+
+
+@pytest.mark.parametrize(("schedule", "count"), [(SCHEDULE, 1), (5, 0)])
+def test_older_traces_lack_what_a_killed_raft_applies(schedule, count):
+    assert [*map(type, tapped(*KILLED, LATE_APPLY, schedule=schedule).events())].count(
+        AppliedAfterKill
+    ) == count
 
 
 @pytest.mark.parametrize("written", [b"", b"\0\0\0\x09\xdd\0\0\0\x01nonsense!"], ids=["none", "forged"])

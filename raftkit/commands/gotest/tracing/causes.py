@@ -13,6 +13,7 @@ from raftkit.commands.gotest.complaints import (
     without_suite,
 )
 from raftkit.commands.gotest.tracing.judging import Objection
+from raftkit.commands.gotest.tracing.killed_applies import find_killed_apply, with_killed_apply
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.course.go.syntax import GoFile
 from raftkit.explain.failure import explain
@@ -21,9 +22,20 @@ from raftkit.explain.standstill import who_stood_still
 from raftkit.explain.watched.recorded_changes import changes_of
 from raftkit.explain.watched.states import write_states
 from raftkit.field_rules.recording.records import Recording
-from raftkit.model import SHOWN_UP_TO, Basis, Blame, CodeBasis, Failure, Layer, Result, seconds
+from raftkit.model import (
+    SHOWN_UP_TO,
+    WRONG_STEP,
+    Basis,
+    Blame,
+    CodeBasis,
+    Explanation,
+    Failure,
+    Layer,
+    Result,
+    seconds,
+)
 from raftkit.model.evidence import Flood
-from raftkit.model.failure_kinds import is_overdue
+from raftkit.model.failure_kinds import is_overdue, rule_of
 from raftkit.report.short_failure import cause_of
 from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
 from raftkit.trace.run_history import RunHistory
@@ -48,7 +60,14 @@ def explained_in_raft(
     assert failure is not None
     recording_until = lru_cache(maxsize=1)(recording_until)  # most checks are at the end, as the changes are
     at_index = None if index is None else written.wrong_indexes.get(index, written.objection)
-    for check in [at_index] if at_index else _checks(failure, written, events):
+    if index is None and not written.wrong_apply and (apply := find_killed_apply(failure, events)):
+        recording = recording_until(len(events) - 1)
+        write_states(result.trace_file, [], changes_of(recording, events))
+        return replace(result, failure=with_killed_apply(failure, apply, events, recording))
+    checks = [at_index] if at_index else _checks(failure, written, events)
+    if written.is_blind_at(checks[0].line):
+        return _without_cause(result, written, events, recording_until(len(events) - 1))
+    for check in (each for each in checks if not written.is_blind_at(each.line)):
         own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
         if at_index:  # some rules do not hold below a service
             own = replace(own, blame=Blame(Layer.RAFT, Basis.RULE, ""))
@@ -114,6 +133,8 @@ def explained_rule(
     """Return a result with the cause of the broken rule that has failed it, and write the servers' states."""
     failure, objection = result.failure, written.objection
     assert failure is not None
+    if failure.kind == WRONG_STEP:  # the rules read on after a step, as they did in the check
+        objection = Objection(failure, written.checked_lines, failure.findings.rule_broken_ns or 0)
     assert objection is not None
     failure = replace(
         failure,
@@ -123,7 +144,11 @@ def explained_rule(
         else None,
         learned=written.learned,
     )
-    seen = [*events[: objection.line], TestEnded(objection.at_ns, "failed", result.reason)]
+    if written.is_blind_at(objection.line):
+        return _without_cause(
+            replace(result, failure=failure), written, events, recording_until(len(events) - 1)
+        )
+    seen = [*events[: objection.line], TestEnded(events[objection.line - 1].at_ns, "failed", result.reason)]
     explained, states = explain(
         replace(result, failure=failure), seen, recording_until(objection.line), go_package=package
     )
@@ -138,6 +163,23 @@ def before_flood(result: Result, flood: Flood) -> Result | None:
         return None
     note = f"{SHOWN_UP_TO}{seconds(flood.began_ns)}; from then on, RPCs are sent without pause"
     return replace(result, failure=replace(failure, watch_note=note))
+
+
+def _without_cause(
+    result: Result, written: WrittenTrace, events: Sequence[Event], recording: Recording | None
+) -> Result:
+    """Return a failure that came after the trace went blind. A rule that was broken before that is only mentioned."""
+    failure, objection = result.failure, written.objection
+    assert failure is not None
+    assert written.blindness is not None
+    write_states(result.trace_file, [], changes_of(recording, events))
+    line, reason = written.blindness
+    note = f"no cause is sought, because {reason} (t={seconds(events[line - 1].at_ns)})"
+    rule = rule_of(failure.kind)
+    told = failure.explanation or Explanation(source=rule.source, rule=rule.text)
+    if objection and objection.line < line:
+        told = replace(told, also_seen=(_told(objection),))
+    return replace(result, failure=replace(failure, explanation=told, watch_note=note))
 
 
 def _has_lines(failure: Failure) -> bool:

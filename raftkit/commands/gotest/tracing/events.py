@@ -12,6 +12,7 @@ from raftkit.commands.gotest.tracing.layout import Name, RunLayout
 from raftkit.commands.gotest.tracing.links import Links
 from raftkit.explain.value_text import format_value
 from raftkit.runner.side_runs.recording_parts import RecordedPart
+from raftkit.support.explaining_limits import MOST_FIELD_CALLS
 from raftkit.support.text import shorten
 from raftkit.trace import Event, Trace, decode_for_display
 from raftkit.trace.messages import SERVICE_PREFIX
@@ -68,6 +69,7 @@ class TraceView:
         is_loose: Whether services ignore old commands and snapshots, as the tester did until 2021.
         is_complete: False for the schedules up to 4, whose traces must stay as they were recorded. They leave out what
             a killed Raft has said, and the old snapshots that a loose service has installed.
+        follows_killed: Whether it has what a killed Raft applies, and leaves its requests to ``KilledRafts``.
         statement: Returns the text at a place in the test's source.
     """
 
@@ -76,6 +78,7 @@ class TraceView:
     has_service: bool
     is_loose: bool
     is_complete: bool
+    follows_killed: bool
     names: NameTranslator
     statement: Callable[[str, int], str]
 
@@ -90,7 +93,7 @@ class SnapshotOffer:
 
 
 class EventWriter:
-    """Writes what some of a run's machines have done. Of a killed server, that is only what has reached another one.
+    """Writes what some of a run's machines have done. Of a killed server, that is only what has reached others.
 
     Attributes:
         parts: The recorder's records.
@@ -98,7 +101,10 @@ class EventWriter:
         offers: The snapshots that services have taken from applyCh. The trace lacks those that look ignored.
         has_unshown_offer: Whether one of those may have been installed after all.
         killed_line: The line at which a killed Raft first takes part again; see :meth:`_hear_killed`.
-        has_early_killed_raft: Whether that was before the tester's cleanup.
+        killed_senders: For each request of a killed Raft, the taps' number of that Raft.
+        on_killed_answer: Gets each reply that reaches a killed Raft. In the trace, it would seem to reach a successor.
+        last_active_line: Where a server has last begun, or has got a command. The tester's cleanup comes later.
+        watched_lines: How many lines the trace has at the last call up to which fields are checked.
         renewed_line: The line from which a server's name means a new machine, with an empty persister. Since 2025, a
             group of the sharded lab can leave, and a new one can join under its number.
     """
@@ -118,7 +124,12 @@ class EventWriter:
         self.parts: list[RecordedPart] = []
         self.incarnations: dict[int, tuple[int, int]] = {}
         self.offers: list[SnapshotOffer] = []
-        self.has_unshown_offer = self.has_early_killed_raft = False
+        self.has_unshown_offer = False
+        self.killed_senders: dict[int, int] = {}
+        self.on_killed_answer: Callable[[events.RpcAnswered], None] | None = None
+        self._has_unsaved_entries: set[int] = set()  # the killed Rafts that have still accepted a command
+        self.last_active_line = 0
+        self.watched_lines: int | None = None
         self.killed_line: int | None = None
         self.renewed_line: int | None = None
         self._saved_bytes: dict[int, int] = {}
@@ -138,6 +149,8 @@ class EventWriter:
                 self._links.settle()
                 text = self._view.statement(tap.file, tap.line)
                 self._trace.emit(events.StepBegan(tap.at_ns, str(tap.line), tap.line, text))
+            elif type(tap) is taps.TookAfterStop:
+                self._apply_after_kill(tap)
             else:
                 self._last_line = 0
                 self._take(tap, position)
@@ -157,8 +170,12 @@ class EventWriter:
         if isinstance(tap, taps.OfServer):
             if life := self._lives.get(tap.server):
                 self._take_of_server(tap, life)
+            elif type(tap) is taps.StartReturned and tap.accepted:
+                self._has_unsaved_entries.add(tap.server)
         elif type(tap) is taps.Sent:
             self._send(tap, self._layout.links[position])
+            if tap.call == MOST_FIELD_CALLS:
+                self.watched_lines = self._trace.lines
         elif type(tap) is taps.Delivered or type(tap) is taps.Replied or type(tap) is taps.Returned:
             if call := self._calls.get(tap.call):
                 self._follow(tap, call)
@@ -211,7 +228,7 @@ class EventWriter:
             self._end_life(earlier)
         if self._saved_bytes.get(server) and not tap.state_bytes:
             self.renewed_line = self.renewed_line or self._trace.lines + 1
-        self.has_early_killed_raft = self.killed_line is not None
+        self.last_active_line = self._trace.lines
         self._incarnations[server] += 1
         life = self._lives[tap.server] = _Life(server, self._incarnations[server], tap)
         self.incarnations[tap.server] = server, life.incarnation
@@ -248,6 +265,8 @@ class EventWriter:
             ):  # a clerk's reply shows a refusal
                 operation = tap.operation - 1 if tap.operation in self._clerks else None
                 self._emit(events.Started, server, tap.command, tap.index, tap.term, tap.accepted, operation)
+                if not self._view.has_service:  # a service's handlers go on during the cleanup
+                    self.last_active_line = self._trace.lines
             case taps.Printed():
                 self._print(life, tap.text)
             case taps.Installed():
@@ -287,6 +306,17 @@ class EventWriter:
                 life.last_applied, life.restorable = tap.index, set()
                 self._emit(events.Applied, life.server, life.incarnation, tap.index, tap.command)
 
+    def _apply_after_kill(self, tap: taps.TookAfterStop) -> None:
+        if self._view.follows_killed and tap.server in self.incarnations:
+            server, incarnation = self.incarnations[tap.server]
+            is_replaced = incarnation < self._incarnations[server]
+            self._links.settle()
+            self._trace.emit(
+                events.AppliedAfterKill(
+                    tap.at_ns, server, incarnation, tap.index, tap.is_snapshot, is_replaced
+                )
+            )
+
     def _restore(self, life: _Life, index: int) -> None:
         life.last_applied = index
         if index:
@@ -318,9 +348,11 @@ class EventWriter:
         elif (
             tap.server in self.incarnations
             and tap.call in self._layout.delivered
-            and self._hear_killed(is_of_raft)
+            and (self._is_followed(tap.server) or self._hear_killed(is_of_raft))
         ):
             source = self.incarnations[tap.server][0]
+            if is_of_raft and self._is_followed(tap.server):
+                self.killed_senders[tap.call] = tap.server
         else:
             return
         if target is None:
@@ -333,6 +365,10 @@ class EventWriter:
         ends = tap.call, source, target, title
         self._calls[tap.call] = _Call(ends, method, link, tap.server, self._links.is_cut(link))
         self._emit(events.RpcSent, *ends, len(tap.args), args)
+
+    def _is_followed(self, killed: int) -> bool:
+        """Whether the oracles can tell if the requests of a killed Raft do harm."""
+        return self._view.follows_killed and killed not in self._has_unsaved_entries
 
     def _hear_killed(self, is_of_raft: bool) -> bool:
         """Note a message of a killed server that arrives. Return whether the trace shows it.
@@ -357,6 +393,8 @@ class EventWriter:
             call.has_returned = True
             if call.caller < 0 or call.caller in self._lives:
                 self._return(call, tap.ok)
+            elif tap.ok and self.on_killed_answer and self._is_followed(call.caller):
+                self.on_killed_answer(events.RpcAnswered(tap.at_ns, *call.ends))
             return
         if tap.server >= 0 and tap.server not in self._lives:
             is_of_raft = not call.ends[-1].startswith(SERVICE_PREFIX)

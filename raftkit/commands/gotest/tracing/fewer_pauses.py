@@ -7,7 +7,7 @@ from raftkit.commands.gotest.harsh import proves_bug
 from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.traceable import early_stops
 from raftkit.explain.needed_pause import with_needed_pause
-from raftkit.model import SECOND, Failure, Result
+from raftkit.model import SECOND, WRONG_STEP, Failure, Result
 from raftkit.model.evidence import Evidence
 from raftkit.model.slow_places import LastPause
 from raftkit.support.text import without_numbers
@@ -25,10 +25,10 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
     first = result.failure
     assert first is not None
     program, broken_ns = replace(runner.program, has_pauses=True), first.findings.rule_broken_ns
-    most_events = MOST_EVENTS
+    most_events, is_of_fields = MOST_EVENTS, first.kind == WRONG_STEP
     if broken_ns is not None:
         most_events = MOST_CHECKED_EVENTS
-        program = replace(with_taps(program), stop_ns=broken_ns + LATER_NS)
+        program = replace(with_taps(program, has_fields=is_of_fields), stop_ns=broken_ns + LATER_NS)
     elif stops := early_stops(
         result
     ):  # the trace of a hang ends early, but each repeat lasts until the limit
@@ -37,7 +37,10 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
     def repeat(last: LastPause) -> Failure | None:
         with runner.starting(result.id, result.seed) as start:
             run = start(replace(program, last_pause=last))
-            failure = run.failure if broken_ns is None else runner.check(run).broken_rule
+            if is_of_fields:
+                failure = runner.check(run).find_step(first.variant)
+            else:
+                failure = run.failure if broken_ns is None else runner.check(run).broken_rule
         if failure is None:
             return None
         is_same_complaint = first.variant and without_numbers(failure.variant) == without_numbers(

@@ -1,16 +1,18 @@
 """Gives the trace of one Raft group to the oracles of safety."""
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Container, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
+from types import MappingProxyType
 
+from raftkit.commands.gotest.tracing.killed_rafts import KilledRafts
 from raftkit.errors import RunFailed
 from raftkit.model import SCHEDULE, Failure, NotJudged, Quorum, RunMode, schedules
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.suite import Test
-from raftkit.trace import Applied, Event, Restored, ServerCrashed, SnapshotApplied, Trace
-from raftkit.trace.messages import SERVICE_PREFIX
+from raftkit.trace import Applied, Event, Restored, RpcAnswered, ServerCrashed, SnapshotApplied, Trace
+from raftkit.trace.messages import SERVICE_PREFIX, MessageKind, kind_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,11 +32,13 @@ class Judge:
         commands: Below a service, the ``repr`` of all that Start was given. Anything else on applyCh is a matter
             between Raft and its service, such as a snapshot of 2020, or a command whose map the service has changed.
         indexes: Those that are known to have a command, sorted.
+        killed_senders: See :class:`KilledRafts`.
 
     Attributes:
         wrong_apply: The first command or snapshot that a service must not get.
         wrong_indexes: All indexes that a service has missed, got again, or got with another command.
         has_unchecked_gap: Whether a service has passed over commands, while the order is not checked.
+        killed_line: From where on a killed Raft may have misled the other servers.
     """
 
     def __init__(
@@ -47,6 +51,7 @@ class Judge:
         commands: Container[str] | None = None,
         indexes: Sequence[int] = (),
         schedule: int = SCHEDULE,
+        killed_senders: Mapping[int, int] = MappingProxyType({}),
     ) -> None:
         self._trace = trace
         self._judged = Trace()  # remarks of the oracles stay out of the run's trace
@@ -64,6 +69,9 @@ class Judge:
         # Before there were hunts, no oracle could end a run of gotest, so no older run depends on them.
         mode = RunMode(schedule=schedule if schedules.HUNTS.is_in(schedule) else schedules.HUNTS.since)
         self._oracles = OracleRunner(test, self._judged, mode, Quorum.of_size(servers))
+        self._killed_senders = killed_senders
+        self._killed = KilledRafts(killed_senders, self._oracles.record)
+        self.killed_line: int | None = None
         self._applies = AppliedInOrder(checks_order=checks_order)
         self._wrong_message: Objection | None = None
         self.wrong_apply: Objection | None = None
@@ -88,14 +96,27 @@ class Judge:
         """The objection of the oracles of messages. If some messages cannot be read, those may justify what it saw."""
         return None if self._oracles.has_unreadable_messages else self._wrong_message
 
+    def take_killed_answer(self, event: RpcAnswered) -> None:
+        """A killed leader may still commit what it has saved. But no vote counts for a killed candidate."""
+        if kind_of(event.method) is not MessageKind.REQUEST_VOTE:
+            self._take_message(event)
+
     def _take_message(self, event: Event) -> None:
-        if self._wrong_message or getattr(event, "method", "").startswith(SERVICE_PREFIX):
+        if self.killed_line or getattr(event, "method", "").startswith(SERVICE_PREFIX):
             return
+        if self._wrong_message:  # no oracle is left to tell whether a killed Raft's request is harmless
+            if getattr(event, "call", -1) in self._killed_senders:
+                self.killed_line = self._trace.lines
+            return
+        judged = self._killed.for_oracles(event) if self._killed_senders else event
         try:
-            if self._commands is None or not self._is_private(event):
-                self._judged.announce(event)
+            if judged is not None and (self._commands is None or not self._is_private(event)):
+                self._judged.announce(judged)
         except RunFailed as error:
-            self._wrong_message = Objection(error.failure, self._trace.lines, event.at_ns)
+            if self._killed.may_have_caused(error.failure, event):
+                self.killed_line = self._trace.lines
+            else:
+                self._wrong_message = Objection(error.failure, self._trace.lines, event.at_ns)
 
     def _take_apply(self, event: Event) -> None:
         if type(event) is Applied:

@@ -1,14 +1,21 @@
-"""Gives a tapped run to the oracles. Nothing is written or explained, so this is cheap enough for runs that pass."""
+"""Gives a tapped run to the oracles and the rules on fields. Nothing is written or explained, so this is cheap."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
 from raftkit.commands.gotest.process import ProcessResult
+from raftkit.commands.gotest.tracing.field_check import find_wrong_steps
+from raftkit.commands.gotest.tracing.recordings import recording_of
 from raftkit.commands.gotest.tracing.stalls import find_stall, has_late_pause
 from raftkit.commands.gotest.tracing.tap_reader import NoTrace, TapReader
+from raftkit.commands.gotest.tracing.tapped_run import TappedRun, WrittenTrace, worst_of
 from raftkit.model import Failure, Result, Verdict
 from raftkit.runner.slow_runs import STUCK_NS
 from raftkit.support.explaining_limits import EXPLAINING_LIMITS, PastLimits, limits_text, within_limits
+from raftkit.trace import Event
+from raftkit.trace.collected import as_stored
+from raftkit.worlds.messages import SourceLoaded
 
 _NO_RESULT = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=0)
 """Only the first and the last event name the result, and no oracle reads it there."""
@@ -31,11 +38,21 @@ class RuleCheck:
     stall: str = ""
     late_pauses_ns: int | None = None
 
+    def find_step(self, variant: str) -> Failure | None:
+        """Return the wrong step of a kind."""
+        return next((step for step in self.wrong_steps if step.variant == variant), None)
 
-def check_rules(reader: TapReader, ended: ProcessResult, *, seeks_stall: bool) -> RuleCheck:
-    """Check a run whose folder still exists."""
+
+def check_rules(
+    reader: TapReader,
+    ended: ProcessResult,
+    *,
+    seeks_stall: bool,
+    sources: Sequence[SourceLoaded] | None = None,
+) -> RuleCheck:
+    """Check a run whose folder still exists. It has recorded fields if there are ``sources``."""
     try:
-        return within_limits(partial(_check, reader, ended, seeks_stall), EXPLAINING_LIMITS)
+        return within_limits(partial(_check, reader, ended, seeks_stall, sources), EXPLAINING_LIMITS)
     except PastLimits:
         return RuleCheck(blind_spot=f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
     except NoTrace as error:
@@ -44,16 +61,43 @@ def check_rules(reader: TapReader, ended: ProcessResult, *, seeks_stall: bool) -
         return RuleCheck(blind_spot=f"raftkit could not read the run ({type(error).__name__})")
 
 
-def _check(reader: TapReader, ended: ProcessResult, seeks_stall: bool) -> RuleCheck:
+def _check(
+    reader: TapReader, ended: ProcessResult, seeks_stall: bool, sources: Sequence[SourceLoaded] | None
+) -> RuleCheck:
     run = reader.read(ended, _NO_RESULT, lambda file, line: "")
     if not run.layout.groups:
         raise NoTrace("the test starts no Raft")
-    judged = run.judge_groups()
+    judged, check = (
+        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
+    )
     if objection := judged.objection:
         evidence = replace(objection.failure.findings, rule_broken_ns=objection.at_ns)
-        return RuleCheck(broken_rule=replace(objection.failure, evidence=evidence))
+        return replace(check, broken_rule=replace(objection.failure, evidence=evidence))
     if judged.blind_spot or not seeks_stall or ended.lab_ns < STUCK_NS:
-        return RuleCheck(blind_spot=judged.blind_spot)
+        return replace(check, blind_spot=judged.blind_spot or check.blind_spot)
     events = run.events()
     late_pauses_ns = events[-1].at_ns - STUCK_NS if has_late_pause(events) else None
-    return RuleCheck(stall=find_stall(events), late_pauses_ns=late_pauses_ns)
+    return replace(check, stall=find_stall(events), late_pauses_ns=late_pauses_ns)
+
+
+def _with_fields(
+    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded]
+) -> tuple[WrittenTrace, RuleCheck]:
+    """Judge each group; return the worst by its messages, and what the fields of all show."""
+    if not sources:
+        why = "the lab does not compile with the code that raftkit adds to record fields"
+        return run.judge_groups(), RuleCheck(blind_spot=why)
+    judged, steps, blind_spot = [], [], ""
+    for group in run.layout.groups:
+        events: list[Event] = []
+        written = run.judge_group(group, events)
+        found, left_out = find_wrong_steps(
+            written, as_stored(events), partial(recording_of, reader.raft, sources, written)
+        )
+        judged.append(written)
+        steps += found
+        blind_spot = blind_spot or left_out
+    firsts: dict[str, Failure] = {}
+    for step in sorted(steps, key=lambda each: each.findings.rule_broken_ns or 0):
+        firsts.setdefault(step.variant, step)
+    return worst_of(judged), RuleCheck(wrong_steps=tuple(firsts.values()), blind_spot=blind_spot)

@@ -1,10 +1,11 @@
 """A tapped run, read: its trace, what the oracles say of each Raft group, and the recording of the watched one."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from math import inf
 from pathlib import Path
+from typing import NamedTuple
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.complaints import kind_meant
@@ -17,6 +18,9 @@ from raftkit.model import NotJudged, Result, schedules
 from raftkit.runner.failures import traced_reason
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
+
+_RENEWED = "the test replaced a group by a new one of the same name"
+_KILLED = "a killed Raft was still connected, and went on working"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,6 +39,13 @@ class Setting:
     statement: Callable[[str, int], str]
 
 
+class Blindness(NamedTuple):
+    """The line from which correct servers may seem to break rules, and why."""
+
+    line: int
+    reason: str
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WrittenTrace:
     """A trace of a whole run, or of one of its groups.
@@ -44,11 +55,16 @@ class WrittenTrace:
         last_server: Whose goroutine has ended the test, if that is one of its servers.
         objection: The first broken rule. It may be ``wrong_apply``.
         blind_spot: Why a rule may be broken although no oracle objects; mostly empty.
+        blindness: From where on it proves nothing about the steps of a server.
+        instances: How often the run has called Make, in all groups.
+        checked_lines: Up to where the rules on fields read it.
     """
 
     group: Group | None
-    servers: int
+    instances: int
     lines: int
+    checked_lines: int
+    blindness: Blindness | None
     digest: str
     objection: Objection | None
     wrong_apply: Objection | None
@@ -60,6 +76,10 @@ class WrittenTrace:
     offers: list[SnapshotOffer]
     last_server: int | None
     learned: tuple[str, ...]
+
+    def is_blind_at(self, line: int) -> bool:
+        """Whether a step that looks wrong at this line may be right."""
+        return self.blindness is not None and self.blindness.line <= line
 
 
 class TappedRun:
@@ -112,15 +132,11 @@ class TappedRun:
 
     def judge_groups(self) -> WrittenTrace:
         """Judge each group alone, without writing a file, and return the worst."""
-        return min(
-            (self._write(None, group, is_alone=True) for group in self.layout.groups),
-            key=lambda each: (
-                not each.wrong_apply,
-                each.objection.at_ns if each.objection else inf,
-                not each.not_judged,
-                not each.blind_spot,
-            ),
-        )
+        return worst_of(map(self.judge_group, self.layout.groups))
+
+    def judge_group(self, group: Group, checked: list[Event] | None = None) -> WrittenTrace:
+        """Judge one group. ``checked`` gets at least those of its events that the rules on fields read."""
+        return self._write(None, group, is_alone=True, checked=checked)
 
     def events(self) -> list[Event]:
         """Return the events of all machines, unjudged."""
@@ -139,6 +155,7 @@ class TappedRun:
         *,
         is_alone: bool,
         listener: Callable[[Event], None] | None = None,
+        checked: list[Event] | None = None,
     ) -> WrittenTrace:
         setting, layout, result = self._setting, self.layout, self._setting.result
         view = TraceView(
@@ -147,14 +164,18 @@ class TappedRun:
             has_service=setting.has_service,
             is_loose=setting.is_loose,
             is_complete=schedules.KILLED_SERVERS_SPEAK.is_in(setting.schedule),
+            follows_killed=schedules.KILLED_RAFTS_APPLY.is_in(setting.schedule),
             names=setting.names(),
             statement=setting.statement,
         )
-        trace, size = Trace(file) if file else UnwrittenTrace(), len(view.servers)
+        trace = Trace(file) if file else UnwrittenTrace()
         if listener:
             trace.subscribe(listener)
-        judge = self._judge(trace, view, group) if group else None
         writer = EventWriter(layout, view, trace)
+        if checked is not None:
+            trace.subscribe(lambda event: None if writer.watched_lines else checked.append(event))
+        judge = self._judge(trace, view, group, writer) if group else None
+        writer.on_killed_answer = judge.take_killed_answer if judge else None
         try:
             trace.emit(self._began(view, has_groups=group is None or is_alone))
             writer.write(self._run)
@@ -164,22 +185,24 @@ class TappedRun:
             trace.close()
         last = self._last_instance
         renewed = writer.renewed_line or inf
-        wrong_message = (
-            _before(judge.wrong_message, min(renewed, writer.killed_line or inf)) if judge else None
-        )
+        blindness = _blindness(writer, judge)
+        seen_lines = (blindness.line if blindness else trace.lines) - 1
+        wrong_message = _before(judge.wrong_message, seen_lines + 1) if judge else None
         wrong_apply = _before(judge.wrong_apply, renewed) if judge else None
         wrong_indexes = judge.wrong_indexes if judge else {}
         objections = filter(None, (wrong_message, wrong_apply))
         return WrittenTrace(
             group=group,
-            servers=size,
+            instances=len(layout.instances),
+            checked_lines=min(seen_lines, writer.watched_lines or seen_lines),
+            blindness=blindness,
             lines=trace.lines,
             digest=trace.digest,
             objection=min(objections, key=lambda each: each.line, default=None),
             wrong_apply=wrong_apply,
             wrong_indexes={index: each for index, each in wrong_indexes.items() if each.line < renewed},
             not_judged=judge.not_judged if judge else (),
-            blind_spot=self._blind_spot(judge, writer) if judge else "",
+            blind_spot=self._blind_spot(judge, writer, blindness) if judge else "",
             parts=writer.parts,
             incarnations=writer.incarnations,
             offers=writer.offers,
@@ -187,7 +210,7 @@ class TappedRun:
             learned=view.names.learned_meanings,
         )
 
-    def _judge(self, trace: Trace, view: TraceView, group: Group) -> Judge:
+    def _judge(self, trace: Trace, view: TraceView, group: Group, writer: EventWriter) -> Judge:
         result = self._setting.result
         complaint = None if is_broken_rule(result) else result.failure
         # Such a complaint shows that this tester minds the order, whatever its edition.
@@ -198,6 +221,7 @@ class TappedRun:
             checks_order=is_blamed or self._shows_order(view),
             is_loose=view.is_loose and not is_blamed,
             commands=self._commands,
+            killed_senders=writer.killed_senders,
             indexes=self._command_indexes(group),
             schedule=self._setting.schedule,
         )
@@ -225,13 +249,13 @@ class TappedRun:
         shows_snapshots = self.layout.has_snapshot_messages or not self._has_snapshots
         return not view.is_loose or (view.is_complete and shows_snapshots)
 
-    def _blind_spot(self, judge: Judge, writer: EventWriter) -> str:
+    def _blind_spot(self, judge: Judge, writer: EventWriter, blindness: Blindness | None) -> str:
         if judge.not_judged:
             return "raftkit cannot read all messages of this Raft"
         if writer.renewed_line:
-            return "the test replaced a group by a new one of the same name"
-        if writer.has_early_killed_raft:
-            return "a killed Raft was still connected"
+            return _RENEWED
+        if blindness and blindness.line <= writer.last_active_line:
+            return blindness.reason
         if writer.has_unshown_offer:
             return "a service got an old snapshot, and may have installed it"
         if judge.has_unchecked_gap:
@@ -256,6 +280,28 @@ class TappedRun:
             data_model=("versions" if has_versions else "append") if view.clerks else "",
             groups=tuple((title_of(group), len(group)) for group in groups),
         )
+
+
+def worst_of(groups: Iterable[WrittenTrace]) -> WrittenTrace:
+    """Return the group that has most clearly gone wrong, or else one that could not be judged in full."""
+    return min(
+        groups,
+        key=lambda each: (
+            not each.wrong_apply,
+            each.objection.at_ns if each.objection else inf,
+            not each.not_judged,
+            not each.blind_spot,
+        ),
+    )
+
+
+def _blindness(writer: EventWriter, judge: Judge | None) -> Blindness | None:
+    reasons = [
+        (writer.renewed_line, _RENEWED),
+        (writer.killed_line, _KILLED),
+        (judge.killed_line if judge else None, _KILLED),
+    ]
+    return min((Blindness(line, reason) for line, reason in reasons if line), default=None)
 
 
 def _before(objection: Objection | None, line: float) -> Objection | None:

@@ -113,6 +113,14 @@ class TookOther(OfServer):
     """The service has received a message of the lab's own kind. Until 2020, snapshots came that way."""
 
 
+class TookAfterStop(Tap):
+    """A service has received a command or a snapshot from a Raft that was stopped."""
+
+    server: int
+    index: int
+    is_snapshot: bool
+
+
 class Installed(OfServer):
     """CondInstallSnapshot has returned."""
 
@@ -216,7 +224,7 @@ class Ended(Tap):
 _Any = (
     Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
     | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
-    | Answered | Records | FinalStack | Paused | Ended
+    | Answered | Records | FinalStack | Paused | TookAfterStop | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

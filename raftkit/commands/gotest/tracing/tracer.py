@@ -13,19 +13,22 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from hashlib import sha256
 from pathlib import Path
-from tempfile import TemporaryDirectory, mkdtemp
+from tempfile import TemporaryDirectory
 
-from raftkit.commands.gotest.build import Package, build_tests
+from raftkit.commands.gotest.build import Package
 from raftkit.commands.gotest.deciding_run import SeedRunner
 from raftkit.commands.gotest.go_test_output import read_output, readable_output, without_dump
 from raftkit.commands.gotest.labs import is_service
 from raftkit.commands.gotest.nil_raft import NIL_RAFT
 from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
+from raftkit.commands.gotest.tapped_build import build_with_taps
 from raftkit.commands.gotest.traceable import early_stops, is_broken_rule
 from raftkit.commands.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft, explained_rule
 from raftkit.commands.gotest.tracing.fewer_pauses import with_pause
+from raftkit.commands.gotest.tracing.field_check import has_step
 from raftkit.commands.gotest.tracing.layout import Group, title_of
+from raftkit.commands.gotest.tracing.recordings import recording_of
 from raftkit.commands.gotest.tracing.services import explained_in_service, shows_hang, with_raft_blamed
 from raftkit.commands.gotest.tracing.stacks import final_stacks
 from raftkit.commands.gotest.tracing.tap_reader import NoTrace, TapReader
@@ -35,10 +38,19 @@ from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, MachineFault
 from raftkit.explain.watched.service import with_service_fields
-from raftkit.field_rules.recording.records import Recording, Turn
-from raftkit.model import SHOWN_UP_TO, Failure, FailureLocation, Layer, Limits, Result, RunMode, seconds
+from raftkit.field_rules.recording.records import Recording
+from raftkit.model import (
+    SHOWN_UP_TO,
+    WRONG_STEP,
+    Failure,
+    FailureLocation,
+    Layer,
+    Limits,
+    Result,
+    RunMode,
+    seconds,
+)
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
 from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.explaining_limits import (
     EXPLAINING_LIMITS,
@@ -52,11 +64,8 @@ from raftkit.trace import Event, TestBegan, read_trace
 from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.go import (
     NO_SERVERS,
-    Replacements,
-    Survey,
     go_reader,
     own_goroutines,
-    put_taps,
 )
 from raftkit.worlds.messages import SourceLoaded
 
@@ -95,7 +104,7 @@ _Repeat = Callable[[str, int | None], tuple[TappedRun, str]]
 
 
 class Tracer:
-    """Explains the failures of one package's tests. Threads may share it; the first one builds the tapped program.
+    """Explains the failures of one package's tests. Threads may share it; the first builds what is missing.
 
     Args:
         program: The program that has failed. The tapped one lies beside it, and has its limits and its isolation.
@@ -120,7 +129,9 @@ class Tracer:
         self._limits = limits
         self._building = threading.Lock()
         self._tapped: dict[Layer, Path | NoTrace] = {}  # by the layer that the program records
-        self._sources: dict[Layer, list[SourceLoaded]] = {}
+        self._sources: dict[Layer, tuple[SourceLoaded, ...]] = {}
+        if program.tapped and program.sources:
+            self._tapped[Layer.RAFT], self._sources[Layer.RAFT] = program.tapped, program.sources
         self._lines: dict[str, list[str]] = {}
 
     def explain(
@@ -167,6 +178,8 @@ class Tracer:
         self, result: Result, first_outline: str, file: Path, should_stop: Callable[[], bool]
     ) -> Result:
         repeat = partial(self._repeat, result, first_outline, should_stop)
+        if result.failure and result.failure.kind == WRONG_STEP:
+            return self._explain_step(result, file, repeat)
         if is_broken_rule(result):
             return self._explain_rule(result, file, repeat)
         if flood := result.failure and result.failure.findings.flood:
@@ -175,6 +188,21 @@ class Tracer:
                 return explained
         run = self._whole_run(result, file, repeat, [*early_stops(result), None])
         return self._explained_by(run, result, file, repeat)
+
+    def _explain_step(self, result: Result, file: Path, repeat: _Repeat) -> Result:
+        """Record the statements of the stretch in whose fields a check has found a wrong step."""
+        assert result.failure is not None
+        stop_ns = next(iter(early_stops(result)), None)
+        tapped, stack = repeat("all", stop_ns)
+        for group in tapped.layout.groups:
+            written = tapped.write_group(file, group)
+            run = _SecondRun(tapped, stack, written, list(read_trace(file)), stop_ns)
+            recording_until = partial(self._recording, written)
+            if len(tapped.layout.groups) == 1 or has_step(
+                result.failure, written, run.events, recording_until
+            ):
+                return self._explained_rule(result, run, file)
+        raise NoTrace("a second run of its seed did not take the same wrong step")
 
     def _explain_rule(self, result: Result, file: Path, repeat: _Repeat) -> Result:
         """Trace a run up to its broken rule; or to its end, if only later events show how to read that step."""
@@ -188,6 +216,9 @@ class Tracer:
             raise NoTrace("a second run of its seed did not break the same rule")
         if self._reader.has_service or len(run.tapped.layout.groups) > 1:
             run = _group_run(run, group, file, repeat)
+        return self._explained_rule(result, run, file)
+
+    def _explained_rule(self, result: Result, run: _SecondRun, file: Path) -> Result:
         return explained_rule(
             self._with_trace(result, run, file),
             run.written,
@@ -322,17 +353,16 @@ class Tracer:
         return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
 
     def _build(self, layer: Layer) -> Path:
-        def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
-            self._sources[layer] = put_taps(
-                seen, survey, files, self._raft, watches_service=layer is Layer.SERVICE
-            )
-
         with self._building:
             if layer not in self._tapped:
-                folder = Path(mkdtemp(prefix="tapped-", dir=self._program.path.parent))
                 try:
-                    self._tapped[layer] = build_tests(
-                        self._package, self._mode, folder, add_taps, reuse=not self._mode.isolate
+                    self._tapped[layer], self._sources[layer] = build_with_taps(
+                        self._package,
+                        self._mode,
+                        self._raft,
+                        self._program.path.parent,
+                        layer,
+                        reuse=not self._mode.isolate,
                     )
                 except ContractError as error:
                     said = shorten(" ".join(error.found.split()), 200)
@@ -373,34 +403,14 @@ class Tracer:
         return FailureLocation(suite=file, line=place.line, test=result.id, step=text, at_ns=at_ns)
 
     def _service_recording(self, run: _SecondRun) -> Recording | None:
-        """Return what the services did. Their recorder numbers the calls of Make, and the trace numbers servers."""
-        known = run.written.incarnations
-        if len(known) < len(run.tapped.layout.instances):
+        if len(run.written.incarnations) < run.written.instances:
             return None  # the replay of an old trace, which has only one group
-        recording = self._recording(
-            replace(run.written, servers=len(known)), run.written.lines - 1, Layer.SERVICE
-        )
-        records = recording.records if recording else []
-        for position, each in enumerate(records):
-            if type(each) is Turn:
-                records[position] = Turn(*known[each.server], each.thread, each.at_ns, each.line)
-        return recording
+        return self._recording(run.written, run.written.lines - 1, Layer.SERVICE)
 
     def _recording(
         self, written: WrittenTrace, last_line: int, layer: Layer = Layer.RAFT
     ) -> Recording | None:
-        parts = RecordingParts()
-        for source in self._sources.get(layer, ()):
-            parts.add_source(source)
-        for part in written.parts:
-            is_due = part.line < last_line or last_line == written.lines - 1
-            if is_due and not parts.add(part) and part is written.parts[-1]:
-                parts.add_locks(part)  # who waits for whom is known even if the recording was full
-        try:
-            recording = parts.assemble(self._raft, written.servers, 1)
-        except InvalidRecording:
-            return None
-        return recording if recording.records else None
+        return recording_of(self._raft, self._sources.get(layer, ()), written, last_line)
 
 
 def _group_run(whole: _SecondRun, group: Group, file: Path, repeat: _Repeat) -> _SecondRun:

@@ -34,6 +34,7 @@ const MARKS = {
   file_synced: { dy: BAR - 2, colour: "ink", shape: tick },
   power_lost: { dy: ABOVE, colour: "bad", shape: cross },
   snapshot_taken: { dy: BELOW, colour: "accent", shape: diamond },
+  applied_after_kill: { dy: BELOW, colour: "bad", shape: dot },
   snapshot_applied: { dy: BELOW, colour: "accent", shape: diamond },
   restored: { dy: BELOW, colour: "accent", shape: diamond },
   server_created: { dy: 0, colour: "ink", shape: rise },

@@ -48,6 +48,7 @@ const KINDS = {
   started: { family: "Commands", lane: "server" },
   state_read: { family: "Commands", lane: "server" },
   applied: { family: "Applied", lane: "server" },
+  applied_after_kill: { family: "Applied", lane: "server" },
   snapshot_applied: { family: "Snapshots", lane: "server" },
   snapshot_taken: { family: "Snapshots", lane: "server" },
   restored: { family: "Snapshots", lane: "server" },

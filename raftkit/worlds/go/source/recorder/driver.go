@@ -37,6 +37,9 @@ func Start(fd int) {
 // OmitStatements leaves out statements and locks, which the rules on fields do not read.
 func OmitStatements() { fieldsOnly = true }
 
+// End ends the recording, while the run goes on.
+func End() { isFull = true }
+
 // Create adds a server, whose goroutines have this label.
 func Create(label unsafe.Pointer, number int64, incarnation int64, applyCh interface{}) {
 	channel := reflect.ValueOf(applyCh).UnsafePointer()

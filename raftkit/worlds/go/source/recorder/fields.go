@@ -71,9 +71,10 @@ func (f *part) look(t *Thread, v reflect.Value) {
 		f.lookAtTimer(t, v)
 		return
 	}
-	v = content(v)
-	if v.IsValid() && v.Type() != f.typ {
-		f.learn(v.Type())
+	if v.IsValid() && v.Type() != f.typ { // most fields are no pointers, and so have the type that was learned
+		if v = content(v); v.IsValid() && v.Type() != f.typ {
+			f.learn(v.Type())
+		}
 	}
 	switch {
 	case f.shape == isStruct:

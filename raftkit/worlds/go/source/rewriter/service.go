@@ -12,7 +12,6 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
-	"strings"
 )
 
 // The course's testers use these names, so a lab cannot change them.
@@ -103,7 +102,6 @@ func (r *rewriter) isPrint(call *ast.CallExpr) bool {
 // atomic.LoadInt32(&kv.dead) cannot. A service has too much data for a look after each of these.
 func (r *rewriter) leavesServiceAlone(call *ast.CallExpr) bool {
 	method, isSelected := call.Fun.(*ast.SelectorExpr)
-	isLoad := isSelected && r.packageOf(method) == "sync/atomic" && strings.HasPrefix(method.Sel.Name, "Load")
-	isHandedOn := isSelected && slices.Contains([]string{"Start", "Snapshot", "Encode", "Register"}, method.Sel.Name)
-	return r.isService && (len(call.Args) == 0 || isLoad || isHandedOn || r.isPrint(call))
+	isHandedOn := isSelected && slices.Contains([]string{"Start", "Snapshot", "Register"}, method.Sel.Name)
+	return r.isService && (len(call.Args) == 0 || isHandedOn || r.isPrint(call))
 }

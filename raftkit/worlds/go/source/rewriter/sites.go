@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 )
 
 const noSite = -1
@@ -158,12 +159,22 @@ func (r *rewriter) describeCall(s *site, call *ast.CallExpr) {
 		if isSelected && slices.Contains([]string{"Lock", "RLock", "Wait"}, callee.Name) {
 			s.lock = r.source(method.X)
 		} else if !isSelected || !slices.Contains([]string{"fmt", "log", "time"}, r.packageOf(method)) {
-			s.mayWrite = s.mayWrite || !r.leavesServiceAlone(call)
+			s.mayWrite = s.mayWrite || !(r.leavesServiceAlone(call) || r.onlyReads(call))
 		}
 		if target, values := r.writtenBy(call); target != nil {
 			r.assign(s, target, values...)
 		}
 	}
+}
+
+// onlyReads tells whether a call into another package is one of the frequent ones that change no recorded field.
+func (r *rewriter) onlyReads(call *ast.CallExpr) bool {
+	method, isSelected := call.Fun.(*ast.SelectorExpr)
+	if !isSelected {
+		return false
+	}
+	isLoad := r.packageOf(method) == "sync/atomic" && strings.HasPrefix(method.Sel.Name, "Load")
+	return isLoad || slices.Contains([]string{"Unlock", "RUnlock", "Broadcast", "Signal", "NewEncoder", "Encode"}, method.Sel.Name)
 }
 
 // writtenBy returns what a call into another package writes, and from what: x of d.Decode(&x), atomic.AddInt32(&x, 1)

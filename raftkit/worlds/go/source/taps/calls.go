@@ -38,6 +38,9 @@ func Call(_ string, given ...interface{}) ending {
 	}
 	recorder.Emits()
 	write("Sent", calls, c.server.numberOrNone(), c.operation, end, method, given[2])
+	if calls == lastWatchedCall {
+		recorder.End()
+	}
 	return within(c, func(results ...interface{}) {
 		if len(results) == 1 {
 			write("Returned", c.call.number, results[0])

@@ -14,7 +14,6 @@ import (
 // A server is what one call of Make has made. The arguments of Make say which ends, persister and channel are its own.
 type server struct {
 	number, me int
-	isWatched  bool
 	isStopped  bool // for a debugger
 	peers      []uintptr
 	persister  reflect.Value
@@ -23,9 +22,16 @@ type server struct {
 	services   []uintptr // whose methods handle requests
 }
 
+// A stoppedServer has the address of its channel at hand: each receive of a test looks at hundreds of them.
+type stoppedServer struct {
+	applyCh unsafe.Pointer
+	server  *server
+}
+
 var (
 	servers []*server
 	running []*server
+	stopped []stoppedServer
 )
 
 func (s *server) numberOrNone() int {
@@ -87,16 +93,8 @@ func Make(_ string, given ...interface{}) ending {
 	servers, running = append(servers, s), append(running, s)
 	state, snapshot := s.saved()
 	write("Making", s.number, s.me, s.peers, len(state), len(snapshot), checksum(snapshot))
-	if recorder.WatchesService { // all groups are watched, so me would not tell their servers apart
-		recorder.Create(unsafe.Pointer(s), int64(s.number), 1, s.applyCh.Interface())
-	} else if s.isWatched = watched == "all" || strings.Contains(watched, ","+strconv.Itoa(s.number)+","); s.isWatched {
-		incarnation := int64(0)
-		for _, each := range servers {
-			if each.isWatched && each.me == s.me {
-				incarnation++
-			}
-		}
-		recorder.Create(unsafe.Pointer(s), int64(s.me), incarnation, s.applyCh.Interface())
+	if recorder.WatchesService || watched == "all" || strings.Contains(watched, ","+strconv.Itoa(s.number)+",") {
+		recorder.Create(unsafe.Pointer(s), int64(s.number), 1, s.applyCh.Interface()) // each group has a server with this me
 	}
 	end := s.inRaft(func(results ...interface{}) {
 		if len(results) > 0 {
@@ -155,6 +153,7 @@ func Raft(method string, given ...interface{}) ending {
 func (s *server) stop() {
 	if i := slices.Index(running, s); i >= 0 {
 		running, s.isStopped = slices.Delete(running, i, i+1), true
+		stopped = append(stopped, stoppedServer{s.applyCh.UnsafePointer(), s})
 		write("Stopped", s.number)
 		recorder.Cut(unsafe.Pointer(s))
 	}
@@ -202,10 +201,25 @@ func checksum(data []byte) uint32 {
 
 // received is called by each goroutine that has received a value from a channel.
 func received(channel unsafe.Pointer, value unsafe.Pointer) {
+	isOfRunning := false
 	for _, s := range running {
 		if s.applyCh.UnsafePointer() == channel {
 			runtime.RaftkitKeepChance(func() { s.take(recorder.At(s.applyCh.Type().Elem(), value)) })
+			isOfRunning = true
 		}
+	}
+	for i := len(stopped) - 1; i >= 0 && !isOfRunning; i-- {
+		if s := stopped[i].server; stopped[i].applyCh == channel {
+			runtime.RaftkitKeepChance(func() { s.takeAfterStop(recorder.At(s.applyCh.Type().Elem(), value)) })
+			return
+		}
+	}
+}
+
+// takeAfterStop adds its tap alone, so that the other taps stay as older traces have them.
+func (s *server) takeAfterStop(message reflect.Value) {
+	if index, isSnapshot := appliedIndex(message); index > 0 && memory != nil {
+		add("TookAfterStop", s.number, index, isSnapshot)
 	}
 }
 
