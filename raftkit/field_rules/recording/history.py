@@ -17,7 +17,7 @@ from raftkit.field_rules.recording.replay import find_layout, living, read_lives
 from raftkit.field_rules.recording.variables import LEADER, Field, State
 from raftkit.model import Quorum
 from raftkit.trace import Persisted, Restored, RpcReplied, ServerCreated, SnapshotTaken
-from raftkit.trace.calls import PaperCall, SentEntry
+from raftkit.trace.calls import Call, PaperCall, SentEntry
 from raftkit.trace.messages import MessageKind, number
 from raftkit.trace.run_history import RunHistory
 
@@ -273,7 +273,7 @@ class History:
         )
 
     @cached_property
-    def _unrecorded_appends(self) -> list[PaperCall]:
+    def _unrecorded_appends(self) -> list[Call]:
         recorded = {id(place.sent) for place in self.emitted}
         return [call for call in self.trace.appends if id(call) not in recorded]
 

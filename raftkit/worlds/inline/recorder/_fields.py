@@ -438,7 +438,7 @@ class _Column:
 
 
 def _elements(container: Any) -> Collection[Any]:
-    return [*container, *container.values()] if type(container) is dict else container  # type: ignore[no-any-return]
+    return [*container, *container.values()] if type(container) is dict else container
 
 
 @lru_cache(maxsize=1024)

@@ -17,7 +17,7 @@ The calls are added after those for ``--race`` and ``--preempt``, so they are no
 """
 
 import ast
-from collections.abc import Container, Iterator
+from collections.abc import Callable, Container, Iterator
 from copy import deepcopy
 from functools import lru_cache
 from types import CodeType
@@ -55,7 +55,7 @@ _OPERANDS = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.BinOp)
 
 @lru_cache(maxsize=MODULES_KEPT)
 def compile_watched(
-    kind: type["Hooks"], source: bytes, filename: str, instrument: Instrumentation, first_site: int
+    kind: Callable[..., "Hooks"], source: bytes, filename: str, instrument: Instrumentation, first_site: int
 ) -> CodeType:
     """Compile a module, whose sites are numbered from ``first_site``."""
     tree = ast.parse(source, filename)

@@ -3,7 +3,7 @@
 import ast
 import os
 from bisect import bisect_right
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import partial
 from importlib.util import decode_source
 from itertools import islice
@@ -38,7 +38,7 @@ class SourceCompiler:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
     def __init__(
-        self, location: Location, *, watches_service: bool = False, hooks: type[Hooks] = Hooks
+        self, location: Location, *, watches_service: bool = False, hooks: Callable[..., Hooks] = Hooks
     ) -> None:
         watched, other = location.raft, location.service.code if location.service else location.raft
         if watches_service:

@@ -1,0 +1,66 @@
+"""A recording of fields alone tells the rules what one with statements does, in every world."""
+
+from dataclasses import replace
+
+import pytest
+from packages import needs_go
+
+from raftkit.contract import locate
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.records import Ran
+from raftkit.model import USUAL_MODE, Limits
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.watched_run import record_passed
+from raftkit.support.paths import impls_dir, suites_dir
+from raftkit.trace import read_trace
+from raftkit.trace.run_history import RunHistory
+
+EVENTS = 1_200
+IN_GO = [pytest.mark.slow, needs_go]
+
+
+def as_rules_see(recording, events):
+    def write(each):
+        return each.server, each.thread, each.at_ns, each.stack, each.variable, each.new
+
+    history = History(recording, RunHistory(events))
+    return {
+        "fields": history.layout.paths,
+        "changes": [(each.before, each.after, [*map(write, each.writes)]) for each in history.changes],
+        "marks": [(each.line, each.thread, each.state) for each in (*history.received, *history.emitted)],
+        "threads": [{child: parent for child, (parent, _) in life.parents.items()} for life in history.lives],
+    }
+
+
+@pytest.mark.parametrize(
+    ("implementation", "test", "isolate"),
+    [
+        ("reference", "TestSnapshotBasic2D", False),
+        ("reference", "TestBasicAgree2B", True),
+        ("reference_asyncio", "TestPersist12C", False),
+        pytest.param("sound/has_several_locks.py", "TestPersist12C", False, marks=pytest.mark.slow),
+        pytest.param("apps/with_grpc", "TestBasicAgree2B", False, marks=pytest.mark.slow),
+        pytest.param("go/2022", "TestSnapshotBasic2D", False, marks=IN_GO),
+        pytest.param("go/2022", "TestBasicAgree2B", True, marks=IN_GO),
+    ],
+)
+def test_the_rules_see_the_same_beginning_of_the_same_run(tmp_path, implementation, test, isolate):
+    request = RunRequest(
+        suite=str(suites_dir() / f"{test[-2:]}.yaml"),
+        test=test,
+        implementation=locate(str(impls_dir() / implementation)).spec,
+        seed=1,
+        limits=Limits(),
+        mode=replace(USUAL_MODE, isolate=isolate),
+        trace_file=str(tmp_path / "trace.jsonl"),
+    )
+    passed = run_test(request)
+    request = replace(request, most_events=EVENTS)
+    recording, events = record_passed(replace(request, fields_only=True), passed)
+
+    assert events[:-1] == list(read_trace(passed.trace_file))[:-1][: EVENTS + 1]
+    assert Ran not in map(type, recording.records)
+    seen = as_rules_see(recording, events)
+    assert all(seen.values())
+    assert seen == as_rules_see(*record_passed(request, passed))
