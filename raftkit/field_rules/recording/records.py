@@ -3,6 +3,9 @@
 A recorder knows nothing of Raft. It reports which statements ran, and how the small fields of the server's object
 changed. Everything in a recording comes from the implementation's process, and is untrusted.
 
+A recording of fields alone has no ``Ran``, nothing about locks, and only the turns in which something is recorded. In
+Python, its replies have no stack.
+
 A run watches either the Raft or the service above it. A service has only ``Turn``, ``Received``, ``Took``,
 ``PathRead`` and ``Changed``. Each element of its data has a path of its own, such as ``shards[3].State``, and its
 strings are in quotes.
