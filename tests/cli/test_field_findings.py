@@ -2,6 +2,8 @@
 
 import json
 import shlex
+import subprocess
+import sys
 from xml.etree import ElementTree
 
 import pytest
@@ -75,6 +77,42 @@ def test_it_is_in_every_output_and_stays_open_until_it_is_mended(tmp_path, monke
     assert lines_of(run(tmp_path, "test", "--lf")[1]) == [LINE]
     (tmp_path / "raft.py").write_text(SOUND)
     assert [run_raftkit("test", "--lf", cwd=tmp_path).returncode for _ in range(2)] == [0, 5]
+
+
+SHORT_WHOLE_TEST = f"""
+import sys
+import raftkit.suite
+from raftkit.cli import main
+from raftkit.pytest_plugin import _checking, session
+from raftkit.runs.batch.second_runs import _checks
+
+def interrupt(*arguments):
+    raise KeyboardInterrupt
+
+raftkit.suite.PARTS, session.DEFAULT_STORMS, session.DEFAULT_SCENARIOS = ["{TEST}"], (), ()
+_checks.TEST_SHARE = 1
+if sys.argv[1] == "interrupted":
+    _checking.SuiteWorker.check = interrupt
+main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("arguments", "verdict", "lines"),
+    [
+        (["whole"], "passed", [LINE]),
+        (["interrupted"], "passed", []),
+        (["interrupted", "--fail-on-remarks"], "inconclusive", []),
+    ],
+)
+def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, verdict, lines):
+    done = subprocess.run(
+        [sys.executable, "-c", SHORT_WHOLE_TEST, *arguments], cwd=lab, capture_output=True, text=True
+    )
+    report = json.loads(done.stderr)
+    assert (report["verdict"], lines_of(report)) == (verdict, lines)
+    assert ("was interrupted" in done.stdout) is (not lines)
 
 
 def test_a_named_test_is_not_checked(lab):

@@ -25,8 +25,8 @@ FEW_TESTS = 3
 """Whoever names fewer tests suspects them, so they share the advance of this many."""
 LATER_WORK = 0.2
 """About what the checks add to the seeds that follow the early ones."""
-TEST_SHARE = 0.07
-"""Of the events of the whole ``raftkit test``. A checked run costs about three plain ones."""
+TEST_SHARE = 0.05
+"""Of the events of the whole ``raftkit test``. A checked run costs three to four plain ones."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,8 +59,8 @@ class CheckShare:
 
 IN_STRESS = CheckShare(every=25, first=4, advance_events=500, most_in_advance=2)
 IN_HUNT = CheckShare(every=100, first=4, advance_events=6_000, most_in_advance=4)
-SLOW_IN_HUNT = CheckShare(every=30, first=9, advance_events=12_000, most_in_advance=50)
-"""One slow run in twelve shows the tutorial's bug, so fifty miss it in about one hunt of a hundred."""
+SLOW_IN_HUNT = CheckShare(every=30, first=9, advance_events=12_000, most_in_advance=40)
+"""The course's tests are quick without a trace: checking fields costs about twelve plain runs, and messages four."""
 
 
 class PlannedCheck(NamedTuple):

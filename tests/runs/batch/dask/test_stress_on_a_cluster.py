@@ -72,6 +72,9 @@ def lines(folder: str) -> list[dict]:
         {name: value for name, value in msgspec.to_builtins(entry).items() if name not in WALL}
         for entry in JournalReader(Path(folder) / "journal.jsonl", Entry).new(to_the_end=True)
     ]
+    for line in found:
+        for check in line.get("checks", ()):
+            del check["wall_seconds"]
     return sorted(found, key=lambda line: (line["test"], line["seed"]))
 
 
