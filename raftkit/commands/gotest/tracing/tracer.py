@@ -130,8 +130,6 @@ class Tracer:
         self._building = threading.Lock()
         self._tapped: dict[Layer, Path | NoTrace] = {}  # by the layer that the program records
         self._sources: dict[Layer, tuple[SourceLoaded, ...]] = {}
-        if program.tapped and program.sources:
-            self._tapped[Layer.RAFT], self._sources[Layer.RAFT] = program.tapped, program.sources
         self._lines: dict[str, list[str]] = {}
 
     def explain(
@@ -353,6 +351,9 @@ class Tracer:
         return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
 
     def _build(self, layer: Layer) -> Path:
+        if layer is Layer.RAFT and self._program.tapped and self._program.sources:  # the checks' build
+            self._sources[layer] = self._program.sources
+            return self._program.tapped
         with self._building:
             if layer not in self._tapped:
                 try:
