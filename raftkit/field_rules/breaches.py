@@ -94,6 +94,8 @@ class Breach(Enum):
 
     WRONG_MATCH = LOGS, paper.COMMIT, ("success",), "set a match index too high", (
         f"raise match_index only {remedies.AFTER_SUCCESS}, to its prev_log_index plus the number of its entries")
+    MATCH_KEPT = LOGS, paper.STATE, (), "kept a match index over an election", (
+        "set every match_index to 0 after each election")
     MATCH_NOT_RAISED = DELAY, paper.COMMIT, (), "did not raise a match index", (
         f"{remedies.AFTER_SUCCESS}, raise match_index to its prev_log_index plus the number of its entries")
     COMMITTED_WITHOUT_MAJORITY = LOGS, paper.COMMIT, _MATCH, "committed without a majority", (
@@ -124,6 +126,9 @@ class Breach(Enum):
         "for a newer snapshot, drop exactly the entries up to its index, and note that index with them")
     WRONG_SNAPSHOT_TERM = APPLYING | LOGS, paper.SNAPSHOT, (), "has a wrong term for its snapshot", (
         "keep the term of the snapshot's last entry; read it before the log is cut")
+    TAIL_KEPT = LOGS, paper.TAIL_OF_SNAPSHOT, (), "kept entries behind a snapshot of another term", (
+        "keep the entries behind a leader's snapshot only if the log has an entry at last_included_index whose term is "
+        "last_included_term; otherwise drop the whole log")
     SNAPSHOT_IGNORED = WASTE, paper.AFTER_A_SNAPSHOT, (), "did not install a snapshot", remedies.INSTALL_SNAPSHOT
 
     NOT_SAVED = SAFETY, paper.PERSISTENCE, (), "sent a message before it saved", (

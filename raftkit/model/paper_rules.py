@@ -74,6 +74,12 @@ SNAPSHOT = PaperRule(
     "than what its service has applied. It saves the snapshot and the shorter log in one step, and never "
     "changes the snapshot's bytes.",
 )
+TAIL_OF_SNAPSHOT = PaperRule(
+    "Raft Figure 13 (rules 6 and 7)",
+    "A follower keeps the entries behind a leader's snapshot only if it has the snapshot's last entry, with the same "
+    "term. Otherwise they come from another leader. Its log would then seem older than its snapshot, and it could "
+    "vote for a candidate that lacks committed entries.",
+)
 SERVICE_SNAPSHOT = PaperRule(
     "Raft §7",
     "When the saved Raft state nears its limit, the service gives its Raft a snapshot, with the index of the last "

@@ -8,11 +8,13 @@ from itertools import chain
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
+from raftkit.field_rules.recording.data_flow import names_behind, setters
 from raftkit.field_rules.recording.field_values import FieldWrite, field_writes
+from raftkit.field_rules.recording.late_starts import fold_late_starts
 from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Recording
+from raftkit.field_rules.recording.records import Recording, SiteKind
 from raftkit.field_rules.recording.replay import find_layout, living, read_lives
 from raftkit.field_rules.recording.variables import LEADER, Field, State
 from raftkit.model import Quorum
@@ -72,6 +74,7 @@ class History:
         self.layout = find_layout(recording, self._living, self.events, calls)
         self.name, self.snapshots = self.layout.name, self.layout.snapshots
         self.lives = read_lives(recording, self._living, self.events, calls, self.layout)
+        fold_late_starts(self.lives)
         self.quorum = Quorum(tuple(sorted({each.server for each in self.trace.all(ServerCreated)})))
         self.changes = _merged(life.changes for life in self.lives)
         self.received = _merged(life.received for life in self.lives)
@@ -164,8 +167,20 @@ class History:
 
     @cached_property
     def variables(self) -> set[Field]:
-        """The variables on which a rule may rest."""
-        return self.layout.found
+        """The variables on which a rule may rest: those that were found, and that the code uses as the paper does.
+
+        One lab calls its guess of where to send from ``matchIndex``, and counts each round's replies for a commit.
+        Another grants only requests that raise its term, and never looks at ``votedFor``.
+        """
+        program = self.program
+        conditions = (number for number, site in enumerate(program.sites) if site.kind is SiteKind.CONDITION)
+        users = {
+            Field.MATCH: names_behind(
+                program, setters(program, self.name(Field.COMMIT)), with_conditions=True
+            ),
+            Field.VOTE: names_behind(program, conditions, with_conditions=False),
+        }
+        return self.layout.found - {each for each, names in users.items() if self.name(each) not in names}
 
     def writes_of(self, life: Life) -> dict[str, list[FieldWrite]]:
         """Return the writes of all fields of an incarnation by path, whether they are variables of Figure 2 or not."""

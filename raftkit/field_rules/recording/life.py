@@ -56,6 +56,22 @@ class Place:
         """Whether the server gets or causes an event of one of these types here."""
         return isinstance(self, TraceMark) and type(self.event) in kinds
 
+    def first_showing(self, part: Callable[[State], object]) -> "TraceMark | None":
+        """Return the first save or reply that is made with a part of the state as this step has left it.
+
+        A state may exist only between two statements, as in ``votedFor = -1; currentTerm = term``. Another thread may
+        send at that moment what it has prepared before. So only this thread counts, and handlers that begin later.
+        """
+        emitted, value = self.life.emitted, part(self.state)
+        for at in range(bisect_right(emitted, self.position, key=_POSITION), len(emitted)):
+            mark = emitted[at]
+            if part(mark.state) != value:
+                break
+            is_own = mark.thread == self.thread and mark.shows(Persisted, RpcReplied)
+            if is_own or (mark.request and mark.request.position > self.position):
+                return mark
+        return None
+
     def slot_at_hand(self) -> int | None:
         """Return the element of ``nextIndex`` for the peer to which the thread sends here, or whose reply it has."""
         got = self.message_at_hand()
@@ -183,6 +199,15 @@ class Life:
     turns: list[tuple[int, Turn]] = field(default_factory=list)
     parents: dict[int, tuple[int, int]] = field(default_factory=dict)
     first_id: int = 0
+
+    @property
+    def first_output(self) -> TraceMark | None:
+        """The first request, reply or save. Before it, no other server and no disk depends on this life."""
+        return next((mark for mark in self.emitted if mark.shows(RpcSent, RpcReplied, Persisted)), None)
+
+    @property
+    def last_save(self) -> TraceMark | None:
+        return next((mark for mark in reversed(self.emitted) if mark.shows(Persisted)), None)
 
     def state_at(self, position: int) -> State:
         """Return the variables after all changes that have begun by a position."""

@@ -175,7 +175,7 @@ class Program:
         """Whether a statement sets the server's field of this name: ``rf.term = 1``, but not ``reply.term = 1``."""
         if not any(part.name == name and not part.is_local for part in site.assigns):
             return False
-        written = (each.container for each in _may_write(site.syntax))
+        written = (each.container for each in may_write(site.syntax))
         return any(
             each.field == name and self.outline.is_state(each.owner, site.function) for each in written
         )
@@ -207,7 +207,7 @@ def _is_text(argument: SyntaxNode) -> bool:
     return argument.form is Form.TEXT or argument.method in ("Sprintf", "format")
 
 
-def _may_write(statement: SyntaxNode) -> Iterator[SyntaxNode]:
+def may_write(statement: SyntaxNode) -> Iterator[SyntaxNode]:
     """Yield the targets of a statement, and what its calls could change: ``log.append(x)``, ``Decode(&term)``."""
     yield from (target for target, _ in statement.assigned())
     for node in statement.walk():

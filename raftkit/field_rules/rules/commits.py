@@ -73,7 +73,9 @@ def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
         else:
             yield WrongStep(breach, f"{did} it does not lead, and no leader has committed that index", step)
     elif index > log.last:  # the index is committed, so only applying it can go wrong
-        yield WrongStep(breach, f"{did} its log ends at index {log.last}", step, only=APPLYING)
+        yield WrongStep(
+            breach, f"{did} its log ends at index {log.last}", step, only=APPLYING, may_be_safe=True
+        )
     elif committed_term not in (None, log.term_at(index)):
         text = f"{did} its log {log.text_at(index)}, and the committed entry has term {committed_term}"
         yield WrongStep(breach, text, step)
@@ -99,7 +101,8 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
     election = write.life.last_write(Field.ROLE, write.position)
     for peer, match in (write.state.match or {}).items():
         is_counted_wrongly = match >= commit.new_index and peer not in holders
-        if election and is_counted_wrongly and (election.state.match or {}).get(peer) == match:
+        is_kept = election and (election.state.match or {}).get(peer) == match
+        if election and is_kept and is_counted_wrongly and Field.MATCH in history.variables:
             text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
             yield WrongStep(
                 Breach.WRONG_MATCH, text, Omitted(election, (Field.MATCH,), "^0$"), advice=RESET_MATCH

@@ -89,7 +89,7 @@ def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | No
     if new.base > old.base and not (got and got.delivered):
         # An event loop cuts the log for a snapshot that another thread has got. The log's new start tells which.
         earlier = (each for each in reversed(cut.life.received) if each.position < cut.position)
-        got = next((each for each in earlier if _snapshot_index(history, each) == new.base), got)
+        got = next((each for each in earlier if snapshot_index(history, each) == new.base), got)
         if got is None or got.answered:
             return ""
     if got and got.delivered and got.delivered.is_snapshot:
@@ -100,7 +100,7 @@ def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | No
     return Breach.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
 
 
-def _snapshot_index(history: History, got: TraceMark) -> int | None:
+def snapshot_index(history: History, got: TraceMark) -> int | None:
     """Return where the snapshot ends that a server gets from its service or from a leader; None for other events."""
     if type(got.event) is SnapshotTaken:
         return history.layout.index_in_log(got.event.index)

@@ -1,30 +1,39 @@
 """A match index is what the leader knows of a follower in this term (Figure 2, the state of leaders)."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.data_flow import setters
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place, Write, Writes
-from raftkit.field_rules.recording.variables import Field, State
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
+from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
+from raftkit.field_rules.recording.records import Site
+from raftkit.field_rules.recording.variables import LEADER, Field, State
+from raftkit.field_rules.rule import Certainty, rule
+from raftkit.field_rules.rules.elections import last_promotion
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 
 OLD_REPLY = (
     "ignore a reply unless this server still leads, and the term of its request is still current_term; "
     "but first adopt a higher term in it"
 )
-RESET_MATCH = "set every match_index to 0 after each election"
+RESET_MATCH = Breach.MATCH_KEPT.advice
 
 
 @rule(Field.TERM, Field.LOG, Field.MATCH)
 def wrong_match(history: History) -> Iterator[WrongStep]:
-    """Yield the writes by which a leader sets a match index to an entry that the follower has never had."""
+    """A leader sets a match index only to an entry that the follower has."""
     for change in history.changes:
         if not history.leads(change.writes[-1], change.after):
             continue
         for write, peer, index in _new_matches(change):
             if why := _contradiction_of_match(history, write, change.after, peer):
-                yield match_too_high(write, history.slot_name(Field.MATCH, peer), index, why)
+                wrong = match_too_high(write, history.slot_name(Field.MATCH, peer), index, why)
+                # A leader counts copies only of its own entries, so a match index may begin at the end of its log.
+                is_inherited = change.after.log and change.after.log.contradicts(
+                    index, change.after.term or 0
+                )
+                yield replace(wrong, may_be_safe=bool(is_inherited))
 
 
 def _new_matches(change: Writes) -> Iterator[tuple[Write, int, int]]:
@@ -72,3 +81,78 @@ def match_too_high(write: Write, slot: str, index: int, why: str) -> WrongStep:
     if index <= call.covered_index:  # the leader has only believed the reply
         return WrongStep(Breach.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
     return WrongStep(Breach.WRONG_MATCH, text, value)
+
+
+@rule(Field.TERM, Field.ROLE, Field.MATCH, certainty=Certainty.BY_ITSELF)
+def kept_matches(history: History) -> Iterator[WrongStep]:
+    """A leader sets each match index anew after its election."""
+    judged: set[tuple[Life, int, int]] = set()
+    for place in history.emitted:
+        call = place.sent
+        if call is None or not call.is_append or call.term != place.state.term or not history.leads(place):
+            continue
+        if (place.life, call.term, call.target) in judged:
+            continue
+        judged.add((place.life, call.term, call.target))
+        write, promotion = _write_of_earlier_term(place, call.target), last_promotion(place)
+        if write is None or promotion is None or promotion.after.term != call.term:
+            continue
+        election = promotion.write_of(Field.ROLE)
+        if not _may_be_reset(history, election):
+            text = (
+                f"{place.who} became the leader of term {call.term} {election.when}, and "
+                f"{history.slot_name(Field.MATCH, call.target)} was still {write.new[call.target]} from term "
+                f"{write.state.term} when it sent its first request"
+            )
+            yield WrongStep(
+                Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"), has_effect=False
+            )
+
+
+def _write_of_earlier_term(place: TraceMark, peer: int) -> Write | None:
+    """Return the write of a follower's match index, if that is above 0 and comes from an earlier term as the leader."""
+    write = place.life.slot_write(Field.MATCH, peer, place.position)
+    if write is None or (write.new or {}).get(peer, 0) <= 0:
+        return None
+    return write if write.state.role == LEADER and write.state.term != place.state.term else None
+
+
+def _may_be_reset(history: History, election: Write) -> bool:
+    """Whether an election may have set a match index to the value that it had. A recorder sees only changes.
+
+    ``match[i] = commitIndex`` is safe, and so is ``match[i] = min(match[i], lastIndex)``.
+    """
+    state, program = election.state, history.program
+    values = {index for each, index in (state.match or {}).items() if each != election.server}
+    own_indexes = {state.commit, state.applied, *((state.log.base, state.log.last) if state.log else ())}
+    could_be_common_value = len(values) == 1 and values <= own_indexes
+    near = {program.sites[number].function for number in election.stack[:2]}
+    near |= {called for site in program.sites if site.function in near for called in site.calls}
+    name = history.name(Field.MATCH)
+    resets = [program.sites[number] for number in {*setters(program, name)} - _other_writers(history)]
+    if any(site.function in near and not _sets_constant(site, name) for site in resets):
+        return True
+    return could_be_common_value and any(not _sets_constant(site, name) for site in resets)
+
+
+def _sets_constant(site: Site, name: str) -> bool:
+    """Whether a statement is like ``match[i] = 0``. If it had run, the recorder would have seen a change."""
+    return all(not part.reads for part in site.assigns if part.name == name)
+
+
+def _other_writers(history: History) -> set[int]:
+    """Return the statements that set match indexes for another purpose than a new term."""
+    return {
+        write.stack[0]
+        for life in history.lives
+        for write in life.writes[Field.MATCH]
+        if write.stack and _is_no_reset(write)
+    }
+
+
+def _is_no_reset(write: Write) -> bool:
+    """Whether a write notes a follower's reply, or the end of the leader's own log, or makes the list."""
+    got = write.message_at_hand()
+    if got and got.answered and not got.answered.is_vote_request:
+        return True
+    return not write.old or [*filter(write.concerns, write.new or ())] == [write.server]

@@ -6,10 +6,13 @@ from itertools import dropwhile
 
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.data_flow import names_behind, setters
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
+from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
+from raftkit.field_rules.rules.logs import log_changes, snapshot_index
 from raftkit.field_rules.rules.saving import is_save
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS
@@ -60,6 +63,61 @@ def saved_before_cut(history: History) -> Iterator[WrongStep]:
                 f"index {first.log.base}. It restarted {restart.when} from these two, which do not belong together"
             )
             yield WrongStep(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
+
+
+@rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
+def torn_saves(history: History) -> Iterator[WrongStep]:
+    """A server saves a new snapshot together with the log that it has cut for that snapshot."""
+    for change, old, new in log_changes(history):
+        cut = change.write_of(*OF_THE_LOG)
+        save = _save_of_new_snapshot(history, cut, new.base) if new.base > old.base + 1 else None
+        if save is None or save.state.log is None or save.state.log.base != old.base:
+            continue
+        if _reads_start_from_snapshot(history):
+            return
+        text = (
+            f"{save.who} saved a snapshot up to index {new.base} {save.when}, with a log that still began after "
+            f"index {old.base}. It cut the log only afterwards, so a restart could find two that do not belong together"
+        )
+        yield WrongStep(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save), has_effect=False)
+
+
+def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark | None:
+    """Return where the thread of a cut has saved the snapshot for it, if that was before the cut.
+
+    Many Rafts pass their present snapshot to each save, also to that of a new term. The trace has only its size, so a
+    snapshot is known to be new if its size is.
+    """
+    got = cut.message_at_hand()
+    if got is None or snapshot_index(history, got) != index:
+        return None
+    marks = cut.life.emitted_between(got.at_ns, cut.at_ns)
+    for save in (
+        each for each in marks if each.thread == cut.thread and got.position < each.position < cut.position
+    ):
+        if type(event := save.event) is Persisted and event.snapshot_bytes:
+            earlier = (
+                each
+                for each in reversed(history.trace.of(cut.server, None, event))
+                if type(each) is Persisted
+            )
+            if event.snapshot_bytes != next(filter(None, (each.snapshot_bytes for each in earlier)), None):
+                return save
+    return None
+
+
+def _reads_start_from_snapshot(history: History) -> bool:
+    """Whether a restart takes the log's start from the saved snapshot. Then the snapshot may be saved first."""
+    program = history.program
+    writers = [number for variable in OF_THE_LOG for number in setters(program, history.name(variable))]
+    writers += {
+        write.stack[0]
+        for life in history.lives
+        for each in OF_THE_LOG
+        for write in life.writes[each]
+        if write.stack
+    }
+    return mentions("^readsnapshot$", names_behind(program, writers, with_conditions=False))
 
 
 def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:

@@ -25,10 +25,6 @@ def is_save(place: TraceMark) -> bool:
     return place.shows(Persisted)
 
 
-def _last_save(life: Life) -> TraceMark | None:
-    return next(filter(is_save, reversed(life.emitted)), None)
-
-
 @rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
 def promised_unsaved(history: History) -> Iterator[WrongStep]:
     """A server saves its term, its vote and its log before a message relies on them."""
@@ -44,12 +40,14 @@ def promised_unsaved(history: History) -> Iterator[WrongStep]:
 def unread_by_saves(history: History) -> Iterator[WrongStep]:
     """Yield the saves whose code seems to leave out term, vote or log. Only the source suggests that."""
     for life in history.lives:
-        if (save := _last_save(life)) and save.stack:
+        if (save := life.last_save) and save.stack:
             yield from _left_out_of_save(history, save)
 
 
 def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
     """Yield a finding for each of term, vote and log that the code of a save never reads."""
+    if not any(_statements_saving(history, save, variable) for variable in _HARMS):
+        return  # it gets them in a way that the source does not show, such as ``vars(self)``
     for variable, harm in _HARMS.items():
         if variable in history.layout.paths and not _statements_saving(history, save, variable):
             text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
@@ -115,14 +113,15 @@ def lost_at_restart(history: History) -> Iterator[WrongStep]:
 
 def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[WrongStep]:
     """Compare a restarted server with its last save, and with the messages that it sent after that save."""
-    save = _last_save(before)
+    save = before.last_save
     saved = save.state if save else before.first
     if lost := _first_difference(history, saved, restart.life.first):
         variable, both_values = lost
         text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
+        step = _step_that_lost(history, save, restart, variable)
         yield WrongStep(
-            Breach.NOT_RESTORED, text, _step_that_lost(history, save, restart, variable), only=harm
+            Breach.NOT_RESTORED, text, step, only=harm, may_be_safe=restart.life.first_output is None
         )
     since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
     for place in since_save:
@@ -162,10 +161,27 @@ def _log_difference(old: Log, new: Log) -> tuple[Field, str] | None:
     return None
 
 
+def _saving_functions(history: History, save: TraceMark) -> set[str]:
+    """Return the function of a save. If that only passes bytes on, as ``write(data)`` does, add its callers."""
+    program, functions = history.program, set()
+    names = {name for variable in _HARMS for name in history.layout.paths.get(variable, "").split(".")}
+    for number in save.stack:
+        functions.add(function := program.sites[number].function)
+        own = [program.sites[each] for each in program.functions[function]]
+        is_wrapper = program.parameters(own[0]) and not any(
+            names & {*site.reads} or program.functions.keys() & {*site.calls}
+            for site in own
+            if not program.only_prints(site)
+        )
+        if not is_wrapper:
+            break
+    return functions
+
+
 def _statements_saving(history: History, save: TraceMark, variable: Field) -> list[int]:
     """Return the statements that read a variable in the function of a save, or up to two calls below it."""
     sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
-    savers = {sites[number].function for number in save.stack[:1]}
+    savers = _saving_functions(history, save)
     for _ in range(2):  # ``persist`` calls ``encodeState``, which calls a getter
         savers |= {called for site in sites if site.function in savers for called in site.calls}
     return [

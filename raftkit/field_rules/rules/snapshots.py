@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import TraceMark, Writes
+from raftkit.field_rules.recording.life import TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
@@ -13,6 +13,7 @@ from raftkit.field_rules.rules.logs import log_changes
 from raftkit.field_rules.rules.saved_snapshots import cut_without_saved_snapshot
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, overdue_ns
 from raftkit.trace import SnapshotTaken
+from raftkit.trace.calls import PaperCall
 
 
 @rule(Field.LOG, not_with=RunSort.FILES)
@@ -73,3 +74,28 @@ def due_compactions(history: History) -> Iterator[WrongStep]:
 def _is_never_compacted(got: TraceMark, index: int) -> bool:
     """Whether a log never drops the entries before a snapshot's last one. It may keep that one for its term."""
     return bool(overdue_ns(got, lambda state: state.log is None or state.log.base >= index - 1))
+
+
+@rule(Field.LOG, certainty=Certainty.BY_ITSELF)
+def tails_behind_snapshots(history: History) -> Iterator[WrongStep]:
+    """A follower keeps the entries behind a snapshot only if its log has the snapshot's last entry, with that term."""
+    for change, old, new in log_changes(history):
+        write = change.write_of(Field.LOG, Field.BASE)
+        has_kept_tail = old.base < new.base < new.last == old.last and not any(new.lacking_in(old))
+        request = _request_with_snapshot(write, new.base) if has_kept_tail else None
+        if request is None or not old.contradicts(new.base, request.named_term):
+            continue
+        # If the request itself has a wrong term, the follower does right to keep its entries.
+        is_request_right = history.committed_term(new.base, change.position) == request.named_term
+        if is_request_right and write.first_showing(lambda state: state.log):
+            text = (
+                f"{write.who} installed a snapshot up to index {new.base} with term {request.named_term} {write.when}, "
+                f"and kept its entries up to index {new.last}, although its log {old.text_at(new.base, is_past=True)}"
+            )
+            yield WrongStep(Breach.TAIL_KEPT, text, Taken(write), entries=range(new.base + 1, new.last + 1))
+
+
+def _request_with_snapshot(write: Write, index: int) -> PaperCall | None:
+    """Return the last request with a snapshot up to an index. ``CondInstallSnapshot`` installs it in another thread."""
+    calls = (got.delivered for got in reversed(write.life.received_between(0, write.at_ns)))
+    return next((call for call in calls if call and call.is_snapshot and call.named_index == index), None)

@@ -1,0 +1,60 @@
+"""``votedFor`` keeps the vote of the current term (Figure 2, persistent state)."""
+
+from collections.abc import Iterator
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import VOTE, History
+from raftkit.field_rules.recording.life import Write
+from raftkit.field_rules.recording.variables import FOLLOWER, NOBODY, Field
+from raftkit.field_rules.rule import Certainty, rule
+from raftkit.field_rules.rules.votes import CastVote, first_votes, up_to_date_outcomes
+from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
+from raftkit.trace import Persisted
+
+
+@rule(Field.TERM, Field.VOTE, certainty=Certainty.BY_ITSELF)
+def cleared_votes(history: History) -> Iterator[WrongStep]:
+    """A server that has voted does not clear its vote while it is in that term."""
+    votes, is_guarded = first_votes(history), _refuses_with_free_vote(history)
+    for change in history.changes:
+        before, after, write = change.before, change.after, change.write_of(Field.VOTE)
+        if before.term != after.term or after.vote != NOBODY:
+            continue
+        vote = votes.get((write.server, after.term or 0))
+        if vote is None or vote.candidate != before.vote or _is_void(history, vote, write):
+            continue
+        shown = write.first_showing(lambda state: (state.term, state.vote))
+        # Whatever else keeps the server from voting again, a restart has only what is saved.
+        if shown is None or (is_guarded and not shown.shows(Persisted)):
+            continue
+        text = f"{vote.text}, and cleared {history.name(Field.VOTE)} {write.when}, in the same term"
+        advice = None
+        if shown.shows(Persisted) and _takes_later_term(write):
+            text += ". It saved that before it took the new term, so after a crash it could vote again"
+            advice = "set current_term and voted_for together, and only then save"
+        step = Taken(write, flaw=Flaw.EXACT)
+        yield WrongStep(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False)
+
+
+def _is_void(history: History, vote: CastVote, write: Write) -> bool:
+    """Whether nobody can count a vote any more: it is the own vote of a candidate that has given up."""
+    return vote.candidate == write.server and write.server not in history.leaders_of(vote.term)
+
+
+def _takes_later_term(write: Write) -> bool:
+    """Whether the thread of a write is handling a message of a later term."""
+    got = write.message_at_hand()
+    return got is not None and (got.term_heard or 0) > (write.state.term or 0)
+
+
+def _refuses_with_free_vote(history: History) -> bool:
+    """Whether something else than ``votedFor`` prevents second votes. etcd refuses while it knows a leader."""
+    return any(
+        not reply.is_yes
+        and all(
+            (each.term, each.vote, each.role) == (reply.call.term, NOBODY, FOLLOWER)
+            for each in reply.states()
+        )
+        and up_to_date_outcomes(history, reply) == {True}
+        for reply in history.replies(VOTE)
+    )
