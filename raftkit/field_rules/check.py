@@ -7,13 +7,14 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import Certainty, FieldRule, RunSort
-from raftkit.field_rules.rules import FIELD_RULES
+from raftkit.field_rules.rules import FIELD_RULES, elections, kept_votes, snapshots, terms
 from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.support.text import listed
 from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in FIELD_RULES if rule.certainty is not Certainty.HINT)
+_WITHOUT_LOG = (terms.new_terms, elections.unelected_leaders, kept_votes.cleared_votes)
 _SUBJECTS: dict[RunSort | Field, str] = {
     Field.TERM: "the term",
     Field.VOTE: "the vote",
@@ -40,13 +41,13 @@ class FieldCheck:
 def check_fields(recording: Recording, events: Sequence[Event]) -> FieldCheck:
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
-    obstacles = {obstacle for rule in CHECKED_RULES if (obstacle := rule.obstacle(history))}
+    obstacles = {*filter(None, _obstacles(history).values())}
     return FieldCheck(mistakes_in(history), _left_out_text(obstacles))
 
 
 def mistakes_in(history: History) -> tuple[WrongStep, ...]:
     """Return the first wrong step of the run, and those of other kinds that cannot follow from it."""
-    rules = (rule for rule in CHECKED_RULES if not rule.obstacle(history))
+    rules = (rule for rule, obstacle in _obstacles(history).items() if obstacle is None)
     firsts = [(wrong, rule) for rule in rules if (wrong := _first_mistake(history, rule))]
     firsts.sort(key=lambda first: first[0].at.position)
     by_kind: dict[str, WrongStep] = {}
@@ -54,6 +55,20 @@ def mistakes_in(history: History) -> tuple[WrongStep, ...]:
         if not by_kind or rule.certainty is Certainty.BY_ITSELF:
             by_kind.setdefault(wrong.name, wrong)
     return tuple(by_kind.values())
+
+
+def _obstacles(history: History) -> dict[FieldRule, RunSort | Field | None]:
+    """Return for each rule why it cannot judge the run, or None.
+
+    If entries seem to change their indexes at a snapshot, raftkit may have taken the wrong field for the log's start.
+    Then only the rules that never look at a log are left.
+    """
+    starts = [*snapshots.wrong_compactions(history)]
+    may_misread_log = bool(starts) and all(wrong.may_be_safe for wrong in starts)
+    return {
+        rule: Field.LOG if may_misread_log and rule not in _WITHOUT_LOG else rule.obstacle(history)
+        for rule in CHECKED_RULES
+    }
 
 
 def _first_mistake(history: History, rule: FieldRule) -> WrongStep | None:

@@ -92,7 +92,7 @@ def match_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
 
 def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:
     """Score from 0 to 1 how well a log ends where the event says. With slack, it need only reach about there."""
-    if (last := _log_end_shown(sample)) is None:
+    if (last := log_end_shown(sample)) is None:
         return None
     if log is None:
         return 0
@@ -102,7 +102,7 @@ def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int],
     return (log.last == last) * (1 if begins_at_snapshot else AGREEMENT)
 
 
-def _log_end_shown(sample: FieldSample) -> int | None:
+def log_end_shown(sample: FieldSample) -> int | None:
     """Return where an event suggests that its server's log ends: at a new command, or at the end of a request."""
     event, call = sample.event, _endorsed_call(sample)
     if type(event) is Started and event.accepted:

@@ -1,13 +1,11 @@
 """Follows a value back through the source, to tell what a field is used for."""
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
 from raftkit.course.syntax_tree import VARIABLE_MARK, Form
 from raftkit.field_rules.recording.program import Program, may_write
 from raftkit.field_rules.recording.records import Site, SiteKind
-
-_Read = tuple[int, str]
-"""A statement, and a name that it reads."""
 
 
 def setters(program: Program, name: str) -> list[int]:
@@ -21,59 +19,71 @@ def names_behind(program: Program, statements: Iterable[int], *, with_conditions
     For ``rf.commitIndex = sorted[2]`` after ``copy(sorted, rf.matchIndex)``, ``matchIndex`` is one of them. The way
     leads through local variables, arguments and results, and ends at a field.
     """
-    open_reads = [read for number in statements for read in _reads(program, number)]
-    seen = set(open_reads)
-    while open_reads:
-        number, name = open_reads.pop()
-        earlier = {
-            *_origins(program, number, name),
-            *(_conditions(program, number) if with_conditions else ()),
-        }
-        open_reads += earlier - seen
-        seen |= earlier
-    return {name for _, name in seen if not name.startswith(VARIABLE_MARK)}
+    search = _BackwardSearch(program, with_conditions)
+    search.add_statements(statements)
+    while search.open:
+        search.follow(*search.open.pop())
+    return {name for _, name in search.names if not name.startswith(VARIABLE_MARK)}
 
 
-def _reads(program: Program, number: int) -> Iterator[_Read]:
-    """Yield what a statement reads. The empty name stands for the statement itself, as in ``return true``."""
-    site = program.sites[number]
-    if not program.only_prints(site):
-        yield from ((number, name) for name in ("", *site.reads, *site.calls))
+class _BackwardSearch:
+    """Visits each statement once, and each name once in each function."""
 
+    def __init__(self, program: Program, with_conditions: bool) -> None:
+        self._program, self._with_conditions = program, with_conditions
+        self._statements: set[int] = set()
+        self._fillers: dict[str, dict[str, list[int]]] = {}
+        self.names: set[tuple[str, str]] = set()
+        self.open: list[tuple[Site, str]] = []
 
-def _origins(program: Program, number: int, name: str) -> Iterator[_Read]:
-    """Yield what the value of a local variable, or the result of a function, is made of."""
-    site = program.sites[number]
-    if not name.startswith(VARIABLE_MARK):
-        for inner in program.functions.get(name, ()):
-            if program.sites[inner].kind is SiteKind.RETURN:
-                yield from _reads(program, inner)
-        return
-    variable = next((each for each in site.syntax.all(Form.VARIABLE) if each.key == name), None)
-    if variable and program.outline.is_state(variable, site.function):
-        return  # ``rf`` itself, which nearly every statement changes
-    for other in program.functions[site.function]:
-        if _may_fill(program.sites[other], name):
-            yield from _reads(program, other)
-    if name in program.parameters(site):
-        for caller, call in enumerate(program.sites):
+    def add_statements(self, numbers: Iterable[int]) -> None:
+        reached = {each for number in numbers for each in (number, *self._conditions(number))}
+        for number in reached - self._statements:
+            self._statements.add(number)
+            site = self._program.sites[number]
+            if not self._program.only_prints(site):
+                self._add_names(site, (*site.reads, *site.calls))
+
+    def follow(self, site: Site, name: str) -> None:
+        """Add what the result of a function, or the value of a local variable, is made of."""
+        program = self._program
+        if not name.startswith(VARIABLE_MARK):
+            inside = program.functions.get(name, ())
+            self.add_statements(each for each in inside if program.sites[each].kind is SiteKind.RETURN)
+            return
+        self.add_statements(self._fillers_in(site.function)[name])
+        for number, call in enumerate(program.sites) if name in program.parameters(site) else ():
             if site.function in call.calls and (argument := program.argument(call, site, name)):
-                yield from ((caller, key) for key in argument.keys)
+                self._add_names(call, argument.keys)
+                self.add_statements(self._conditions(number))
 
+    def _add_names(self, site: Site, names: Iterable[str]) -> None:
+        for name in names:
+            if (site.function, name) not in self.names:
+                self.names.add((site.function, name))
+                self.open.append((site, name))
 
-def _may_fill(site: Site, variable: str) -> bool:
-    """Whether a statement may give a variable its content: ``x = …``, ``x.append(…)``, ``copy(x, …)``, ``f(&x)``."""
-    if any(part.name == variable for part in site.assigns):
-        return True
-    return any(target.root.key == variable for target in may_write(site.syntax))
+    def _fillers_in(self, function: str) -> dict[str, list[int]]:
+        """Return by variable the statements that may fill it: ``x = …``, ``x.append(…)``, ``copy(x, …)``, ``f(&x)``."""
+        if function not in self._fillers:
+            program = self._program
+            fillers = self._fillers[function] = defaultdict(list)
+            for number in program.functions[function]:
+                site = program.sites[number]
+                targets = (each.container for each in may_write(site.syntax))
+                # ``rf.readPersist(data)`` gives ``rf`` no value.
+                receivers = {
+                    each.owner.key for each in site.syntax.all(Form.CALL) if each.method in program.functions
+                }
+                filled = {each.key for each in targets if each.form is Form.VARIABLE} - receivers
+                for name in filled | {part.name for part in site.assigns}:
+                    fillers[name].append(number)
+        return self._fillers[function]
 
-
-def _conditions(program: Program, number: int) -> Iterator[_Read]:
-    """Yield what decides whether a statement runs: the conditions around it, and the early exits before it."""
-    site = program.sites[number]
-    exits = (each for each in program.functions[site.function] if each in program.guards)
-    for condition in (
-        *(condition for condition, _ in program.conditions_of(number)),
-        *(each for each in exits if program.sites[each].line < site.line),
-    ):
-        yield from _reads(program, condition)
+    def _conditions(self, number: int) -> Iterator[int]:
+        """Yield what decides whether a statement runs: the conditions around it, and the early exits before it."""
+        program, site = self._program, self._program.sites[number]
+        if self._with_conditions:
+            yield from (condition for condition, _ in program.conditions_of(number))
+            exits = (each for each in program.functions[site.function] if each in program.guards)
+            yield from (each for each in exits if program.sites[each].line < site.line)

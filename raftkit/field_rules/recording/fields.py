@@ -4,7 +4,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from itertools import product
 from statistics import fmean
 from typing import Any
@@ -18,6 +18,7 @@ from raftkit.field_rules.recording.agreement import (
     commit_agrees,
     holds_entries,
     log_agrees,
+    log_end_shown,
     match_agrees,
     next_agrees,
     role_shown,
@@ -51,6 +52,8 @@ _NAMES = {
     Field.MATCH: r"(match|replicated|acked)[^.]*$",
 }
 """Names only propose a field; the trace decides. ``votedFor`` fits the vote, and ``voteCount`` does not."""
+_LOG_SAMPLES = 150
+"""Of each sort of event."""
 _ALWAYS_EMPTY = LogPositions("", "[]", 1)
 """For a run without any entry. No field has these paths, so every log reads as empty."""
 _ANY_NAME = re.compile("|".join(_NAMES.values()))
@@ -181,10 +184,12 @@ class FieldReading:
         named = [path for path in fits if re.search(_NAMES[variable], normalize_name(path))]
         return sorted(named, key=lambda path: (path.count("."), len(path), path))
 
-    def _share(self, agrees: Callable[[FieldSample], float | None]) -> float:
+    def _share(
+        self, agrees: Callable[[FieldSample], float | None], samples: Sequence[FieldSample] | None = None
+    ) -> float:
         """How well the samples agree. Each sort of event counts the same, as a bug may spoil all of one sort."""
         facts: dict[object, list[float]] = defaultdict(list)
-        for sample in self._samples:
+        for sample in self._samples if samples is None else samples:
             if (fact := agrees(sample)) is not None:
                 facts[type(sample.event), sample.call and sample.call.kind].append(fact)
         return fmean(map(fmean, facts.values())) if facts else AGREEMENT
@@ -299,11 +304,25 @@ class FieldReading:
         for path in filter(self._may_be_log, self._shapes):
             has_dummy = self._has_dummy(path)
             # The indexes count from a field, from the index in the first entry, or from 0.
-            sources = [*self._candidates(Field.BASE, int), path, ""]
+            bases = sorted(
+                self._candidates(Field.BASE, int), key=partial(self._offsets_from_first_entry, path)
+            )
+            sources = [*bases, path, ""]
             for source, shift in product(sources, (0, 1, -1) if has_dummy else (1, 0, 2)):
                 later_ways = after_a_snapshot(source, shift, has_dummy)
                 for later in later_ways if snapshots else later_ways[:1]:
                     yield LogPositions(path, source, shift, has_dummy, *later)
+
+    def _offsets_from_first_entry(self, log: str, path: str) -> int:
+        """Count the different distances between a field and the index in the log's first entry.
+
+        The log's start keeps one distance. ``lastAppliedSnapshotIndex`` is mostly the same number, but follows later.
+        """
+        pairs = (
+            (getattr(each.values.get(log), "first_index", None), each.values.get(path))
+            for each in self._samples
+        )
+        return len({first - value for first, value in pairs if first and type(value) is int})
 
     def _fits_new_log(self, numbering: LogPositions) -> bool:
         """Whether a numbering lets a new log end at index 0 or later. If a request suggests -1, that is the bug.
@@ -314,7 +333,19 @@ class FieldReading:
         return log is None or (log.base == -1 if self.begins_at_zero else log.base >= 0)
 
     def _log_share(self, numbering: LogPositions, slack: int = 0) -> float:
-        return self._share(lambda each: log_agrees(each, numbering.read(each.values), self.snapshots, slack))
+        return self._share(
+            lambda each: log_agrees(each, numbering.read(each.values), self.snapshots, slack),
+            self._log_samples,
+        )
+
+    @cached_property
+    def _log_samples(self) -> list[FieldSample]:
+        """The samples that show where a log ends. Dozens of numberings are tried on them, so many are thinned out."""
+        sorts: dict[object, list[FieldSample]] = defaultdict(list)
+        for each in self._samples:
+            if log_end_shown(each) is not None:
+                sorts[type(each.event), each.call and each.call.kind].append(each)
+        return [each for samples in sorts.values() for each in samples[:: len(samples) // _LOG_SAMPLES + 1]]
 
     def _has_moved_start(self, numbering: LogPositions) -> bool:
         return any((log := numbering.read(each.values)) and log.base > 0 for each in self._samples)

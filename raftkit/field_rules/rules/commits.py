@@ -11,6 +11,7 @@ from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.rules.matches import OLD_REPLY, RESET_MATCH
+from raftkit.field_rules.rules.snapshots import request_with_snapshot
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
 from raftkit.model import BugPattern, remedies
 
@@ -26,10 +27,7 @@ class _Commit(NamedTuple):
 
 @rule(Field.TERM, Field.LOG, Field.COMMIT)
 def wrong_commits(history: History) -> Iterator[WrongStep]:
-    """Yield the commits that Figure 2 forbids.
-
-    A leader may commit an entry of its own term that a majority has, and a follower only what a leader has committed.
-    """
+    """A leader commits an entry of its own term that a majority has, and a follower what a leader has committed."""
     for life in history.lives:
         if commit := _commit_at_start(life):
             yield from _by_follower(history, commit)
@@ -42,8 +40,19 @@ def wrong_commits(history: History) -> Iterator[WrongStep]:
         if committed_term is not None and committed_term == log.term_at(index):
             continue  # a leader has committed this very entry before, and was judged then
         text = f"{write.who} set {history.name(Field.COMMIT)} to {index} {write.when}, but"
-        judge = _by_leader if history.has_won(write, state) else _by_follower
-        yield from judge(history, _Commit(write, log, index, text))
+        commit = _Commit(write, log, index, text)
+        if history.has_won(write, state):
+            yield from _by_leader(history, commit)
+            continue
+        for wrong in _by_follower(history, commit):
+            yield wrong if _lasts(commit) else replace(wrong, may_be_safe=True)
+
+
+def _lasts(commit: _Commit) -> bool:
+    """Whether a follower goes on with this commit index and log. It may commit a snapshot before it installs it."""
+    write = commit.write
+    is_shown = write.first_showing(lambda state: (state.commit, state.log)) is not None
+    return is_shown and request_with_snapshot(write, commit.new_index) is None
 
 
 def _commit_at_start(life: Life) -> _Commit | None:
@@ -91,7 +100,18 @@ def _by_leader(history: History, commit: _Commit) -> Iterator[WrongStep]:
         yield from _without_majority(history, commit, holders)
     elif term != write.state.term:
         text = f"{did} that entry is of term {term}, and it leads term {write.state.term}"
-        yield WrongStep(Breach.COMMITTED_OLD_TERM, text, Taken(write, flaw=Flaw.DECISION))
+        is_everywhere = len(holders) == history.quorum.size  # then no leader can overwrite it (Raft §5.4.2)
+        step = Taken(write, flaw=Flaw.DECISION)
+        yield WrongStep(
+            Breach.COMMITTED_OLD_TERM, text, step, may_be_safe=is_everywhere or _is_covered(history, commit)
+        )
+
+
+def _is_covered(history: History, commit: _Commit) -> bool:
+    """Whether a majority has the leader's first own entry. Then it may count its way up through the older ones."""
+    write, log = commit.write, commit.log
+    first_own = max(last for last, term in log.runs if term != write.state.term) + 1
+    return history.quorum.is_majority(history.holders(first_own, write.state.term or 0, write.position))
 
 
 def _without_majority(history: History, commit: _Commit, holders: set[int]) -> Iterator[WrongStep]:

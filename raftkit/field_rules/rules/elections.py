@@ -19,7 +19,7 @@ COUNT_OF_VOTES = (
 
 @rule(Field.TERM)
 def unelected_leaders(history: History) -> Iterator[WrongStep]:
-    """Yield the servers that act as the leader of a term before a majority has voted for them in it (Raft §5.2)."""
+    """A server acts as the leader of a term only after a majority has voted for it in that term (Raft §5.2)."""
     if not history.reads_votes:
         return
     judged: set[tuple[Life, int]] = set()

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import VOTE, History
 from raftkit.field_rules.recording.life import Write
+from raftkit.field_rules.recording.replay import ONE_UPDATE_NS
 from raftkit.field_rules.recording.variables import FOLLOWER, NOBODY, Field
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.rules.votes import CastVote, first_votes, up_to_date_outcomes
@@ -42,9 +43,12 @@ def _is_void(history: History, vote: CastVote, write: Write) -> bool:
 
 
 def _takes_later_term(write: Write) -> bool:
-    """Whether the thread of a write is handling a message of a later term."""
-    got = write.message_at_hand()
-    return got is not None and (got.term_heard or 0) > (write.state.term or 0)
+    """Whether the thread of a write goes straight on to change the term."""
+    later = (each for each in write.life.writes[Field.TERM] if each.position > write.position)
+    following = next(later, None)
+    return bool(
+        following and following.thread == write.thread and following.at_ns - write.at_ns < ONE_UPDATE_NS
+    )
 
 
 def _refuses_with_free_vote(history: History) -> bool:

@@ -1,6 +1,7 @@
 """A log changes only as the paper says: by a command, by a leader's entries, or by a snapshot (§5.3, §7)."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import pairwise
 
 from raftkit.field_rules.breaches import Breach
@@ -23,21 +24,24 @@ def log_changes(history: History) -> Iterator[tuple[Writes, Log, Log]]:
 
 @rule(Field.TERM, Field.LOG)
 def wrong_entries(history: History) -> Iterator[WrongStep]:
-    """Yield the wrong changes of entries.
-
-    A leader only appends entries of its own term. A follower takes a leader's entries, and drops just what conflicts.
-    """
+    """A leader only appends entries of its term. A follower takes a leader's entries, and drops just what conflicts."""
     for change, old, new in log_changes(history):
         if new.base != old.base and new.base not in history.snapshots:
             continue  # all its indexes are wrong, which ``wrong_compactions`` reports
-        write = change.write_of(Field.LOG)
-        if (index := cut_without_new_start(change)) is not None:
-            yield _start_not_moved(history, write, index)
-        elif deleted := _wrongly_deleted(history, change, old, new):
-            yield _entry_deleted(history, change, *deleted, old, new)
-        yield from _conflicting_tail_kept(write, old, new)
-        if finding := _invented_entry(history, change, old, new):
-            yield finding
+        for wrong in _wrong_changes(history, change, old, new):
+            is_shown = change.write_of(Field.LOG).first_showing(lambda state: state.log) is not None
+            yield wrong if is_shown else replace(wrong, may_be_safe=True)
+
+
+def _wrong_changes(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
+    write = change.write_of(Field.LOG)
+    if (index := cut_without_new_start(change)) is not None:
+        yield _start_not_moved(history, write, index)
+    elif deleted := _wrongly_deleted(history, change, old, new):
+        yield _entry_deleted(history, change, *deleted, old, new)
+    yield from _conflicting_tail_kept(write, old, new)
+    if wrong := _invented_entry(history, change, old, new):
+        yield wrong
 
 
 def _leads_throughout(history: History, change: Writes) -> bool:
@@ -52,7 +56,7 @@ def _start_not_moved(history: History, write: Write, index: int) -> WrongStep:
         f"{write.who} cut its log for a snapshot up to index {index} {write.when}, "
         f"and did not change {history.name(Field.BASE)}"
     )
-    return WrongStep(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)))
+    return WrongStep(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)), may_be_safe=True)
 
 
 def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tuple[int, str] | None:

@@ -45,7 +45,7 @@ class _WrongField(NamedTuple):
 
 @rule(Field.TERM)
 def wrong_request(history: History) -> Iterator[WrongStep]:
-    """Yield the requests with a field that contradicts their sender's term, log or commit index."""
+    """A request has its sender's own term, entries and commit index."""
     replies: dict[PaperCall, list[Reply]] = defaultdict(list)
     for reply in history.replies(VOTE, APPEND, SNAPSHOT):
         replies[reply.call].append(reply)
@@ -68,6 +68,8 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
         only=SAFETY if wrong.names == TERM else None,
         advice=wrong.advice,
         has_effect=has_effect,
+        # A heartbeat may have fields that nobody reads, and a pre-vote has a term that its sender is not in.
+        may_be_safe=not (has_effect and call.brought_entries and call.is_accepted),
         wrong_field=field_text(call, key),
         rule=paper.TERMS if wrong.names == TERM else None,
     )

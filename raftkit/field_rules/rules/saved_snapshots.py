@@ -109,7 +109,11 @@ def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark
 def _reads_start_from_snapshot(history: History) -> bool:
     """Whether a restart takes the log's start from the saved snapshot. Then the snapshot may be saved first."""
     program = history.program
-    writers = [number for variable in OF_THE_LOG for number in setters(program, history.name(variable))]
+    writers = [
+        number
+        for variable in (*OF_THE_LOG, Field.APPLIED)
+        for number in setters(program, history.name(variable))
+    ]
     writers += {
         write.stack[0]
         for life in history.lives

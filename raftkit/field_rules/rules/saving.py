@@ -7,10 +7,11 @@ from dataclasses import replace
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write
+from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import NOBODY, Field, State
 from raftkit.field_rules.rule import Certainty, RunSort, rule
+from raftkit.field_rules.rules.votes import cannot_count
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.support.text import listed
 from raftkit.trace import Persisted
@@ -33,7 +34,7 @@ def promised_unsaved(history: History) -> Iterator[WrongStep]:
         for place in life.emitted:
             if is_save(place):
                 saved = place.state
-            yield from _not_saved(place, saved)
+            yield from _not_saved(history, place, saved)
 
 
 @rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.HINT)
@@ -54,14 +55,29 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
             yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.EXACT), only=harm)
 
 
-def _not_saved(place: TraceMark, saved: State) -> Iterator[WrongStep]:
+def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[WrongStep]:
     """Yield a finding if a message of the server's present term relies on a write that its last save lacks."""
     call = place.call
     if call is None or place.state.term != call.term:
         return
     variable = _unsaved_variable(place, call, saved)
     if variable and (write := place.life.last_write(variable, place.position)):
-        yield _not_saved_finding(place, call, saved, write)
+        yield replace(
+            _not_saved_finding(place, call, saved, write), may_be_safe=not _is_promise(history, place, call)
+        )
+
+
+def _is_promise(history: History, place: TraceMark, call: PaperCall) -> bool:
+    """Whether another server will count a message as a vote, or as a copy of entries, that outlasts a crash.
+
+    A refusal is safe without a save. And a lab that saves nothing at all has not come to that part yet.
+    """
+    if not (place.says_yes and history.trace.all(Persisted)):
+        return False
+    if call.is_vote_request:
+        return not cannot_count(history, place, call)
+    reply = getattr(place.event, "reply", None)
+    return call.is_append and bool(call.brought_entries) and call.acknowledged_by(reply) >= call.covered_index
 
 
 def _unsaved_variable(place: TraceMark, call: PaperCall, saved: State) -> Field | None:
@@ -101,7 +117,7 @@ def _not_saved_finding(place: TraceMark, call: PaperCall, saved: State, write: W
 
 @rule(not_with=RunSort.FILES)
 def lost_at_restart(history: History) -> Iterator[WrongStep]:
-    """Yield what restarted servers lack: state that they had saved, and state that they had only promised."""
+    """After a restart, a server has the term, the vote and the log that it had saved or promised."""
     previous: dict[int, Life] = {}
     for life in history.lives:
         if life.born is None:
@@ -121,12 +137,37 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
         yield WrongStep(
-            Breach.NOT_RESTORED, text, step, only=harm, may_be_safe=restart.life.first_output is None
+            Breach.NOT_RESTORED,
+            text,
+            step,
+            only=harm,
+            may_be_safe=not _breaks_promise(history, before, restart.life, variable),
         )
     since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
     for place in since_save:
-        for finding in _not_saved(place, saved):
+        for finding in _not_saved(history, place, saved):
             yield replace(finding, text=f"{finding.text}. It restarted {restart.when} without it", only=None)
+
+
+def _breaks_promise(history: History, before: Life, after: Life, variable: Field) -> bool:
+    """Whether a restarted server serves others without what it had promised them in its last term.
+
+    The fields at a save are not always what it holds: a thread may save, without the lock, what it has encoded before.
+    """
+    last, now = before.state_at(END), after.first
+    promises = [
+        call
+        for place in before.emitted
+        if (call := place.replied) and call.term == last.term and _is_promise(history, place, call)
+    ]
+    if after.first_output is None:
+        return False
+    if variable is Field.TERM:
+        return any((now.term or 0) < call.term for call in promises)
+    if variable is Field.VOTE:
+        is_free_again = Field.VOTE in history.variables and (now.term, now.vote) == (last.term, NOBODY)
+        return is_free_again and any(call.is_vote_request for call in promises)
+    return any(now.log and call.is_append and now.log.last < call.covered_index for call in promises)
 
 
 def _first_difference(history: History, saved: State, now: State) -> tuple[Field, str] | None:

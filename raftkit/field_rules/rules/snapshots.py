@@ -1,6 +1,7 @@
 """A snapshot replaces the log up to its last index (Raft §7, Figure 13)."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
@@ -18,12 +19,14 @@ from raftkit.trace.calls import PaperCall
 
 @rule(Field.LOG, not_with=RunSort.FILES)
 def wrong_compactions(history: History) -> Iterator[WrongStep]:
-    """Yield the wrong moves of a log's start. A snapshot replaces the entries up to its index, and keeps that term."""
+    """A snapshot replaces exactly the entries up to its index, and the server keeps the term of the last of them."""
     for change, old, new in log_changes(history):
         has_new_start = (old.base, old.base_term) != (new.base, new.base_term)
         has_snapshot = max(old.base, new.base) > 0
         if has_new_start and has_snapshot:
-            yield from _wrong_start(history, change, old, new)
+            for wrong in _wrong_start(history, change, old, new):
+                # A log with wrong indexes soon fails a test. If none fails, the fields may rather be misread.
+                yield replace(wrong, may_be_safe=True) if wrong.breach is Breach.WRONG_COMPACTION else wrong
 
 
 def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
@@ -48,7 +51,15 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         step, got = _wrong_or_missing_write(change, keeps_term, "term$"), write.message_at_hand()
         is_installed = got and got.delivered and got.delivered.is_snapshot
         advice = "keep the request's last_included_term as the term of that entry" if is_installed else None
-        yield WrongStep(Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice)
+        yield WrongStep(
+            Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice, may_be_safe=not _is_sent(write, new)
+        )
+
+
+def _is_sent(write: Write, log: Log) -> bool:
+    """Whether a later request names a log's start with that term. Otherwise the field may be one that nobody reads."""
+    sent = (mark.sent for mark in write.life.emitted_between(write.at_ns, write.life.end_ns))
+    return any(call and (call.named_index, call.named_term) == (log.base, log.base_term) for call in sent)
 
 
 def _wrong_or_missing_write(change: Writes, variable: Field, value: str = "") -> Taken | Omitted:
@@ -60,7 +71,12 @@ def _wrong_or_missing_write(change: Writes, variable: Field, value: str = "") ->
 @rule(Field.TERM, Field.LOG, certainty=Certainty.HINT)
 def due_compactions(history: History) -> Iterator[WrongStep]:
     """Yield the service's snapshots that never shorten the log, and the shortened logs that are saved without one."""
-    for got in history.received:
+    # A Raft may decline some snapshots, such as one beyond its commit index. Then it compacts for others.
+    compacts = any(
+        new.base > old.base and not request_with_snapshot(change.writes[-1], new.base)
+        for change, old, new in log_changes(history)
+    )
+    for got in () if compacts else history.received:
         if type(got.event) is SnapshotTaken and _is_never_compacted(
             got, history.layout.index_in_log(got.event.index)
         ):
@@ -82,7 +98,7 @@ def tails_behind_snapshots(history: History) -> Iterator[WrongStep]:
     for change, old, new in log_changes(history):
         write = change.write_of(Field.LOG, Field.BASE)
         has_kept_tail = old.base < new.base < new.last == old.last and not any(new.lacking_in(old))
-        request = _request_with_snapshot(write, new.base) if has_kept_tail else None
+        request = request_with_snapshot(write, new.base) if has_kept_tail else None
         if request is None or not old.contradicts(new.base, request.named_term):
             continue
         # If the request itself has a wrong term, the follower does right to keep its entries.
@@ -95,7 +111,7 @@ def tails_behind_snapshots(history: History) -> Iterator[WrongStep]:
             yield WrongStep(Breach.TAIL_KEPT, text, Taken(write), entries=range(new.base + 1, new.last + 1))
 
 
-def _request_with_snapshot(write: Write, index: int) -> PaperCall | None:
+def request_with_snapshot(write: Write, index: int) -> PaperCall | None:
     """Return the last request with a snapshot up to an index. ``CondInstallSnapshot`` installs it in another thread."""
     calls = (got.delivered for got in reversed(write.life.received_between(0, write.at_ns)))
     return next((call for call in calls if call and call.is_snapshot and call.named_index == index), None)

@@ -8,14 +8,14 @@ from raftkit.field_rules.harm import SAFETY
 from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.field_rules.recording.life import Write
 from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, Field
-from raftkit.field_rules.rule import rule
+from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, overdue_ns
 from raftkit.model import LATE_INDEX_NS
 
 
-@rule(Field.TERM)
+@rule(Field.TERM, certainty=Certainty.BY_ITSELF)
 def new_terms(history: History) -> Iterator[WrongStep]:
-    """Yield the writes that lower a term, and those by which a follower takes a higher term than it was told."""
+    """A term never falls, and a follower takes exactly the term that it is told."""
     name = history.name(Field.TERM)
     for change in history.changes:
         old, new = change.before.term, change.after.term
@@ -24,10 +24,17 @@ def new_terms(history: History) -> Iterator[WrongStep]:
         write = change.write_of(Field.TERM)
         if new < old:
             text = f"{write.who} lowered {name} from {old} to {new} {write.when}"
-            yield WrongStep(Breach.TERM_WENT_BACK, text, Taken(write, flaw=Flaw.DECISION))
+            yield WrongStep(
+                Breach.TERM_WENT_BACK,
+                text,
+                Taken(write, flaw=Flaw.DECISION),
+                may_be_safe=not write.first_showing(lambda state: state.term),
+            )
         elif change.after.role == FOLLOWER and (heard := _term_overshot(write, old, new)) is not None:
             text = f"{write.who} got term {heard} in a message, and set {name} to {new} {write.when}"
-            yield WrongStep(Breach.TERM_IGNORED, text, Taken(write, flaw=Flaw.VALUE), only=SAFETY)
+            yield WrongStep(
+                Breach.TERM_IGNORED, text, Taken(write, flaw=Flaw.VALUE), only=SAFETY, may_be_safe=True
+            )
 
 
 def _term_overshot(write: Write, old: int, new: int) -> int | None:
@@ -43,13 +50,17 @@ def _term_overshot(write: Write, old: int, new: int) -> int | None:
 
 @rule(Field.TERM)
 def terms_in_requests(history: History) -> Iterator[WrongStep]:
-    """Yield the handlers that reply with a wrong term, or that do not follow the leader of a current term."""
+    """A server that gets a request of a later term adopts that term, follows, and replies with its own term."""
     for reply in history.replies(VOTE, APPEND, SNAPSHOT):
         # Term 0 is a field that was never set. It matters only where an old leader had to be told, which comes next.
         if reply.term and (wrong := wrong_reply_term(reply)):
             # A term that is too low deposes no leader, so it can only delay.
             is_too_high = reply.term > (reply.place.state.term or 0)
-            yield replace(wrong, only=SAFETY) if is_too_high else replace(wrong, delay_ns=ONCE_NS)
+            yield (
+                replace(wrong, only=SAFETY, may_be_safe=True)
+                if is_too_high
+                else replace(wrong, delay_ns=ONCE_NS)
+            )
         elif not reply.call.is_vote_request:
             yield from _reply_to_leader(reply)
 

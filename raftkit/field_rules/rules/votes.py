@@ -11,6 +11,7 @@ from raftkit.field_rules.recording.life import END, TraceMark, Write
 from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, Field
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.trace.calls import PaperCall
 
 GRANTED = "grant|^vote$|accept"
 """The names of the field by which a reply grants a vote."""
@@ -35,7 +36,9 @@ def wrong_votes(history: History) -> Iterator[WrongStep]:
     """A server grants one vote in its term, to a candidate whose log is at least as up to date as its own."""
     for reply, other_vote in vote_replies(history):
         if reply.is_yes and (wrong := _wrongly_granted(history, reply, other_vote)):
-            yield wrong
+            yield (
+                replace(wrong, may_be_safe=True) if cannot_count(history, reply.place, reply.call) else wrong
+            )
 
 
 @rule(Field.TERM, certainty=Certainty.HINT)
@@ -44,6 +47,13 @@ def forgotten_votes(history: History) -> Iterator[WrongStep]:
     for vote in first_votes(history).values():
         if wrong := _forgotten(history, vote):
             yield replace(wrong, only=Harm.SAVED_VOTE)
+
+
+def cannot_count(history: History, grant: TraceMark, call: PaperCall) -> bool:
+    """Whether a granted vote decides nothing: the voter follows that candidate already, or names a later term."""
+    appends = history.trace.appends_of(call.source, call.term)
+    is_elected = bool(appends) and appends[0].sent_ns <= grant.at_ns
+    return is_elected or (grant.state.term or 0) > call.term
 
 
 def first_votes(history: History) -> dict[tuple[int, int], CastVote]:
@@ -112,7 +122,9 @@ def _wrongly_granted(history: History, reply: Reply, other_vote: CastVote | None
         if place.state.term == call.term:
             return None  # it has lowered its term for this request, and that is the wrong step
         return WrongStep(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
-    if True not in up_to_date_outcomes(history, reply):
+    # A repeated request may get the same answer, although the voter has entries of that very candidate by now.
+    is_repeat = (before.term, before.vote) == (call.term, call.source)
+    if not is_repeat and True not in up_to_date_outcomes(history, reply):
         return WrongStep(Breach.VOTED_FOR_OUTDATED_LOG, f"{did}, but {logs_text(history, reply)}", decision)
     # A first vote from before a restart is a matter for the rules on saving.
     if other_vote and other_vote.place.life is place.life and before.vote is not None:
@@ -134,7 +146,7 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
     has_given_up = (
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
     )
-    return replace(finding, only=Harm.VOTES) if has_given_up else finding
+    return replace(finding, only=Harm.VOTES, may_be_safe=True) if has_given_up else finding
 
 
 def _forgotten(
