@@ -15,9 +15,11 @@ DEFAULT_SCENARIOS = (
     "chaos/terms::TestVoteKeptWithPreVoteChaos",
     "chaos/terms::TestCrashWhileVotingChaos",
     "chaos/terms::TestSnapshotOfOldTermChaos",
+    "chaos/terms::TestOldRequestsChaos",
     "chaos/crashes::TestCrashBetweenTwoSavesChaos",
     "chaos/crashes::TestCrashBeforeRepairChaos",
     "chaos/snapshots::TestEntriesBehindSnapshotChaos",
+    "chaos/snapshots::TestDivergentLogAndSnapshotChaos",
     "chaos/snapshots::TestEmptyLogAfterRestartChaos",
     "chaos/snapshots::TestTwoSnapshotsChaos",
     "chaos/snapshots::TestSnapshotNotSavedChaos",
@@ -25,7 +27,8 @@ DEFAULT_SCENARIOS = (
     "chaos/partitions::TestRefusedVotesChaos",
 )
 """With one seed and about half a second of CPU time, each finds a bug of the zoo that the other tests miss or find by
-chance. The last one can only make a remark, on the commonest mistake with the election timer.
+chance, or reaches a sentence of ``field_rules/sentences.py``. The last one can only make a remark, on the
+commonest mistake with the election timer.
 
 Left out are scenarios that fail a Raft for more than the lab asks: progress without new commands, quick elections in
 every situation, or wrong clocks.

@@ -273,3 +273,34 @@ tests:
       - heal
       - restart: new
       - check_liveness
+
+  TestOldRequestsChaos:
+    title: requests for votes and snapshots arrive when their term is over
+    source: Raft §5.1, rule 1 of Figures 2 and 13
+    servers: 3
+    service: snapshotting
+    must_bite: any
+    must_happen: [snapshot_taken]
+    steps:
+      # While all logs are empty, only its term speaks against an old candidate.
+      - duplicate: {after: 3s, for: 2s}
+      - check_one_leader: {save: leader}
+      - disconnect: leader
+      - check_one_leader
+      - connect: leader
+      - sleep: 3s
+
+      - check_one_leader: {save: leader}
+      - let: {late: leader + 1}
+      - crash: late
+      - repeat: 12
+        steps:
+          - agree: {command: random, servers: 2, retry: true}
+      - duplicate: {rpc: install_snapshot, after: 3s, for: 1s}
+      - restart: late
+      - sleep: 500ms
+      - disconnect: leader
+      - check_one_leader
+      - connect: leader
+      - sleep: 3s
+      - check_liveness

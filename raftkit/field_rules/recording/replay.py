@@ -29,7 +29,7 @@ from raftkit.field_rules.recording.records import (
     Turn,
     Waiting,
 )
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field, role_named
+from raftkit.field_rules.recording.variables import LEADER, OF_THE_LOG, Field, role_named
 from raftkit.model import MS
 from raftkit.trace import (
     Applied,
@@ -231,11 +231,26 @@ class _LifeReader:
             life.first_id = 1
         if (variable := self._variables.get(record.path)) is None:
             return
+        if variable in (Field.TERM, Field.ROLE) and self._has_acted_as_leader():
+            self.end_change()
         old = self._values.get(record.path)
         new = self._values[record.path] = _value(record, old, turn, self._servers)
         write = Write(life, turn.thread, position, turn.at_ns, turn.line, record.stack, variable, old, new)
         self._open_writes.append(write)
         life.writes[variable].append(write)
+
+    def _has_acted_as_leader(self) -> bool:
+        """Whether the open change has a leader's commit or entry, and no step down yet.
+
+        An event loop may commit for one reply and be deposed by the next, with no event between. Those are two changes.
+        """
+        variables = {write.variable for write in self._open_writes}
+        if not variables & {Field.COMMIT, Field.LOG} or self.life.state_at(END).role != LEADER:
+            return False
+        before, now = self.life.state_at(END), self._layout.state(self._values)
+        if (now.term, now.role) != (before.term, LEADER) or now.log is None or before.log is None:
+            return False
+        return now.log.last >= before.log.last and now.log.term_at(now.log.last) == now.term
 
     def read_event(
         self, position: int, turn: Turn, record: Received | Emitted, event: Event, call: PaperCall | None

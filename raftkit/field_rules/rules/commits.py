@@ -10,7 +10,7 @@ from raftkit.field_rules.recording.life import Life, Write
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import rule
-from raftkit.field_rules.rules.matches import OLD_REPLY, RESET_MATCH
+from raftkit.field_rules.rules.matches import OLD_REPLY
 from raftkit.field_rules.rules.snapshots import request_with_snapshot
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
 from raftkit.model import BugPattern, remedies
@@ -124,9 +124,7 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
         is_kept = election and (election.state.match or {}).get(peer) == match
         if election and is_kept and is_counted_wrongly and Field.MATCH in history.variables:
             text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
-            yield WrongStep(
-                Breach.WRONG_MATCH, text, Omitted(election, (Field.MATCH,), "^0$"), advice=RESET_MATCH
-            )
+            yield WrongStep(Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"))
     yield too_few_copies(history, write, text, len(holders))
 
 

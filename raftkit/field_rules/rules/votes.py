@@ -12,6 +12,7 @@ from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, Field
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.trace.calls import PaperCall
+from raftkit.trace.messages import number
 
 GRANTED = "grant|^vote$|accept"
 """The names of the field by which a reply grants a vote."""
@@ -53,7 +54,7 @@ def cannot_count(history: History, grant: TraceMark, call: PaperCall) -> bool:
     """Whether a granted vote decides nothing: the voter follows that candidate already, or names a later term."""
     appends = history.trace.appends_of(call.source, call.term)
     is_elected = bool(appends) and appends[0].sent_ns <= grant.at_ns
-    return is_elected or (grant.state.term or 0) > call.term
+    return is_elected or (number(getattr(grant.event, "reply", None), "term") or 0) > call.term
 
 
 def first_votes(history: History) -> dict[tuple[int, int], CastVote]:

@@ -1,0 +1,133 @@
+"""The sentences of Figures 2 and 13 on which safety rests, in our words, and what checks each.
+
+``python -m raftkit.field_rules._sentences_table`` writes them into the manual.
+"""
+
+from typing import NamedTuple
+
+
+class Sentence(NamedTuple):
+    """One row.
+
+    Attributes:
+        rules: The rules on fields that check it in a run that passes, by name and with spaces between.
+        oracles: The same for the oracles, which see only messages. ``service`` is the test's own service.
+        test: A test of the default run in which the situation comes up.
+    """
+
+    source: str
+    text: str
+    rules: str
+    oracles: str
+    test: str
+
+
+# fmt: off
+SENTENCES = {
+    "saved_term": Sentence(
+        "State", "The term is saved before a reply relies on it.",
+        "promised_unsaved", "saved_term", "TestPersist12C"),
+    "saved_vote": Sentence(
+        "State", "A vote is saved before it is granted.",
+        "promised_unsaved", "saved_first", "TestMinorityStorm"),
+    "saved_log": Sentence(
+        "State", "Entries are saved before they are acknowledged.",
+        "promised_unsaved", "saved_first", "TestPersist12C"),
+    "restored": Sentence(
+        "State", "Term, vote and log are back after a restart.",
+        "lost_at_restart", "promises_kept", "TestPersist12C"),
+    "growing_term": Sentence(
+        "State", "The term never falls.",
+        "new_terms", "terms_never_go_back", "TestLateMessagesStorm"),
+    "kept_vote": Sentence(
+        "State", "A vote stays until the term changes.",
+        "cleared_votes", "one_vote", "TestLateMessagesStorm"),
+    "first_commit": Sentence(
+        "State", "A restarted server does not take its whole log for committed.",
+        "wrong_commits", "commit_safety", "TestSnapshotCrashStorm"),
+    "new_matches": Sentence(
+        "State", "The match indexes are set anew after each election.",
+        "kept_matches", "", "TestMinorityStorm"),
+    "old_leader": Sentence(
+        "AppendEntries 1", "A request of an old term is refused.",
+        "wrong_successes", "terms_in_replies", "TestPersist22C"),
+    "consistency": Sentence(
+        "AppendEntries 2", "A request is refused unless the log has its previous entry, with that term.",
+        "wrong_successes", "consistency_check", "TestRejoin2B"),
+    "only_conflicts": Sentence(
+        "AppendEntries 3", "Only an entry that conflicts begins a deletion.",
+        "wrong_entries", "promises_kept", "TestLateMessagesStorm"),
+    "whole_tail": Sentence(
+        "AppendEntries 3", "All entries behind a conflict are deleted with it.",
+        "wrong_entries", "log_matching", "TestRejoin2B"),
+    "new_entries": Sentence(
+        "AppendEntries 4", "Exactly those entries are appended that the log lacks.",
+        "wrong_entries wrong_successes", "log_matching", "TestLateMessagesStorm"),
+    "follower_commit": Sentence(
+        "AppendEntries 5", "A follower commits no further than the leader has, and than the request reaches.",
+        "wrong_commits", "commit_safety", "TestRejoin2B"),
+    "old_candidate": Sentence(
+        "RequestVote 1", "A candidate of an old term gets no vote.",
+        "wrong_votes", "terms_never_go_back", "TestOldRequestsChaos"),
+    "one_vote": Sentence(
+        "RequestVote 2", "A server votes for one candidate in a term.",
+        "wrong_votes", "one_vote", "TestLateMessagesStorm"),
+    "up_to_date": Sentence(
+        "RequestVote 2", "The candidate's log must be at least as up to date as the voter's.",
+        "wrong_votes", "up_to_date", "TestRejoin2B"),
+    "applied_in_order": Sentence(
+        "All servers", "Committed entries are applied once, and in order.",
+        "", "service commit_safety", "TestRejoin2B"),
+    "later_term": Sentence(
+        "All servers", "A server that sees a later term adopts it, and becomes a follower.",
+        "terms_in_requests unelected_leaders", "elected", "TestLateMessagesStorm"),
+    "own_vote": Sentence(
+        "Candidates", "A candidate votes for itself, and so for nobody else.",
+        "wrong_votes", "one_vote", "TestLateMessagesStorm"),
+    "majority_of_votes": Sentence(
+        "Candidates", "A candidate leads only with the votes of a majority in its term.",
+        "unelected_leaders", "elected", "TestOldVotesChaos"),
+    "leader_appends": Sentence(
+        "Leaders", "Only a leader makes entries, and only of its own term.",
+        "wrong_entries", "log_matching", "TestLateMessagesStorm"),
+    "own_entries": Sentence(
+        "Leaders", "A request has the entries that follow its previous index in the leader's log.",
+        "wrong_request", "log_matching", "TestRejoin2B"),
+    "true_match": Sentence(
+        "Leaders", "A match index rises only as far as the follower has the entries.",
+        "wrong_match", "", "TestLateMessagesStorm"),
+    "majority_of_copies": Sentence(
+        "Leaders", "An entry is committed only when a majority has it.",
+        "wrong_commits", "commit_safety", "TestRejoin2B"),
+    "own_term": Sentence(
+        "Leaders", "Copies are counted only of entries of the leader's own term.",
+        "wrong_commits", "commit_safety", "TestFigure8Unreliable2C"),
+    "old_snapshot_leader": Sentence(
+        "InstallSnapshot 1", "A snapshot from the leader of an old term changes neither term nor role.",
+        "new_terms", "terms_never_go_back", "TestOldRequestsChaos"),
+    "saved_snapshot": Sentence(
+        "InstallSnapshot 5", "The snapshot is saved together with the log that was cut for it.",
+        "torn_saves", "service", "TestDivergentLogAndSnapshotChaos"),
+    "snapshot_term": Sentence(
+        "InstallSnapshot 5", "The server keeps the term of the snapshot's last entry.",
+        "wrong_compactions", "log_matching", "TestSnapshotCrashStorm"),
+    "matching_tail": Sentence(
+        "InstallSnapshot 6", "If the log has the snapshot's last entry, the entries behind it stay.",
+        "wrong_entries", "promises_kept", "TestEntriesBehindSnapshotChaos"),
+    "foreign_tail": Sentence(
+        "InstallSnapshot 7", "If the log has another term there, all of it is dropped.",
+        "tails_behind_snapshots", "", "TestDivergentLogAndSnapshotChaos"),
+    "newer_snapshot": Sentence(
+        "InstallSnapshot 8", "The service gets a snapshot only if that does not set it back.",
+        "", "service", "TestOldSnapshotStorm"),
+}
+# fmt: on
+
+REACHING_TESTS = (
+    "TestRejoin2B",
+    "TestLateMessagesStorm",
+    "TestMinorityStorm",
+    "TestOldRequestsChaos",
+    "TestDivergentLogAndSnapshotChaos",
+)
+"""A Raft can break a sentence in these tests and pass. So the whole ``raftkit test`` always checks their fields."""
