@@ -21,7 +21,7 @@ help:
 	@echo "make repeats    how many runs of a Go lab are the same twice: make repeats SEEDS=1..100 IMPL=impls/go/2022"
 	@echo "make stress  many seeds, and a hundred failures repeated: make stress SEEDS=1..200 IMPL=my_raft.py"
 	@echo "make zoo     which suites convict which wrong Raft (impls/mutants/zoo.md); takes an hour or two"
-	@echo "make schema  write what is made from the code: schemas, docs/steps.md, docs/commands.md, docs/events.md"
+	@echo "make schema  write what is made from the code: schemas, docs/steps.md, docs/commands.md, docs/events.md, docs/rules.md"
 
 # The environment is complete when this file is newer than pyproject.toml.
 $(VENV)/.ready: pyproject.toml
@@ -73,6 +73,7 @@ schema: $(VENV)/.ready
 	$(BIN)/python -m raftkit.commands.grade.rubric._editor_schema
 	$(BIN)/python -m raftkit.cli.commands_page
 	$(BIN)/python -m raftkit.trace._events_table
+	$(BIN)/python -m raftkit.field_rules._sentences_table
 
 clean:
 	rm -rf $(VENV) .raftkit .pytest_cache .mypy_cache .ruff_cache build dist

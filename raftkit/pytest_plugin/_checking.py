@@ -8,6 +8,7 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
+from raftkit.field_rules.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
 from raftkit.pytest_plugin._watching import wait_for_threads
 from raftkit.pytest_plugin.chosen_runs import ChosenRuns
@@ -67,7 +68,7 @@ class PassedRunChecks:
         runs = [(self._asked.request(suite, result.id, result.seed, ""), result) for suite, result in results]
         chosen = [result for _, result in runs if result.verdict is Verdict.PASSED]
         if not self._checks_each:
-            chosen = choose_checked(chosen, needed_tests=())
+            chosen = choose_checked(chosen, needed_tests=REACHING_TESTS)
         keys = {(result.id, result.seed) for result in chosen}
         return [
             (request, result)

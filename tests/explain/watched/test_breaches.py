@@ -37,6 +37,19 @@ class Bug:
 
 
 BUGS = {
+    Breach.MATCH_KEPT: Bug(
+        "self.match_index = [0] * len(self._peers)",
+        "pass",
+        "storm::TestMinorityStorm",
+        given=(
+            ("match_index: list[int] = []", "match_index = [0] * len(peers)"),
+            ("self.match_index[peer] + 1)", "1)"),
+            ("elif prev > self.match_index[peer]:", "else:"),
+        ),
+    ),
+    Breach.TAIL_KEPT: Bug(
+        " and self.log.term_at(index) == term:", ":", "chaos/snapshots::TestDivergentLogAndSnapshotChaos"
+    ),
     Breach.TERM_WENT_BACK: Bug(
         "if term > self.current_term:", "if term != self.current_term:", "2A::TestManyElections2A", seed=2
     ),

@@ -1,0 +1,136 @@
+"""A design that departs from the paper and is safe gets no finding. Its unsafe twin gets one."""
+
+import pytest
+from field_runs import raft_of, run_with_fields
+
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules import saving, snapshots
+from raftkit.model import OracleSet, Verdict
+from raftkit.support.paths import impls_dir
+
+VOTES, ELECTIONS, SNAPSHOTS = "TestLateMessagesStorm", "TestMinorityStorm", "TestDivergentLogAndSnapshotChaos"
+FOLLOWS = "self.role = FOLLOWER  # a candidate"
+RESET = "self.match_index = [0] * len(self._peers)"
+ONLY_COUNTED = {
+    "match_index: list[int] = []": "match_index = [0] * len(peers)",
+    "self.match_index[peer] + 1)": "1)",
+    "elif prev > self.match_index[peer]:": "else:",
+}
+"""The match indexes then decide nothing but commits."""
+NEW_TERM = "self.current_term = term\n            self.voted_for = None"
+
+SAFE = {
+    "a candidate that gives up clears its own vote": (
+        VOTES,
+        {FOLLOWS: f"if self.role == CANDIDATE:\n            self.voted_for = None\n        {FOLLOWS}"},
+    ),
+    "the vote is cleared just before the term changes": (
+        VOTES,
+        {
+            NEW_TERM: "self.voted_for = None\n            time.sleep(0.002)\n            self.current_term = term"
+        },
+    ),
+    "a refusal has a term that is not saved": (
+        ELECTIONS,
+        {"FOLLOWER\n            self._save()": "FOLLOWER", FOLLOWS: f"self._save()\n        {FOLLOWS}"},
+    ),
+    "match indexes begin at the end of the log": (
+        ELECTIONS,
+        ONLY_COUNTED | {RESET: "self.match_index = [self.log.last_index] * len(self._peers)"},
+    ),
+    "match indexes are cut down to the end of the log": (
+        ELECTIONS,
+        ONLY_COUNTED
+        | {RESET: "self.match_index = [min(old, self.log.last_index) for old in self.match_index]"},
+    ),
+    "each save repeats the old snapshot": (
+        SNAPSHOTS,
+        {
+            "save_raft_state(data)": "save_state_and_snapshot(data, self._persister.read_snapshot())",
+            "data: bytes) -> None:\n": "data: bytes) -> None:\n        self._save()\n",
+        },
+    ),
+    "nothing is saved yet": ("TestRejoin2B", {"self._persister.save_raft_state(data)": "pass"}),
+}
+
+
+@pytest.mark.parametrize(("test", "edits"), SAFE.values(), ids=SAFE)
+def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
+    run = run_with_fields(raft_of(edits, tmp_path), test, oracles=OracleSet.LAB)
+    check = run.check()
+    assert (run.result.verdict, [step.text for step in check.steps], check.left_out) == (
+        Verdict.PASSED,
+        [],
+        "",
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "test"), [("restores_in_a_thread", "TestPersist12C"), ("takes_safe_shortcuts", VOTES)]
+)
+def test_a_sound_design_has_no_finding(name, test):
+    run = run_with_fields(impls_dir() / "sound" / f"{name}.py", test)
+    assert (run.result.verdict, run.mistakes()) == (Verdict.PASSED, [])
+    assert [*saving.lost_at_restart(run.history())] == []
+
+
+def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):
+    edits = {
+        NEW_TERM: "self.voted_for = None\n            self._save()\n            self.current_term = term"
+    }
+    (step,) = run_with_fields(raft_of(edits, tmp_path), "TestRejoin2B").check().steps
+    assert step.name == "vote_cleared"
+    assert "before it took the new term" in step.text
+
+
+@pytest.mark.parametrize(
+    ("variable", "words", "edits"),
+    [
+        (Field.MATCH, "the match indexes", {"match_index": "tally", "next_index": "match_index"}),
+        (
+            Field.VOTE,
+            "the vote",
+            {
+                "self._observe_term(args.term)\n": "is_new = args.term > self.current_term\n            self._observe_term(args.term)\n",
+                "args.term == self.current_term and self.voted_for in (None, args.candidate_id)": "is_new",
+                FOLLOWS: f"self.voted_for = None\n        {FOLLOWS}",
+            },
+        ),
+    ],
+)
+def test_a_field_that_only_has_the_name_of_a_variable_is_left_out(variable, words, edits, tmp_path):
+    run = run_with_fields(raft_of(edits, tmp_path), "TestRejoin2B")
+    history = run.history()
+    assert history.layout.found - history.variables == {variable}
+    assert run.mistakes() == []
+    assert run.check().left_out.endswith(words)
+
+
+@pytest.mark.parametrize(("saved", "steps"), [("self.voted_for", 0), ("None", 3)])
+def test_a_save_is_followed_through_a_wrapper(saved, steps, tmp_path):
+    edits = {
+        "state = (self.current_term, self.voted_for,": f"state = (self.current_term, {saved},",
+        "encode(state)\n": "encode(state)\n        self._write(data, snapshot)\n\n    def _write(self, data, snapshot):\n",
+    }
+    history = run_with_fields(raft_of(edits, tmp_path), "TestBasicAgree2B").history()
+    assert len([*saving.unread_by_saves(history)]) == steps
+
+
+@pytest.mark.parametrize(("condition", "is_accused"), [("index < 15", False), ("False", True)])
+def test_a_raft_may_decline_some_snapshots(condition, is_accused, tmp_path):
+    edits = {"self.log.base_index < index <= self.commit_index": condition}
+    history = run_with_fields(raft_of(edits, tmp_path), "TestSnapshotOfOldTermChaos").history()
+    assert any(snapshots.due_compactions(history)) == is_accused
+
+
+def test_a_log_whose_start_is_misread_is_not_judged(tmp_path):
+    """The only field with a fitting name follows the real start late."""
+    edits = {
+        "base_index": "floor",
+        "self.role = FOLLOWER\n        self._votes": "self.role, self.snapshot_index = FOLLOWER, 0\n        self._votes",
+        "        self._is_busy[peer] = True\n": "        self._is_busy[peer], self.snapshot_index = True, self.log.floor\n",
+        FOLLOWS: f"self.snapshot_index = self.log.floor\n        {FOLLOWS}",
+    }
+    check = run_with_fields(raft_of(edits, tmp_path), SNAPSHOTS).check()
+    assert check.steps == ()
+    assert check.left_out.endswith("the log")
