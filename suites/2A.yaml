@@ -64,3 +64,25 @@ tests:
           - check_one_leader
           - connect: [first, second, third]
       - check_one_leader
+
+# For an app with a fixed number of servers. The point of TestManyElections2A is that it has seven.
+other_sizes:
+  TestInitialElection2A: {servers: [4, 5, 6, 7]}
+  TestReElection2A:
+    servers: [4, 5, 6, 7]
+    steps:
+      - check_one_leader: {save: leader}
+      - disconnect: leader
+      - check_one_leader
+      - connect: leader
+      - check_one_leader: {save: leader2}
+
+      # one server is missing for a majority, and then it comes back
+      - {repeat: n - majority + 1, as: i, steps: [disconnect: leader2 + i]}
+      - sleep: 2 * election_timeout
+      - check_no_leader
+      - connect: leader2 + 1
+      - check_one_leader
+
+      - connect: disconnected
+      - check_one_leader

@@ -275,3 +275,66 @@ tests:
       # a second in which nobody starts anything: heartbeats alone
       - sleep: election_timeout
       - check_rpcs: {since: after, at_most: 3 * 20}
+
+# For an app with a fixed number of servers. The limits of TestCount2B are for three.
+other_sizes:
+  TestBasicAgree2B: {servers: [4, 5, 6, 7]}
+  TestRPCBytes2B: {servers: [4, 5, 6, 7]}
+  TestFailAgree2B: {servers: [4, 5, 6, 7]}
+  TestConcurrentStarts2B: {servers: [4, 5, 6, 7]}
+
+  TestFollowerFailure2B:
+    servers: [4, 5, 6, 7]
+    steps:
+      - agree: {command: 101, servers: all}
+      - check_one_leader: {save: leader}
+      - disconnect: leader + 1
+      - agree: {command: 102, servers: n - 1}
+      - sleep: election_timeout
+      - agree: {command: 103, servers: n - 1}
+
+      # the leader keeps too few followers: a command is accepted, and never commits
+      - check_one_leader: {save: leader2}
+      - {repeat: n - majority + 1, as: i, from: 1, steps: [disconnect: leader2 + i]}
+      - start: {server: leader2, command: 104, expect: {accepted: true, index: 4}}
+      - sleep: 2 * election_timeout
+      - check_not_committed: 4
+
+  TestLeaderFailure2B:
+    servers: [4, 5, 6, 7]
+    steps:
+      - agree: {command: 101, servers: all}
+      - check_one_leader: {save: leader}
+      - disconnect: leader
+      - agree: {command: 102, servers: n - 1}
+      - sleep: election_timeout
+      - agree: {command: 103, servers: n - 1}
+
+      # the second leader is gone, and so many followers that nobody has a majority
+      - check_one_leader: {save: leader2}
+      - {repeat: n - majority + 1, as: i, steps: [disconnect: leader2 + i]}
+      - start: {server: all, command: 104}
+      - sleep: 2 * election_timeout
+      - check_not_committed: 4
+
+  TestRejoin2B:
+    servers: [4, 5, 6, 7]
+    steps:
+      - agree: {command: 101, servers: all, retry: true}
+
+      # the leader is cut off, and takes commands that cannot commit
+      - check_one_leader: {save: leader}
+      - disconnect: leader
+      - start: {server: leader, command: 102}
+      - start: {server: leader, command: 103}
+      - start: {server: leader, command: 104}
+      - agree: {command: 103, servers: n - 1, retry: true}
+
+      # the second leader is cut off, the first one comes back
+      - check_one_leader: {save: leader2}
+      - disconnect: leader2
+      - connect: leader
+      - agree: {command: 104, servers: n - 1, retry: true}
+
+      - connect: leader2
+      - agree: {command: 105, servers: all, retry: true}

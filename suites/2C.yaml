@@ -223,3 +223,25 @@ tests:
     must_happen: [server_cut_off, applied_everywhere, messages_lost]
     steps:
       - use: churn
+
+# For an app with a fixed number of servers.
+other_sizes:
+  TestPersist12C: {servers: [4, 5, 6, 7]}
+  TestPersist32C:
+    servers: [4, 5, 6, 7]
+    steps:
+      - agree: {command: 101, servers: all, retry: true}
+
+      # the smallest majority gets 102, and crashes
+      - check_one_leader: {save: leader}
+      - {repeat: n - majority, as: i, from: 1, steps: [disconnect: leader - i]}
+      - agree: {command: 102, servers: majority, retry: true}
+      - crash: connected
+
+      # just enough of them come back to make a majority with those that miss it
+      - connect: alive
+      - {repeat: 2 * majority - n, as: i, steps: [restart: leader + i]}
+      - agree: {command: 103, servers: majority, retry: true}
+
+      - restart: crashed
+      - agree: {command: 104, servers: all, retry: true}

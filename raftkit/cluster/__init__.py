@@ -4,6 +4,7 @@ The cluster exchanges messages with a world, and does not know in which language
 ``raft_group`` makes a Raft group of some servers. Neither knows anything of suites.
 """
 
+from raftkit.cluster._app_facts import Saving
 from raftkit.cluster._chosen_timeouts import ChosenTimeout, TimeoutOrder, place_in_order
 from raftkit.cluster._cluster import Cluster, ClusterOptions, ClusterTask
 from raftkit.cluster._crash_points import CrashPoint
@@ -16,6 +17,7 @@ __all__ = [
     "ClusterOptions",
     "ClusterTask",
     "CrashPoint",
+    "Saving",
     "Simulation",
     "Slowness",
     "TimeoutOrder",

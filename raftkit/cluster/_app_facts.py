@@ -1,15 +1,39 @@
 """What the servers of an app have told about it during a run."""
 
 from collections.abc import Callable
-from typing import Any
+from enum import Enum, auto
+from typing import Any, NamedTuple
 
 from raftkit.errors import ContractError, RunFailed
-from raftkit.model import NO_SAVING, NO_SNAPSHOTS, Verdict
-from raftkit.support.text import sanitize_lines
+from raftkit.model import NO_SAVING, NO_SNAPSHOTS, Failure, Verdict
+from raftkit.model.failure_kinds import Trait, has_trait, is_unsafe
+from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.trace import Event, Started, Trace
-from raftkit.worlds.messages import AppCompacted, AppStarted, AppWarning, SetUpMistake
+from raftkit.worlds.messages import (
+    AppCompacted,
+    AppEntryLost,
+    AppLogCut,
+    AppStarted,
+    AppWarning,
+    SetUpMistake,
+)
 
 MOST_WARNINGS = 10
+
+
+class Saving(Enum):
+    """Whether an app keeps its state over a restart."""
+
+    YES = auto()
+    NO = auto()
+    UNCLEAR = auto()
+
+
+class CutLog(NamedTuple):
+    """Since when a log lacks its beginning, and how many entries it has now, without a placeholder."""
+
+    at_ns: int
+    entries: int
 
 
 class AppFacts:
@@ -17,16 +41,26 @@ class AppFacts:
 
     Attributes:
         first: What the first server has said when it was up. It holds for all.
+        saving: What is declared, or what a side run has shown; None if nobody has asked.
+        cut_logs: By server, the logs of which it is not yet known whether they were compacted or damaged.
+        judges_logs: Whether a compaction or a lost entry ends the run.
     """
 
-    def __init__(self, trace: Trace) -> None:
+    def __init__(self, trace: Trace, now_ns: Callable[[], int]) -> None:
         self.first: AppStarted | None = None
+        self.saving: Saving | None = None
+        self.cut_logs: dict[int, CutLog] = {}
+        self.judges_logs = True
         self.warnings: list[str] = []
+        self._now_ns = now_ns
+        self._restarts: list[AppStarted] = []
         self._doubt: ContractError | None = None
         self._has_accepted = False
         self.takers: dict[type, Callable[[Any], None]] = {
             AppStarted: self._on_up,
             AppCompacted: self._on_compacted,
+            AppLogCut: self._on_cut,
+            AppEntryLost: self._on_entry_lost,
             AppWarning: self._on_warning,
             SetUpMistake: self._on_mistake,
         }
@@ -35,7 +69,22 @@ class AppFacts:
     @property
     def saves(self) -> bool:
         """Whether it may keep its state on a disk."""
+        if self.saving is not None:
+            return self.saving is not Saving.NO
         return self.first is None or self.first.seeks_saved_state
+
+    @property
+    def shown_saving(self) -> Saving:
+        """What the restarts of this run show. An app that looks for its state and comes back empty may have a bug."""
+        first = self.first
+        if first is None or not self._restarts:
+            return Saving.UNCLEAR
+        for again in self._restarts:
+            has_state = again.term > first.term or again.log_length > first.log_length
+            if has_state and (again.reads_own_file or again.seeks_saved_state):
+                return Saving.YES
+        looks_for_state = first.seeks_saved_state or any(each.reads_commands for each in self._restarts)
+        return Saving.UNCLEAR if looks_for_state else Saving.NO
 
     def refuse_without_saving(self) -> None:
         """End a test that needs a disk, if the app has none.
@@ -44,34 +93,73 @@ class AppFacts:
             RunFailed: The test is not applicable.
         """
         if not self.saves:
+            shown = (
+                "looks for no saved file when it starts"
+                if self.saving is None
+                else "loads nothing at a restart"
+            )
             raise RunFailed.of(
                 NO_SAVING,
-                "this test needs a disk, but the app looks for no saved file when it starts",
-                advice="if an option makes the app load its state, add it to the adapter's argv()",
+                f"this test needs a disk, but the app {shown}",
+                advice="if it should keep its state, add `saves = True` to the adapter, and the test will run",
                 verdict=Verdict.NOT_APPLICABLE,
             )
 
-    def refuse_if_in_doubt(self) -> None:
-        """Blame the set-up for a test that got nowhere, if leaders got commands and none has taken one.
+    def refuse_if_in_doubt(self, verdict: Verdict, failure: Failure | None) -> None:
+        """Ask the user, if the way in which a test has ended depends on something that raftkit does not know.
 
         Raises:
-            ContractError: The adapter's ``submit`` does not work.
+            ContractError: With the line to write into the adapter.
         """
-        if self._doubt is not None and not self._has_accepted:
+        is_told_by_messages = failure is not None and has_trait(failure.kind, Trait.IN_MESSAGES)
+        if self.cut_logs and not is_told_by_messages and verdict is not Verdict.CRASHED:
+            raise _ask_whether_it_compacts(min(self.cut_logs))
+        if failure is None or verdict.is_fine:
+            return
+        if self._doubt is not None and not self._has_accepted and not is_unsafe(verdict, failure.kind):
             raise self._doubt
+        if self.saving is Saving.UNCLEAR and self._restarts and self.shown_saving is not Saving.YES:
+            raise _ask_whether_it_saves(failure)
+
+    def compacted(self, server: int) -> RunFailed:
+        """Note that a compaction is confirmed, and return what ends the test."""
+        self.cut_logs.clear()
+        return RunFailed.of(
+            NO_SNAPSHOTS,
+            f"server {server} has compacted its log, and raftkit cannot read an app's snapshots",
+            advice="turn the app's snapshots off, or raise their threshold, by the adapter's argv() or env()",
+            verdict=Verdict.NOT_APPLICABLE,
+        )
 
     def _on_up(self, output: AppStarted) -> None:
         self.first = self.first or output
+        if output.incarnation > 1:
+            self._restarts.append(output)
 
     def _on_offer(self, event: Event) -> None:
         self._has_accepted |= type(event) is Started and event.accepted
 
     def _on_compacted(self, output: AppCompacted) -> None:
+        if self.judges_logs:
+            raise self.compacted(output.server)
+
+    def _on_cut(self, output: AppLogCut) -> None:
+        earlier = self.cut_logs.pop(output.server, None)
+        if output.length is not None and self.first is not None:
+            at_ns = earlier.at_ns if earlier else self._now_ns()
+            self.cut_logs[output.server] = CutLog(at_ns, output.length - self.first.log_length)
+
+    def _on_entry_lost(self, output: AppEntryLost) -> None:
+        if not self.judges_logs:
+            return
+        self.cut_logs.clear()
+        command = f", which had the command {sanitize_line(output.command)}," if output.command else ""
         raise RunFailed.of(
-            NO_SNAPSHOTS,
-            f"server {output.server} has compacted its log, and raftkit cannot read an app's snapshots",
-            advice="turn the app's snapshots off, or raise their threshold, by the adapter's argv() or env()",
-            verdict=Verdict.NOT_APPLICABLE,
+            "CommittedEntryLost",
+            f"server {output.server} has removed or replaced a committed entry of its log",
+            expected="an entry stays in the log once the server's commit index has reached it (Raft §5.3)",
+            observed=f"the committed part of its log{command} has changed from log[{output.position}] on",
+            servers=[output.server],
         )
 
     def _on_warning(self, output: AppWarning) -> None:
@@ -85,3 +173,25 @@ class AppFacts:
         self._doubt = ContractError(message, where=where, found=found, advice=advice)
         if output.is_certain:
             raise self._doubt
+
+
+def _ask_whether_it_compacts(server: int) -> ContractError:
+    return ContractError(
+        "raftkit cannot tell whether the app compacts its log",
+        found=f"committed entries have left the beginning of server {server}'s log,\n"
+        "and no message of that server shows that it still counts them",
+        advice="add one of these to the adapter:\n"
+        "compacts = False  # it has no snapshots, so this is a bug\n"
+        "compacts = True  # a test ends at the first snapshot",
+    )
+
+
+def _ask_whether_it_saves(failure: Failure) -> ContractError:
+    return ContractError(
+        "raftkit cannot tell whether the app is meant to save its state",
+        found="servers have restarted without their terms and logs,\n"
+        f"and the test ended with {sanitize_line(failure.kind)}",
+        advice="add one of these to the adapter:\n"
+        "saves = True  # it should keep them, so this is a bug\n"
+        "saves = False  # leave out the tests with restarts",
+    )

@@ -21,6 +21,7 @@ _BASE_CLASS = re.compile(
     r"^[ \t]*(?:from|import) raftkit\.contract(?:\.| import )app_adapter\b", re.MULTILINE
 )
 _CLUSTER_SIZE = re.compile(r"^[ \t]+cluster_size(?: *: *int)? *= *(\d{1,3})\b", re.MULTILINE)
+_SAVES = re.compile(r"^[ \t]+saves(?: *:[^=\n]+)? *= *(True|False)\b", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b|import[ \t]+([\w., \t]+))", re.MULTILINE)
 
 
@@ -36,6 +37,12 @@ def declared_cluster_size(adapter: Path) -> int | None:
     """Return the number in an adapter's line ``cluster_size = 5``."""
     line = _CLUSTER_SIZE.search(read_text(adapter))
     return None if line is None else int(line[1])
+
+
+def declared_saving(adapter: Path) -> bool | None:
+    """Return the value in an adapter's line ``saves = True``."""
+    line = _SAVES.search(read_text(adapter))
+    return None if line is None else line[1] == "True"
 
 
 def app_files(project: Path, suffixes: tuple[str, ...] = (".py",)) -> Iterator[Path]:

@@ -9,7 +9,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from raftkit.contract._app_source import declared_cluster_size, is_app_adapter
+from raftkit.contract._app_source import declared_cluster_size, declared_saving, is_app_adapter
 from raftkit.contract._mismatches import all_mismatches
 from raftkit.contract._optional_parts import has_method, optional_parts
 from raftkit.contract._other_raft import ADAPTER
@@ -197,6 +197,14 @@ def _check_app_adapter(cls: type[AppAdapter], file: str) -> None:
     if cls.cluster_size != declared_cluster_size(Path(file)):
         message = "cluster_size must be a plain number in the adapter's file: raftkit reads it before it runs any code"
         errors.append(ContractError(message, where=where, wanted="cluster_size = 5"))
+    # An adapter may have a method of its own with one of these names.
+    if not callable(cls.saves) and cls.saves is not declared_saving(Path(file)):
+        message = (
+            "saves must be True or False, on a line of its own: raftkit reads it before it runs any code"
+        )
+        errors.append(ContractError(message, where=where, wanted="saves = True"))
+    if not callable(cls.compacts) and not isinstance(cls.compacts, bool | None):
+        errors.append(ContractError("compacts must be True or False", where=where, wanted="compacts = False"))
     if errors:
         raise all_mismatches(cls.__name__, errors, where=where, advice="see `raftkit docs library#apps`")
     check_names(cls, file=file)

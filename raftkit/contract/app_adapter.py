@@ -51,10 +51,16 @@ class AppAdapter:
         servers: The numbers of all servers, from 0.
         others: The same without ``me``.
         cluster_size: The only number of servers with which the app can run, as in ``cluster_size = 5``.
+        saves: Whether the app is meant to keep its term, vote and log over a restart. With False, the tests with
+            restarts are left out. By default, raftkit restarts the app to find out.
+        compacts: Whether the app drops the beginning of its log for a snapshot. With True, a test ends there as not
+            applicable, and with False it fails. By default, the run must show that it was a snapshot.
         unreachable: Other addresses that the app calls, such as a dashboard's. They refuse each call.
     """
 
     cluster_size: ClassVar[int | None] = None
+    saves: ClassVar[bool | None] = None
+    compacts: ClassVar[bool | None] = None
     unreachable: ClassVar[Sequence[str]] = ()
 
     def __init__(self, app: _RunningApp, me: int, servers: int) -> None:

@@ -50,6 +50,7 @@ class Edition:
             ``has_snapshots`` take them into account.
         is_app: Whether it is a program that was written for no tester.
         cluster_size: The only number of servers with which it runs.
+        saves: What an app's adapter declares by that name.
     """
 
     year: int = 2022
@@ -69,6 +70,7 @@ class Edition:
     missing: frozenset[str] = frozenset()
     is_app: bool = False
     cluster_size: int | None = None
+    saves: bool | None = None
 
     @property
     def counts_bytes(self) -> bool:

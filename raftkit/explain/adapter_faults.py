@@ -68,10 +68,8 @@ def silent_adapter(run: FailedRun) -> Cause | None:
 
 def _should_have_talked(run: FailedRun) -> bool:
     """Whether a test has waited in vain for so long that its servers should have held an election."""
-    known = run.failure.explanation
-    has_slow_timers = known is not None and known.cause == "slow_timers"
     had_time_and_peers = run.history.end_ns >= QUIET_NS and run.history.size > 1
-    return _has_waited_in_vain(run) and had_time_and_peers and not has_slow_timers
+    return _has_waited_in_vain(run) and had_time_and_peers
 
 
 def _may_be_from_library(reply: RpcReplied) -> bool:

@@ -93,6 +93,7 @@ class Cause:
         fields: The changes of fields that are a part of it. Without any, the usual facts are chosen.
         moments: What led to the failure; None keeps what an earlier finder has told. The same holds for ``key_lines``.
         evidence: Lines of the trace by which the failure shows.
+        clock_factor: The ``--clock-factor`` with which the test gets further; 0 if that is not the trouble.
         is_final: Whether no later finder is asked.
     """
 
@@ -120,6 +121,7 @@ class Cause:
     also_seen: Sequence[str] = ()
     unrelated: UnrelatedStep | None = None
     is_final: bool = False
+    clock_factor: int = 0
 
     @property
     def events(self) -> list[Event]:

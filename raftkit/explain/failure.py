@@ -201,6 +201,7 @@ def _with_new_cause(
         also_seen=tuple(cause.also_seen),
         unrelated=cause.unrelated,
         is_final=cause.is_final,
+        clock_factor=cause.clock_factor,
     )
     return replace(
         failure,

@@ -6,7 +6,7 @@ apart. The first measures the timeouts, and the second repeats the test with clo
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun
-from raftkit.explain.from_trace.candidacies import find_long_pause
+from raftkit.explain.from_trace.candidacies import candidacies, find_long_pause
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Failure, Result
 from raftkit.model.failure_kinds import is_overdue
 
@@ -26,36 +26,42 @@ def slow_timers(run: FailedRun) -> Cause | None:
     if max(measured_ns, default=0) < SLOW_NS:
         return None
     timeouts_ns = [ns * variations.clock_factor for ns in measured_ns]  # by the servers' own clocks
-    factor = _fitting_factor(max(timeouts_ns))
-    if factor is None:
-        return None
-    faster = variations.with_clock_factor(factor)
-    return _slow_timers_cause(timeouts_ns, factor, faster) if _gets_further(failure, faster) else None
+    causes = []
+    for factor in _fitting_factors(max(timeouts_ns)):
+        faster = variations.with_clock_factor(factor)
+        if faster.failure is None:
+            return _slow_timers_cause(timeouts_ns, factor, faster)
+        if _gets_further(run, faster.failure) and not faster.verdict.is_inconclusive:
+            causes.append(_slow_timers_cause(timeouts_ns, factor, faster))
+        if not is_overdue(faster.failure.kind):
+            break
+    return causes[0] if causes else None
 
 
-def _fitting_factor(timeout_ns: int) -> int | None:
-    """Return the smallest usual factor for clocks that brings a timeout down to about a second; None if none does."""
-    return next((factor for factor in FACTORS if timeout_ns <= factor * FITTING_NS), None)
+def _fitting_factors(timeout_ns: int) -> list[int]:
+    """Return the smallest usual factor that brings a timeout down to about a second, and the next.
+
+    The few timeouts that were measured may all be short ones.
+    """
+    return [factor for factor in FACTORS if timeout_ns <= factor * FITTING_NS][:2]
 
 
-def _gets_further(failure: Failure, faster: Result) -> bool:
-    """Whether the run with faster clocks passes, or at least finds the leader that the first run has missed."""
-    if faster.failure is None:
-        return True
-    has_found_leader = failure.kind == "NoLeader" and faster.failure.kind != "NoLeader"
-    return has_found_leader and not faster.verdict.is_inconclusive
+def _gets_further(run: FailedRun, faster: Failure) -> bool:
+    """Whether the first run has ended for want of an election, and the one with faster clocks for another reason."""
+    lacks_election = run.failure.kind == "NoLeader" or not candidacies(run.history)
+    return lacks_election and faster.kind != "NoLeader"
 
 
 def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> Cause:
     """Say how long the timeouts are, and how the test ends with faster clocks."""
     shortest, longest = (f"{ns / SECOND:.1f}" for ns in (min(timeouts_ns), max(timeouts_ns)))
     span = longest if shortest == longest else f"{shortest} to {longest}"
-    outcome = "passes" if faster.failure is None else f"ends with {faster.failure.kind} instead"
+    outcome = "passes" if faster.failure is None else f"ends with {faster.failure.kind}"
     text = (
-        f"The timers are too slow for this test: new servers wait {span} s before their first request. "
+        f"The timers are too slow for this test: new servers wait {span} s before their first election. "
         f"With clocks {factor} times as fast, the test {outcome}."
     )
     advice = (
         f"add --clock-factor {factor} to test this Raft as it is, or choose election timeouts of 0.5 to 1 s"
     )
-    return Cause("slow_timers", (), text, advice)
+    return Cause("slow_timers", (), text, advice, is_final=True, clock_factor=factor)

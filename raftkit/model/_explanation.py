@@ -151,6 +151,7 @@ class Explanation:
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
         unrelated: One of those steps with its line, if it came first, and so does not follow from the cause either.
+        clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.
         is_final: Whether each wrong step that a watched run could find would only follow from this cause.
     """
 
@@ -172,6 +173,7 @@ class Explanation:
     also_seen: tuple[str, ...] = ()
     unrelated: "UnrelatedStep | None" = None
     is_final: bool = False
+    clock_factor: int = 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

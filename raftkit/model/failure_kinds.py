@@ -134,6 +134,7 @@ KINDS = {
     "AcknowledgedEntryLost": FailureKind(
         rules.KEPT_ENTRIES, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
+    "CommittedEntryLost": FailureKind(rules.KEPT_ENTRIES, _T.SAFETY),
     "LeaderCompletenessViolated": FailureKind(
         rules.STATE_MACHINE_SAFETY,
         _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY | _T.NAMES_STEP,

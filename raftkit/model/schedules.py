@@ -116,3 +116,13 @@ KILLED_RAFTS_APPLY = ScheduleChange(6)
 """A trace of ``gotest`` has what a killed Raft applies, and the oracles go on after its harmless requests."""
 GOTEST_CHECKS_FIELDS = ScheduleChange(6)
 """With ``gotest --oracles all``, a wrong step in a server's fields fails the run."""
+APP_LOGS_CHECKED = ScheduleChange(6)
+"""An app's committed entries must stay in its log, and only a compaction that is confirmed ends a test."""
+APP_SAVING_TRIED = ScheduleChange(6)
+"""A side run with restarts finds out whether an app saves."""
+APP_VARIABLES_CONFIRMED = ScheduleChange(6, is_in_learning=True)
+"""An app's requests must confirm which list is its log, and which number is the leader's role."""
+APP_DUMMY_ENTRIES = ScheduleChange(6)
+"""The trace leaves out an entry that only marks an app's heartbeat."""
+OTHER_SIZES = ScheduleChange(6)
+"""An app with a fixed number of servers gets the tests that ``other_sizes`` of their suite lists."""

@@ -11,7 +11,7 @@ from raftkit.report.advised_commands import advised_commands, with_argument
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.folding import wrap_words
-from raftkit.report.reported_result import ReportedResult
+from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.service_rows import call_rows, is_symptom
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
 from raftkit.report.wait_rows import wait_lines
@@ -64,6 +64,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         *(("warning", _prose(with_argument(text, record.argument), room)) for text in result.warnings),
         ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
+        *faster_rows(record.repeat, failure),
         ("course", record.course_command and f"{NOT_IN_COURSE}\n{record.gotest}"),
         ("smaller", advised_commands(record).get("shrink", "")),
         ("trace", _places(_with_picture(record.trace), width)),

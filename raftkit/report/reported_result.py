@@ -1,5 +1,6 @@
 """A result with what only the run knows about it: how to repeat it, and where its trace is."""
 
+import re
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -74,6 +75,13 @@ A_WHILE = ("--for", "5m")
 def next_line(purpose: str, arguments: Sequence[str]) -> str:
     """Return the line that follows a pass: the one command that tests harder, and what it adds."""
     return sanitize_line(f"next, {purpose}: {shlex.join(['raftkit', *arguments])}")
+
+
+def faster_rows(repeat: str, failure: Failure) -> list[tuple[str, str]]:
+    """Return the row with the command that repeats a run with faster clocks, if slow timers have failed it."""
+    factor = failure.explanation.clock_factor if failure.explanation else 0
+    without_factor = re.sub(r" --clock-factor=\d+", "", repeat)
+    return [("faster", f"{without_factor} --clock-factor={factor}")] if factor and repeat else []
 
 
 def repeat_stored(repeat: str, recipe: Any, started_in: str = "") -> str:

@@ -32,7 +32,7 @@ from raftkit.report.failure_layout import (
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.folding import wrap_words
 from raftkit.report.needs import needs_row
-from raftkit.report.reported_result import ReportedResult
+from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.service_rows import call_rows, has_telling_blame, is_symptom
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.report.wait_rows import wait_lines
@@ -107,6 +107,7 @@ def short_report(
             "assumes", with_argument(ASSUMES, record.argument) if failure.learned else "", room, LONGEST_HEAD
         ),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
+        *(_whole(*row) for row in faster_rows(record.repeat, failure)),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),
         *(

@@ -5,8 +5,9 @@ from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 
+from raftkit.contract import edition_of
 from raftkit.errors import RaftkitError
-from raftkit.model import Result
+from raftkit.model import Result, schedules
 from raftkit.runner.request import RunRequest
 from raftkit.suite import Suite, Test, load_drawn, load_suite
 
@@ -15,17 +16,24 @@ SUITES_KEPT = 16
 
 
 def find_test(request: RunRequest) -> Test:
-    """Return the request's test from its suite, as the request's seed draws it."""
+    """Return the request's test from its suite, as the request's seed draws it, and with an app's number of servers."""
     for test in read_suite(request.suite).tests:
         if test.id == request.test:
-            return load_drawn(test, request.seed)
+            return _fitted(load_drawn(test, request.seed), request)
     raise RaftkitError(f"{request.suite} has no test {request.test}")
+
+
+def _fitted(test: Test, request: RunRequest) -> Test:
+    has_choice = test.other_sizes and schedules.OTHER_SIZES.is_in(test.schedule_in(request.mode.schedule))
+    if has_choice and request.location.is_app:
+        return test.with_servers(edition_of(request.location).cluster_size)
+    return test
 
 
 def with_drawn(result: Result, request: RunRequest) -> Result:
     """Add what the seed has drawn to the result of a run that could not report it, such as one that hung."""
     with suppress(RaftkitError, OSError):  # the file may be gone by now
-        if (test := find_test(request)).drawn:
+        if (test := find_test(request)).drawn or test.servers in test.other_sizes:
             return replace(result, drawn=test.drawn, servers=test.servers)
     return result
 

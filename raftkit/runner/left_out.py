@@ -30,7 +30,9 @@ def lacking(edition: Edition, test: Test) -> str:
     """Return what a test needs and an edition lacks; empty if the test can run."""
     if part := declared_missing(edition, test):
         return f"no {part}"
-    if edition.cluster_size not in (None, test.servers) and not test.drawn:  # else the seed decides
+    if (
+        edition.cluster_size not in (None, test.servers, *test.other_sizes) and not test.drawn
+    ):  # else the seed decides
         return f"exactly {edition.cluster_size} servers"
     is_before_persisters = not edition.has_persister and SAVING not in edition.missing
     if is_before_persisters and (test.needs_persister or test.part in _PARTS_WITH_SAVING):
@@ -90,10 +92,15 @@ def refuse_lacking(edition: Edition, test: Test, schedule: int) -> None:
         summary = f"this test has {test.servers} servers, but the app always has {edition.cluster_size}"
         raise RunFailed.of(OTHER_SIZE, summary, verdict=Verdict.NOT_APPLICABLE)
     if part := declared_missing(edition, test, schedule):
+        declaration = (
+            "`saves = False` from the adapter"
+            if edition.saves is False
+            else f"the word {part} from the comment raftkit:missing"
+        )
         raise RunFailed.of(
             NO_SNAPSHOTS if part == SNAPSHOTS else NO_SAVING,
             f"this test needs {part}, which the implementation declares to be missing",
-            advice=f"to run this test, remove the word {part} from the comment raftkit:missing",
+            advice=f"to run this test, remove {declaration}",
             verdict=Verdict.NOT_APPLICABLE,
         )
     if reason := lacking(edition, test):

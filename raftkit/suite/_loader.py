@@ -22,6 +22,7 @@ from raftkit.suite._model import (
     Test,
     every_step,
 )
+from raftkit.suite._other_sizes import with_other_sizes
 from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._slow_places import read_switch
 from raftkit.suite._step import Shared, Step, check_steps, read_step
@@ -119,16 +120,16 @@ class _SuiteReader:
             anything = {name: Variable(ValueKind.ANY, shared.place) for name in shared.parameters}
             check_steps(shared.steps, Scope(None, anything, budget=self.budget))
         tests = _named(fields["tests"], "tests", MAX_TESTS)
-        return Suite(
-            path=self.file,
-            part=part,
-            title=title,
-            tests=tuple(
-                self.test(key, body, part, drawn.get(name, ""))
-                for name, (key, body) in tests.items()
-                if only in ("", name)
-            ),
-        )
+        read = {
+            name: self.test(key, body, part, drawn.get(name, ""))
+            for name, (key, body) in tests.items()
+            if only in ("", name)
+        }
+        if "other_sizes" in fields and not only:
+            sizes = split_mapping(fields["other_sizes"], tuple(tests), "`other_sizes`", required=())
+            for name, body in sizes.items():
+                read[name] = with_other_sizes(read[name], body, _servers, self.steps, self.budget)
+        return Suite(path=self.file, part=part, title=title, tests=tuple(read.values()))
 
     def test(self, key: Scalar, node: YamlNode, part: str, drawn: str) -> Test:
         """Read one test and check its steps."""
@@ -328,7 +329,7 @@ def read_schedule(node: YamlNode) -> int:
     return int(node.text)
 
 
-_SUITE_FIELDS = ("part", "title", "shared", "tests", "slow_places")
+_SUITE_FIELDS = ("part", "title", "shared", "tests", "slow_places", "other_sizes")
 _SHARED_FIELDS = ("parameters", "steps")
 _READ_LATER = ("background", "steps", "timeouts", "voters")
 _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {

@@ -1,7 +1,7 @@
 """A suite and its tests, read and checked."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
 from raftkit.cluster import TimeoutOrder
@@ -65,6 +65,7 @@ class Test:
         must_happen: Facts without which a pass proves nothing.
         ruled_out_by: Facts by which a sound design rules out what it is about.
         judged_by: Whether its own checks can fail it, or only what is wrong whatever the network does.
+        other_sizes: Other numbers of servers, for an app that has no choice. It then runs ``other_steps``.
     """
 
     __test__ = False  # pytest: not a test class
@@ -98,6 +99,14 @@ class Test:
     not_judged_by: tuple[str, ...] = ()
     judged_by: Judgement = "all"
     steps: tuple[Step, ...]
+    other_sizes: tuple[int, ...] = ()
+    other_steps: tuple[Step, ...] = ()
+
+    def with_servers(self, servers: int | None) -> "Test":
+        """Return the test for one of its other sizes; for any other number, the test as it is."""
+        if servers is None or servers not in self.other_sizes:
+            return self
+        return replace(self, servers=servers, steps=self.other_steps)
 
     @property
     def takes_snapshots(self) -> bool:

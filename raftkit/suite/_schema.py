@@ -44,6 +44,11 @@ _ANY_TEST: Schema = {  # with `draw`, any value may be a `$name`
     "then": {"properties": {"draw": _DRAW}},
     "else": {"$ref": "#/$defs/test"},
 }
+_SIZES: Schema = {
+    "type": "array",
+    "minItems": 1,
+    "items": {"type": "integer", "minimum": 1, "maximum": MAX_SERVERS},
+}
 _STEPS: Schema = {"$ref": "#/$defs/steps"}
 
 
@@ -78,6 +83,16 @@ def schema() -> dict[str, Any]:
                     },
                     "The tests that have slow places: `true` for all, or a list of their names. A test's own "
                     "field `slow_places` overrides this. Default: `false`.",
+                ),
+                "other_sizes": _described(
+                    {
+                        "type": "object",
+                        "additionalProperties": _object(
+                            {"servers": _SIZES, "steps": _STEPS}, required=["servers"]
+                        ),
+                    },
+                    "By the name of a test, other numbers of `servers` with which it runs on an app that has a "
+                    "`cluster_size`, and its `steps` for them, if they differ.",
                 ),
             },
             required=["part", "tests"],

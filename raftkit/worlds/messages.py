@@ -274,7 +274,8 @@ class AppStarted(_Message, frozen=True, tag="AppStarted", gc=False):
     """An app is up. It comes before the answer to CreateServer.
 
     ``variables`` says what is read as its state. Its commit index plus ``commit_offset`` is the number of committed
-    entries in its list; only a first start shows that.
+    entries in its list; only a first start shows that. ``reads_own_file`` says that it has opened a file which it
+    wrote before its restart, and ``reads_commands`` that such a file has commands of the test.
     """
 
     server: int
@@ -282,6 +283,27 @@ class AppStarted(_Message, frozen=True, tag="AppStarted", gc=False):
     variables: str
     commit_offset: int
     seeks_saved_state: bool
+    term: int
+    log_length: int
+    reads_own_file: bool
+    reads_commands: bool
+
+
+class AppLogCut(_Message, frozen=True, tag="AppLogCut", gc=False):
+    """An app's log lacks its beginning, for an unknown reason, and has this ``length``; None if it is whole again."""
+
+    server: int
+    incarnation: int
+    length: int | None
+
+
+class AppEntryLost(_Message, frozen=True, tag="AppEntryLost", gc=False):
+    """A committed entry has left its ``position`` in an app's list. ``command`` is for people; empty for a no-op."""
+
+    server: int
+    incarnation: int
+    position: int
+    command: str
 
 
 class AppCompacted(_Message, frozen=True, tag="AppCompacted", gc=False):
@@ -590,6 +612,8 @@ ToHarness = (
     | Declared
     | AppStarted
     | AppCompacted
+    | AppLogCut
+    | AppEntryLost
     | AppWarning
     | SetUpMistake
     | ConnectLost

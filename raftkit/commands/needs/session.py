@@ -106,7 +106,9 @@ def _search(storm: _Storm, other_defects: Sequence[Defect], jobs: int, events: i
     # Repeats are not instrumented, so they cannot tell two defects apart that fail the same check.
     if failure_key(result, request.implementation) in others:
         return None
-    tree = isolate_test(Path(request.suite), request.test, request.mode.schedule, request.seed)
+    tree = isolate_test(
+        Path(request.suite), request.test, request.mode.schedule, request.seed, find_test(request).servers
+    )
     ends_at = time.monotonic() + max(events, USUAL_EVENTS) * SECONDS_AN_EVENT
     with (
         closing(TreeRunner(jobs, lambda: time.monotonic() > ends_at)) as runner,

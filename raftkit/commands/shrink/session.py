@@ -150,14 +150,17 @@ def run_shrink(options: ShrinkOptions) -> int:
     Raises:
         RaftkitError: There is nothing to shrink.
     """
+    from raftkit.runner.find_test import find_test
+
     screen = open_screen()
     with interrupt_on_signals():
         target = _named(options) if options.test else _kept(options, screen)
         name = rename_tests(target.request.test)
         path = options.output or _free(Path(f"{name}-{target.request.seed}.yaml"))
         check_writable("--output", path)
+        request = target.request
         tree = isolate_test(
-            Path(target.request.suite), target.request.test, target.request.mode.schedule, target.request.seed
+            Path(request.suite), request.test, request.mode.schedule, request.seed, find_test(request).servers
         )
         shrinking = Shrinking(
             target,

@@ -14,14 +14,16 @@ from raftkit.runner.subject import scope_for
 from raftkit.runner.tested_source import implementation
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
+from raftkit.trace.messages import MessageKind, kind_of
 from raftkit.worlds.inline import FileUse, first_error
 
 LONGEST_NS = 60 * SECOND
 """How long the servers' first timeouts are waited for."""
+LOOK_NS = SECOND // 10
 SERVERS = 5
 SEED = "slow timers"
 
-_measured: dict[tuple[str, RunMode], list[int]] = {}
+_measured: dict[tuple[str, RunMode, int], list[int]] = {}
 """By the digest of an implementation: many tests of one run fail for the same reason."""
 
 
@@ -64,39 +66,62 @@ class RunVariations:
         )
 
     def first_timeouts(self) -> list[int]:
-        """Return how long servers that hear nothing wait before their first request."""
+        """Return how long servers that hear nothing wait before they stand for election."""
         if self.request.mode.clock is Clock.REAL:
             return []
         tested = implementation("", self.request.implementation, scope_for(self.request.mode))
-        key = tested.digest, self.request.mode
+        # An app may work only with the number of servers that the test has.
+        servers = self.test.servers if self.request.location.is_app else SERVERS
+        key = tested.digest, self.request.mode, servers
         if key not in _measured:
-            _measured[key] = _first_requests(self.request, self.test)
-        return _measured[key] if len(_measured[key]) == SERVERS else []
+            _measured[key] = _first_timeouts(self.request, self.test, servers)
+        return _measured[key]
 
     def keep_folder(self, crash: CrashedFolder) -> None:
         """Store a server's folder beside the trace."""
         write_archive(self.request.trace_file, crash)
 
 
-def _first_requests(request: RunRequest, test: Test) -> list[int]:
-    """Start servers that cannot reach each other; return when each sent its first request, if it did."""
-    first: dict[int, int] = {}
+def _first_timeouts(request: RunRequest, test: Test, servers: int) -> list[int]:
+    """Start servers that cannot reach each other; return when each stood for election, if it did.
+
+    An app may greet or ping the others long before. So a request counts only if it asks for votes, or its sender has a
+    new term. If there is none, as with a PreVote under an unknown name, each server's newest kind of request counts.
+    """
+    stood: dict[int, int] = {}
+    first_sent: dict[tuple[int, str], int] = {}
 
     def note(event: Event) -> None:
         assert isinstance(event, RpcSent)
-        first.setdefault(event.source, event.at_ns)
+        first_sent.setdefault((event.source, event.method), event.at_ns)
+        if kind_of(event.method) is MessageKind.REQUEST_VOTE:
+            stood.setdefault(event.source, event.at_ns)
+
+    def term_of(server: int) -> int | None:
+        state = group.get_state(server)
+        return None if state is None else state[0]
+
+    def watch_term(server: int) -> None:
+        first = term_of(server)
+        while server not in stood and term_of(server) == first:
+            cluster.sleep(LOOK_NS)
+        stood.setdefault(server, cluster.now_ns)
 
     def main() -> None:
         cluster.spawn(cluster.sleep, LONGEST_NS, name="limit")  # time must pass even if a constructor hangs
         cluster.boot()
-        for server in range(SERVERS):
+        for server in range(servers):
             cluster.disconnect(server)
-        while len(first) < SERVERS:
+            cluster.spawn(watch_term, server, name="watches a term")
+        while len(stood) < servers:
             cluster.sleep(SECOND)
 
     trace = Trace()
     trace.subscribe(note, RpcSent)
-    test = replace(test, servers=SERVERS, deviations=None, service="plain")
-    cluster = assemble_side_run(request, test, SEED, trace).cluster
+    group = assemble_side_run(
+        request, replace(test, servers=servers, deviations=None, service="plain"), SEED, trace
+    )
+    cluster = group.cluster
     run_unjudged(cluster.simulation, main, LONGEST_NS)
-    return list(first.values())
+    times = stood or {server: at_ns for (server, _), at_ns in first_sent.items()}
+    return list(times.values()) if len(times) == servers else []

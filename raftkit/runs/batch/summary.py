@@ -24,6 +24,7 @@ from raftkit.report.finding_text import (
 from raftkit.report.github import finding_annotations, publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
 from raftkit.report.needs import needs_row
+from raftkit.report.reported_result import faster_rows
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
 from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
@@ -277,7 +278,8 @@ def _defect_lines(
     label, needs, most = needs_row(defect.shown.needs, drawn, detail.prose)
     lines = wrap(sanitize_line(needs), max(width - 18, 20), max_lines=most, placeholder=" …")
     rows += [("" if number else label, line) for number, line in enumerate(lines)]
-    rows += [("repeat", repeat_run(progress.spec, first))]
+    repeat = repeat_run(progress.spec, first)
+    rows += [("repeat", repeat), *faster_rows(repeat, defect.shown.failure)]
     if detail.has_extras:
         commands = advised_commands(defect.shown)
         rows += [(label, commands[name]) for name, label in _LABELS.items() if name in commands]

@@ -17,6 +17,8 @@ from raftkit.model.slow_places import LONGEST_PAUSE_NS
 from raftkit.worlds.messages import (
     Answer,
     AppCompacted,
+    AppEntryLost,
+    AppLogCut,
     ApplyMessage,
     ApplySeen,
     AppStarted,
@@ -109,8 +111,10 @@ class OutputValidator:
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
             Declared: self._declared,
-            **dict.fromkeys((AppStarted, AppCompacted, AppWarning, SetUpMistake), self._of_app),
             ConnectLost: self._connect_lost,
+            **dict.fromkeys(
+                (AppStarted, AppCompacted, AppLogCut, AppEntryLost, AppWarning, SetUpMistake), self._of_app
+            ),
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
@@ -188,7 +192,9 @@ class OutputValidator:
         if not 0 <= (output.parts.lease_drift_ppm or 0) <= MOST_DRIFT_PPM:
             raise InvalidOutput(f"a lease for clocks that drift by {output.parts.lease_drift_ppm} ppm")
 
-    def _of_app(self, output: AppStarted | AppCompacted | AppWarning | SetUpMistake) -> None:
+    def _of_app(
+        self, output: AppStarted | AppCompacted | AppLogCut | AppEntryLost | AppWarning | SetUpMistake
+    ) -> None:
         if not self._is_app:
             raise InvalidOutput(f"{type(output).__name__}, although it is no app")
         self._from(output, output.server, output.incarnation)

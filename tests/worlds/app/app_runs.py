@@ -44,16 +44,21 @@ def run_steps(child, folder: Path, *steps: str, servers: int = 3, seed: int = 1,
     suite = own / f"{len(list(own.iterdir()))}.yaml"
     listed = "".join(f"      - {step}\n" for step in steps)
     suite.write_text(f"part: own\ntests:\n  TestApp:\n    servers: {servers}\n    steps:\n{listed}")
+    return run_in_suite(child, folder, suite, "TestApp", seed, **mode)
+
+
+def run_in_suite(child, folder: Path, suite: Path, test: str, seed: int = 1, **mode):
+    (folder / ".run").mkdir(exist_ok=True)
     request = RunRequest(
         suite=str(suite),
-        test="TestApp",
+        test=test,
         implementation=child.check(str(folder), isolate=mode.get("isolate", False)),
         seed=seed,
         limits=Limits(),
         mode=RunMode(**mode),
-        trace_file=str(suite.with_suffix(".jsonl")),
+        trace_file=str(folder / ".run" / f"{suite.stem}.jsonl"),
     )
-    return child.run(request, RunInfo(part="own", title="", servers=servers))
+    return child.run(request, RunInfo(part="own", title="", servers=0))
 
 
 def printed(result, server: int = 0) -> list[str]:

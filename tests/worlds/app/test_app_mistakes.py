@@ -1,7 +1,7 @@
 """A mistake in the set-up of an app is never a verdict, and its message says what to write."""
 
 import pytest
-from app_runs import AGREE, changed_example, run_steps
+from app_runs import AGREE, changed_example, run_steps, write_adapter
 
 from raftkit.errors import ContractError
 from raftkit.model import Verdict
@@ -24,7 +24,7 @@ MISTAKES = {
     "ends": ({"    main()": "    print('usage')"}, "", "usage", "argv()"),
     "other port": ({"port(addresses[me])": "port('[::]:80')"}, "", "port 80", "def address"),
     "unknown address": ({"channel(address)": "channel('localhost:9')"}, "", "localhost:9", "cluster_size"),
-    "same addresses": ({}, "def address(self, i): return 'a:1'", "of its own", ""),
+    "same addresses": ({}, "def address(self, i): return 'a:1'", "of its own", "def address"),
     "unknown name": ({"current_term": "epoch"}, "", "Node.epoch", "def term(self)"),
     "unused variable": ({"current_term": "epoch", "self.me = me": "self.me, self.term = me, 0"}, "", "Node.term", "def term(self)"),
     "getter of the wrong type": ({}, "def is_leader(self): return self.find('Node').role", "not bool", "def is_leader"),
@@ -36,6 +36,10 @@ MISTAKES = {
     "submit raises": ({}, "def submit(self, word): wrod", "NameError", "docs library#apps"),
     "submit has no word": ({}, "def submit(self): pass", "def submit(self, word)", "docs library#apps"),
     "computed size": ({}, "cluster_size = len('abc')", "plain number", "docs library#apps"),
+    "computed saving": ({}, "saves = bool(1)", "saves = True", "docs library#apps"),
+    "compacts is a text": ({}, "compacts = 'no'", "compacts = False", "docs library#apps"),
+    "saves and does not": ({}, "saves = True\n# raftkit:missing saving", "both", "remove"),
+    "dbm": (at_start("import dbm; dbm.open('a', 'c')"), "", "dbm", "saves = False"),
     "stream": (at_start("grpc.insecure_channel('a:1').unary_stream('/Raft/Watch')(b'')"), "", "stream /Raft/Watch", "Adapter"),
     "TLS": (at_start("grpc.secure_channel('a:1', None)"), "", "TLS", "Adapter"),
     "raw socket": (at_start("import socket; socket.socket()"), "", "raw sockets", "Adapter"),
@@ -61,12 +65,47 @@ def test_the_state_of_a_real_run_is_refused_until_it_is_hidden(child, tmp_path):
     assert run_steps(child, tmp_path, AGREE).verdict is Verdict.PASSED
 
 
-@pytest.mark.slow
 def test_a_commit_index_that_may_be_a_count_is_not_guessed(child, tmp_path):
-    with pytest.raises(ContractError, match="begins at 0"):
-        run_steps(
-            child, changed_example(tmp_path, "with_fastapi", {"commit_index = -1": "commit_index = 0"}), AGREE
-        )
+    changed_example(tmp_path, "with_fastapi", {"commit_index = -1": "commit_index = 0"})
+    with pytest.raises(ContractError, match="begins at 0") as refused:
+        run_steps(child, tmp_path, AGREE)
+    write_adapter(tmp_path, refused.value.advice.splitlines()[-1])
+    assert run_steps(child, tmp_path, AGREE).commits == 1
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        pytest.param({"self.log": "self.log_data"}, id="unknown name"),
+        pytest.param({"self.log": "self.entries", "self.me = me": "self.me, self.log = me, ['up'] * 3", "            self.deadline = 0.0": "            self.log.append(request.request); self.deadline = 0.0"}, id="a list for debugging"),
+    ],
+)  # fmt: skip
+def test_the_advised_getter_of_the_log_works(child, tmp_path, changes):
+    with pytest.raises(ContractError) as refused:
+        run_steps(child, changed_example(tmp_path, "with_grpc", changes), AGREE)
+    write_adapter(tmp_path, refused.value.advice.splitlines()[-1])
+    assert run_steps(child, tmp_path, AGREE).verdict is Verdict.PASSED
+
+
+def test_only_variables_of_the_app_are_candidates(child, tmp_path):
+    (tmp_path / "node.py").write_text(
+        "import flask\nterm, commit, role, history = 0, 0, 'follower', []\nflask.Flask('a').run(port=5000)"
+    )
+    write_adapter(tmp_path)
+    with pytest.raises(ContractError) as refused:
+        run_steps(child, tmp_path, AGREE)
+    assert refused.value.found == "for the log: history"
+
+
+def test_the_advice_for_shelve_works(child, tmp_path):
+    changed_example(
+        tmp_path, "with_grpc", at_start("import shelve\n    with shelve.open('a') as a: a['k'] = 1")
+    )
+    with pytest.raises(ContractError, match="saves with shelve") as refused:
+        run_steps(child, tmp_path, AGREE)
+    advice, adapter = refused.value.advice, tmp_path / "raftkit_adapter.py"
+    adapter.write_text(f"{advice[advice.index('import') :]}\n{adapter.read_text()}")
+    assert run_steps(child, tmp_path, AGREE).verdict is Verdict.PASSED
 
 
 def test_an_error_at_a_restart_is_a_verdict(child, tmp_path):

@@ -1,11 +1,10 @@
-"""raftkit reads the state of sound apps of many styles, and what they lack makes a test not applicable."""
+"""raftkit reads the state of sound apps of many styles."""
 
 import pytest
 from app_runs import AGREE, changed_example, run_steps
 
-from raftkit.model import NO_SAVING, NO_SNAPSHOTS, OTHER_SIZE, Verdict
+from raftkit.model import Verdict
 
-pytestmark = pytest.mark.slow
 NEW_LEADER = [
     AGREE,
     "check_one_leader: {save: old}",
@@ -14,7 +13,6 @@ NEW_LEADER = [
     "connect: old",
 ]
 STEP_DOWN = '            self.current_term, self.voted_for, self.role = term, None, "follower"\n'
-COMMIT = "            self.commit_index = index\n"
 STYLES = {
     "numbers as roles": ({'"follower"': "FOLLOWER", '"candidate"': "2", '"leader"': "LEADER", "CALL_SECONDS =": "LEADER, FOLLOWER = 0, 1\nCALL_SECONDS ="}, ""),
     "a role with another name": ({"self.role": "self.job"}, ""),
@@ -34,6 +32,7 @@ STYLES = {
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", STYLES)
 def test_a_sound_app_passes(child, tmp_path, style):
     changed_example(tmp_path, "with_grpc", *STYLES[style])
@@ -60,17 +59,3 @@ def test_the_result_names_what_was_read(child, tmp_path):
     assert result.app_variables == (
         "term = the adapter's term(), role = Node.role, log = Node.log, commit index = Node.commit_index"
     )
-
-
-@pytest.mark.parametrize(
-    ("changes", "adapter", "kind"),
-    [
-        ({"os.path.exists(self.file)": "False"}, "", NO_SAVING),
-        ({}, "cluster_size = 5", OTHER_SIZE),
-        ({COMMIT: f"{COMMIT}            del self.log[:index]\n"}, "", NO_SNAPSHOTS),
-        ({COMMIT: f"{COMMIT}            self.snapshot_index = 1\n", "self.me = me": "self.me, self.snapshot_index = me, 0"}, "", NO_SNAPSHOTS),
-    ],
-)  # fmt: skip
-def test_what_an_app_lacks_is_not_applicable(child, tmp_path, changes, adapter, kind):
-    result = run_steps(child, changed_example(tmp_path, "with_grpc", changes, adapter), AGREE, "restart: 0")
-    assert (result.verdict, result.failure.kind) == (Verdict.NOT_APPLICABLE, kind)

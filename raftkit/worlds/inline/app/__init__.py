@@ -4,6 +4,7 @@
 
     the harness ──▶ _server ──▶ _process    starts the app, with its arguments and environment
                        ├──────▶ _state      reads its term, role, log and commit index, which _variables finds
+                       │        _log_check  notices committed entries that leave the log
                        ├──────▶ _client     gives it commands, as the marked words of _words
                        └──────▶ _network    carries its real bytes; _views says what the oracles see of them
                                    ▲

@@ -35,7 +35,7 @@ class StateReading(NamedTuple):
         )
 
     def is_compacted_since(self, before: "StateReading") -> bool:
-        """Whether the log has lost its beginning. A follower that cuts off a conflict loses its end instead."""
+        """Guess whether the log has lost its beginning. Only runs from before ``APP_LOGS_CHECKED`` ask this."""
         if self.snapshot_index != before.snapshot_index:
             return True
         has_same_end = self.last_entry is before.last_entry and not isinstance(self.last_entry, str)
@@ -55,6 +55,7 @@ class Getters:
     Attributes:
         missing: The getters that the adapter would have to have.
         places: The variables that raftkit has chosen, by getter. Each is the first of those that are ``fitting``.
+        has_own_numbering: Whether the adapter gives both log and commit index, so that it may leave out the no-ops.
         error: The getter that failed last, and why.
     """
 
@@ -73,6 +74,7 @@ class Getters:
                     fitting[0],
                     fitting[0].reader(),
                 )
+        self.has_own_numbering = not {"log", "commit_index"} & self.places.keys()
         self.missing = [name for name in TITLES if name not in self._read]
         role, snapshot = self.places.get("is_leader"), variables.find_snapshot_index()
         self._is_leader = variables.leader_test(role) if role else lambda value: _checked(value, bool)
@@ -96,6 +98,13 @@ class Getters:
     def source_of(self, name: str) -> str:
         """Name the variable or the method from which a part is read."""
         return self.places[name].text if name in self.places else f"the adapter's {name}()"
+
+    def try_read_role(self) -> bool | None:
+        """Return only whether the server leads; None if that cannot be read."""
+        try:
+            return bool(self._is_leader(self._read["is_leader"]()))
+        except Exception:
+            return None
 
     def try_read(self) -> StateReading | None:
         """Return the state; None if it cannot be read, as may happen in the middle of a change."""

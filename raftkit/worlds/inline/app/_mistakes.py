@@ -17,6 +17,13 @@ from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 
 SHOWN = 12
 _PAGE = "`raftkit docs library#apps`"
+_ADD_GETTERS = "add to the adapter, with the app's own names:"
+_SHELVES_IN_MEMORY = """\
+import contextlib, shelve
+class Shelf(dict, contextlib.AbstractContextManager):
+    close = sync = __exit__ = lambda *_: None
+shelves = {}
+shelve.open = lambda p, *_, **__: shelves.setdefault(p, Shelf())"""
 _OTHER_NETWORKS = (
     f"raftkit runs unary gRPC and plain HTTP, with the packages that {_PAGE} lists. "
     "For any other network, write an Adapter: `raftkit docs library`"
@@ -103,7 +110,9 @@ def never_listens(port: int, ports: list[int], argv: Sequence[str], stack: str, 
 def unusable_addresses(addresses: Sequence[str]) -> ContractError:
     """``address`` does not tell the servers apart."""
     return ContractError(
-        'the adapter\'s address() must give each server a "host:port" of its own', found=", ".join(addresses)
+        'the adapter\'s address() must give each server a "host:port" of its own',
+        found=", ".join(addresses),
+        advice='for example:\ndef address(self, i): return f"127.0.0.1:{5000 + i}"',
     )
 
 
@@ -132,6 +141,8 @@ def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
             if not is_library_file(file):
                 break
             package = str(each.f_globals.get("__name__")).partition(".")[0]
+    if what.startswith("a database"):
+        return _unseen_database(call)
     if what == "a socket" or "asyncio" in call or "loop." in call:
         return unsupported(f"raw sockets ({call})" if package in ("", "socket") else f"a socket of {package}")
     return ContractError(
@@ -140,31 +151,73 @@ def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
     )
 
 
+def _unseen_database(call: str) -> ContractError:
+    module = call.partition(".")[0]
+    advice = f"let the app save with open() or sqlite3, or turn {module} off and add `saves = False` to the adapter"
+    if module == "shelve":
+        advice = (
+            "let the app save with open() or sqlite3. Or test it without\nrestarts: "
+            f"add `saves = False` to the adapter, and above its class:\n{_SHELVES_IN_MEMORY}"
+        )
+    return ContractError(
+        f"the app saves with {module}, whose writes and syncs raftkit cannot see", advice=advice
+    )
+
+
 def not_found(getters: Sequence[str], variables: AppVariables) -> ContractError:
     """Parts of the state have names that raftkit does not know."""
-    candidates = variables.candidates(getters[0])
+    candidates = {name: variables.candidates(name) for name in getters}
+    lines = [_getter_line(name, places) for name, places in candidates.items()]
+    if "commit_index" in getters:
+        lines.append("If the app applies each entry at once, return the log's length")
     return ContractError(
         f"raftkit does not find the app's {' and '.join(TITLES[name] for name in getters)}",
-        found=", ".join(list(dict.fromkeys(place.text for place in candidates))[:SHOWN]),
-        advice=_write_getters(getters, mode(map(_owner, candidates)) if candidates else "Node"),
+        found="\n".join(
+            f"for the {TITLES[name]}: {', '.join(list(dict.fromkeys(each.text for each in places))[:SHOWN])}"
+            for name, places in candidates.items()
+            if places
+        ),
+        advice="\n".join([_ADD_GETTERS, *lines]),
     )
 
 
 def wrong_variable(getter: str, fitting: Sequence[AppVariable]) -> ContractError:
     """The first of these variables, which raftkit has chosen, does not follow the app's messages."""
+    if getter == "is_leader" and type(fitting[0].value) is int:
+        return unclear_leader_number(fitting[0])
     return ContractError(
         f"raftkit took {fitting[0].text} for the {TITLES[getter]}, but it never changes, unlike the app's requests",
         found=f"it also has {', '.join(each.text for each in fitting[1:SHOWN])}" if fitting[1:] else "",
-        advice=_write_getters([getter], _owner(fitting[:2][-1])),
+        advice=f"{_ADD_GETTERS}\n{_getter_line(getter, fitting[1:], _owner(fitting[0]))}",
     )
 
 
-def unclear_commit_index(variable: AppVariable) -> ContractError:
+def unclear_leader_number(role: AppVariable) -> ContractError:
+    """The constant that raftkit took for the leader's role does not fit the app's requests."""
+    return ContractError(
+        f"raftkit cannot tell from {role.text} whether a server leads",
+        advice=f"add to the adapter, with the leader's number for LEADER:\n{_getter_line('is_leader', [role])}",
+    )
+
+
+def wrong_log(chosen: AppVariable, fitting: AppVariable) -> ContractError:
+    """Another list than the chosen one has the entries of a request."""
+    return ContractError(
+        f"raftkit took {chosen.text} for the log, but the app's requests fit {fitting.text}",
+        advice=f"add to the adapter:\n{_getter_line('log', [fitting])}",
+    )
+
+
+def unclear_commit_index(variable: AppVariable, log: AppVariable | None) -> ContractError:
     """A commit index of 0 may mean no entry, or the first."""
+    value, entries = variable.expression or variable.text, (log and log.expression) or "self.log()"
     return ContractError(
         f"{variable.text} begins at 0, but 0 is also the index of the first entry",
-        advice="if it is an index, let it begin at -1: now the first entry is committed before any server has it. "
-        f"If it counts the committed entries, {_write_getters(['commit_index'], _owner(variable))}",
+        advice="if it counts the committed entries, add to the adapter:\n"
+        f"def commit_index(self): return {value}\n"
+        "If it is an index, the first entry is committed before any\nserver has it. "
+        f"Begin with `{variable.name} = -1` in the app,\nor test it as it is:\n"
+        f"def commit_index(self): return min({value}, len({entries}) - 1)",
     )
 
 
@@ -174,7 +227,7 @@ def unreadable(getter: str, error: Exception) -> ContractError:
     return ContractError(
         f"raftkit cannot read the app's {TITLES[getter]}",
         found=f"{details}{summary}",
-        advice=f"{_write_getters([getter], 'Node')}\nA getter only reads variables, and takes no lock",
+        advice=f"{_ADD_GETTERS}\n{_getter_line(getter, [])}\nA getter only reads variables, and takes no lock",
     )
 
 
@@ -185,12 +238,14 @@ def _owner(place: AppVariable) -> str:
     return type(holders[-1]).__name__ if holders else "Node"
 
 
-def _write_getters(getters: Sequence[str], owner: str) -> str:
-    lines = (
-        f'def {name}(self): return self.find("{owner}").NAME{" == LEADER" * (name == "is_leader")}'
-        for name in getters
-    )
-    return "\n".join(["add to the adapter, with the app's own names:", *lines])
+def _getter_line(getter: str, candidates: Sequence[AppVariable], owner: str = "Node") -> str:
+    """Return a getter for the first candidate if its name is telling, and else one with a gap for the name."""
+    if candidates and candidates[0].has_name_like(getter) and (value := candidates[0].expression):
+        if isinstance(candidates[0].value, dict):
+            value = f"list({value}.values())"
+    else:
+        value = f'self.find("{mode(map(_owner, candidates)) if candidates else owner}").NAME'
+    return f"def {getter}(self): return {value}{' == LEADER' * (getter == 'is_leader')}"
 
 
 def old_state(first: StateReading, files: Sequence[str]) -> ContractError:

@@ -213,7 +213,7 @@ class AppNetwork:
         if target in (None, server.number):
             return self.call_itself(port, request)
         assert target is not None
-        title, view = title_of(request.path), request_view(fields, server.number)
+        title, view = title_of(request.path), server.state.without_dummy(request_view(fields, server.number))
         call = AppCall(server, f"the reply of S{target} to {title}")
         call.is_connected = server.links.reach(target) is Reach.OPEN
         if not server.cut:
@@ -283,6 +283,7 @@ class AppNetwork:
 
         def answer(reply: AppReply, view: Any) -> None:
             if not server.cut:
+                server.state.on_spoken()
                 data = _encode(reply)
                 server.world.emit(
                     RpcReply(message.call, server.number, server.incarnation, data, _packed(view))

@@ -23,12 +23,13 @@ from raftkit.worlds.inline.app._network import AppLinks, AppNetwork, Listener
 from raftkit.worlds.inline.app._process import AppProcess
 from raftkit.worlds.inline.app._state import AppState, is_in_motion
 from raftkit.worlds.inline.app._variables import AppVariables
+from raftkit.worlds.inline.app._words import find_word
 from raftkit.worlds.inline.app.packages import connect_imported, is_failed_call
 from raftkit.worlds.inline.folder import ProjectFiles
 from raftkit.worlds.messages import AppStarted, AppWarning, CreateServer, SetUpMistake
 
 if TYPE_CHECKING:
-    from raftkit.worlds.inline._world import InlineWorld
+    from raftkit.worlds.inline.app._world import AppWorld
 
 START_NS = 30 * SECOND
 """Some apps sleep for ten seconds before they listen, so that a person can start the other servers."""
@@ -40,10 +41,11 @@ _RUN_ENDS = Wait("the end of the run")
 class AppServer(Server):
     """An incarnation of a server that runs an app."""
 
+    world: "AppWorld"
     adapter: AppAdapter
     network: AppNetwork
 
-    def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
+    def __init__(self, world: "AppWorld", number: int, incarnation: int, servers: int) -> None:
         super().__init__(world, number, incarnation, servers)
         self.state = AppState(self)
         self.links = AppLinks()
@@ -69,7 +71,10 @@ class AppServer(Server):
             self.adapter = self.cls(self._client, self.number, message.servers)
             self.network = AppNetwork(self, self.adapter)
             files = ProjectFiles(
-                self.open_folder().files, self.world.location.path.parent, self.adapter.files()
+                self.open_folder().files,
+                self.world.location.path.parent,
+                self.adapter.files(),
+                self.world.schedule,
             )
             self._process = AppProcess(self, self.adapter)
         except Exception as error:
@@ -87,7 +92,17 @@ class AppServer(Server):
             offset = first.length - first.commit_index
         self.instance = self.adapter
         self.world.emit(
-            AppStarted(self.number, self.incarnation, presentable(getters.text), offset, files.was_searched)
+            AppStarted(
+                self.number,
+                self.incarnation,
+                presentable(getters.text),
+                offset,
+                files.was_searched,
+                first.term,
+                first.length,
+                reads_own_file=bool(files.read_back),
+                reads_commands=any(map(find_word, files.read_back)),
+            )
         )
         if self.world.recorder is not None:
             self.world.recorder.begin_at(self, next(iter(self._objects.values()), getters.node))
@@ -224,7 +239,7 @@ class AppServer(Server):
         for task in self.loop.live_tasks() if self.loop else ():
             frames += self.loop.standing(task).frames
         running = (variable for frame in frames if frame for variable in _variables_of(frame))
-        return AppVariables(self.space, [*self._holdings, *running])
+        return AppVariables(self.space, [*self._holdings, *running], self.world.schedule)
 
     def _on_print(self, text: str, is_error: bool) -> None:
         if self.instance is None and self._process is not None:

@@ -10,12 +10,15 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftkit.contract import ApplyMsg
+from raftkit.model import schedules
 from raftkit.simulator import HELD_UP, INTERRUPTED, SLEEP, BaseLock, Task
 from raftkit.trace.messages import number
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
+from raftkit.worlds.inline.app._dummy_entries import DummyEntries
 from raftkit.worlds.inline.app._getters import Getters, StateReading
+from raftkit.worlds.inline.app._log_check import LogCheck
 from raftkit.worlds.inline.app._words import command_of, find_word
 from raftkit.worlds.inline.app._wrong_variables import WrongVariables
 from raftkit.worlds.messages import AppCompacted
@@ -60,13 +63,20 @@ class AppState:
         self._applied = 0  # the commands among them
         self._committed: deque[ApplyMsg] = deque()
         self._wrong_variables = WrongVariables(server)
+        self._log_check: LogCheck | None = None
+        self._dummies: DummyEntries | None = None
         self.awaited: dict[str, Callable[[Appended], None]] = {}
 
     def begin(self, getters: Getters, first: StateReading, commit_offset: int) -> None:
         """Begin to follow the variables of an app that is up."""
         self._getters, self._reading, self._commit_offset = getters, first, commit_offset
         self._wrong_variables.begin(getters, first)
-        self._apply_committed()
+        schedule = self._server.world.schedule
+        if schedules.APP_LOGS_CHECKED.is_in(schedule):
+            self._log_check = LogCheck(self._server)
+        if schedules.APP_DUMMY_ENTRIES.is_in(schedule) and not getters.has_own_numbering:
+            self._dummies = DummyEntries(first)
+        self._apply_committed(is_first=True)
 
     def get_state(self) -> tuple[int, bool]:
         """Wait until the state is settled, and return the term and whether the server leads."""
@@ -77,8 +87,18 @@ class AppState:
             return settled
         return self._reading.term, self._leads()
 
+    def without_dummy(self, view: Any) -> Any:
+        """Return the view of a request that is about to leave, without an entry that only marks a heartbeat."""
+        return view if self._dummies is None else self._dummies.without_dummy(view, self._read_within_step)
+
+    def on_spoken(self) -> None:
+        """Note a request or a reply to another server."""
+        if self._log_check is not None:
+            self._log_check.has_spoken = True
+
     def on_sent(self, title: str, view: Any) -> None:
         """Note a request to another server."""
+        self.on_spoken()
         term = number(view, "term")
         if term is None:
             reading = self._getters and self._getters.try_read()
@@ -95,6 +115,8 @@ class AppState:
             self._changers.setdefault(task, 0)
             if now is not None:
                 self._take(before, now)
+        elif not self._changers and self._log_check is not None and self._log_check.is_due(now):
+            self._changers = dict.fromkeys(self._kernel.tasks(task.group), 0)  # any of them may have done it
         if not self._changers:
             return
         self._changers = {
@@ -107,9 +129,19 @@ class AppState:
         if now is None:
             self._server.report(_mistakes.unreadable(*self._getters.error))
             return
+        if self._log_check is not None:
+            self._reading = now  # the app may have a new list with the same ends
         self._apply_committed()
         while self._readers:
             self._kernel.wake(self._readers.pop(), (now.term, self._leads()))
+
+    def _read_within_step(self) -> StateReading | None:
+        """Read as if between two steps: a getter's reads are not the running thread's, so they race with nothing."""
+        task, self._kernel.current = self._kernel.current, None
+        try:
+            return self._getters.try_read() if self._getters else None
+        finally:
+            self._kernel.current = task
 
     def _may_be_halfway(self, task: Task, steps: int) -> bool:
         if task.on_park is None or is_in_motion(task):
@@ -125,12 +157,19 @@ class AppState:
 
     def _take(self, before: StateReading, now: StateReading) -> None:
         server, self._reading = self._server, now
-        if now.is_compacted_since(before):
+        if self._log_check is None and now.is_compacted_since(before):
             self._getters = None
             server.world.emit(AppCompacted(server.number, server.incarnation))
             return
         self._wrong_variables.on_reading(now)
-        if self.awaited and now.last_entry is not before.last_entry and self._leads():
+        if self._dummies is not None:
+            self._dummies.on_reading(now)
+        if (
+            self.awaited
+            and now.last_entry is not before.last_entry
+            and self._leads()
+            and not server.world.cut_logs
+        ):
             self._find_awaited(now)
 
     def _find_awaited(self, now: StateReading) -> None:
@@ -139,9 +178,14 @@ class AppState:
             if (take := self.awaited.pop(word, None)) is not None:
                 take(Appended(index, now.term))
 
-    def _apply_committed(self) -> None:
+    def _apply_committed(self, *, is_first: bool = False) -> None:
+        committed = self._reading.commit_index + self._commit_offset
+        if self._log_check is not None and not self._log_check.check(
+            self._reading, committed, is_first=is_first
+        ):
+            return
         is_applying = bool(self._committed)
-        for entry in self._reading.entries(self._passed, self._reading.commit_index + self._commit_offset):
+        for entry in self._reading.entries(self._passed, committed):
             self._passed += 1
             if (word := find_word(entry)) is not None:
                 self._applied += 1

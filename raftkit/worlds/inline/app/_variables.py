@@ -1,6 +1,7 @@
 """Finds the variables in which an app keeps its term, role, log and commit index, by their names and values."""
 
 import os
+import re
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ from typing import Any
 
 from raftkit.contract import is_generated
 from raftkit.contract.app_adapter import AppAdapter
+from raftkit.model import schedules
 from raftkit.simulator import ModuleSpace
 from raftkit.support.paths import is_library_file
 from raftkit.trace.messages import normalize_name
@@ -37,6 +39,7 @@ _SNAPSHOT_INDEXES = (
     "logoffset",
 )
 _ROLES = ("follower", "candidate", "leader")
+_NO_LEADER = re.compile(r"(?:^|[^a-z])(?:not?|non|pre)[_-]?leader|leaderless", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -69,6 +72,22 @@ class AppVariable:
             return f"{self.holder.text}.{self.name}"
         return f"{(holder if isinstance(holder, type) else type(holder)).__name__}.{self.name}"
 
+    @property
+    def expression(self) -> str | None:
+        """How a getter reads it, as in ``self.find("Node").term``; None if no object or module of the app holds it."""
+        if self.holder is None:
+            return None
+        holder = self.holder.value
+        if isinstance(holder, dict | type | SimpleNamespace):
+            step = f"[{self.name!r}]" if isinstance(holder, dict) else f".{self.name}"
+            return self.holder.expression and self.holder.expression + step
+        owner = Path(str(holder.__file__)).name if isinstance(holder, ModuleType) else type(holder).__name__
+        return f'self.find("{owner}").{self.name}'
+
+    def has_name_like(self, getter: str) -> bool:
+        """Whether its name contains one of the usual names, as ``log_data`` does."""
+        return any(name in self.plain_name for name in NAMES[getter])
+
     def reader(self) -> Callable[[], Any]:
         """Return what reads the present value. It follows the whole way, since an object on it may be replaced."""
         if self.holder is None:
@@ -87,7 +106,8 @@ class AppVariables:
         holdings: Objects to look into besides the app's modules, each with a name.
     """
 
-    def __init__(self, space: ModuleSpace, holdings: Iterable[tuple[str, Any]]) -> None:
+    def __init__(self, space: ModuleSpace, holdings: Iterable[tuple[str, Any]], schedule: int) -> None:
+        self._is_careful = schedules.APP_VARIABLES_CONFIRMED.is_in(schedule)
         self._modules = {each.__name__: each for each in space.own_modules() if _is_written_by_user(each)}
         self._places = list(self._walk([*self._modules.items(), *holdings]))
 
@@ -116,13 +136,11 @@ class AppVariables:
         return next((each for each in named if type(each.value) is int), None)
 
     def candidates(self, getter: str) -> list[AppVariable]:
-        """Return the variables whose values would fit a getter, for a user who has to name one."""
+        """Return the app's own variables whose values would fit a getter, those with a similar name first."""
         kinds = {"log": (list, deque, dict), "is_leader": (str, Enum, int)}.get(getter, (int,))
-        return [
-            each
-            for each in self._places
-            if each.holder and isinstance(each.value, kinds) and not each.name.isupper()
-        ]
+        own = (each for each in self._places if each.expression and not each.name.isupper())
+        fitting = (each for each in own if issubclass(type(each.value), kinds))
+        return sorted(fitting, key=lambda each: not each.has_name_like(getter))
 
     def leader_test(self, role: AppVariable) -> Callable[[Any], bool]:
         """Return what tells whether a value of the role is the leader's."""
@@ -131,7 +149,9 @@ class AppVariables:
         if type(role.value) is int:
             number = self._leader_number()
             return lambda value: value == number
-        return lambda value: _role_in(value) == "leader"
+        return lambda value: (
+            _role_in(value) == "leader" and not (self._is_careful and _NO_LEADER.search(_name_of(value)))
+        )
 
     def _fits(self, getter: str, place: AppVariable) -> bool:
         name, value = place.plain_name, place.value
@@ -149,9 +169,20 @@ class AppVariables:
         return _role_in(value) != "" if is_named else _role_in(value) == "follower" and not is_constant
 
     def _leader_number(self) -> int | None:
-        """The value of a constant such as ``LEADER = 2``."""
-        constants = (each for each in self._places if each.name.endswith(("LEADER", "LEADER_STATE")))
-        return next((each.value for each in constants if type(each.value) is int and each.value >= 0), None)
+        """The value of a constant such as ``LEADER = 2``. Unlike ``NOT_LEADER``, it has a twin ``FOLLOWER``."""
+        numbers = [each for each in self._places if type(each.value) is int]
+        names = {(each.holder, each.name) for each in numbers}
+
+        def rank(place: AppVariable) -> tuple[bool, bool]:
+            has_twin = (place.holder, place.name.replace("LEADER", "FOLLOWER")) in names
+            return bool(_NO_LEADER.search(place.name)), not has_twin
+
+        constants = [
+            each for each in numbers if each.name.endswith(("LEADER", "LEADER_STATE")) and each.value >= 0
+        ]
+        if self._is_careful:
+            constants.sort(key=rank)
+        return constants[0].value if constants else None
 
     def _walk(self, roots: list[tuple[str, Any]]) -> Iterator[AppVariable]:
         waiting = deque((AppVariable(None, name, value), 0) for name, value in roots)
@@ -189,8 +220,12 @@ def _is_written_by_user(module: ModuleType) -> bool:
 
 def _role_in(value: Any) -> str:
     """Read ``"Leader"``, ``"L"``, ``Role.LEADER``, or an object of a class ``LeaderState``; empty for anything else."""
+    return _role_named(_name_of(value))
+
+
+def _name_of(value: Any) -> str:
     kind = type(value)
-    return _role_named(value if kind is str else value._name_ if issubclass(kind, Enum) else kind.__name__)
+    return str(value if kind is str else value._name_ if issubclass(kind, Enum) else kind.__name__)
 
 
 @lru_cache(maxsize=64)

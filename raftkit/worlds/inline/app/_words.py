@@ -58,6 +58,16 @@ def find_word(value: Any, depth: int = 0) -> str | None:
     return None
 
 
+def has_word(value: Any, word: str, depth: int = 0) -> bool:
+    """Whether a log entry has a certain word, be it the first or not."""
+    if isinstance(value, bytes | bytearray):
+        return word.encode() in value
+    if isinstance(value, str):
+        return word in value
+    has_parts = depth < DEEPEST and not isinstance(value, _WITHOUT_WORDS)
+    return has_parts and any(has_word(part, word, depth + 1) for part in _parts_of(value))
+
+
 def _parts_of(value: Any) -> Iterable[Any]:
     if isinstance(value, dict):
         return (*value.values(), *value)

@@ -11,12 +11,18 @@ from raftkit.worlds.messages import DeliverRequest, Role, SetReach
 
 
 class AppWorld(InlineWorld):
-    """A world whose servers run an app."""
+    """A world whose servers run an app.
+
+    Attributes:
+        cut_logs: The lengths of the logs that have lost their beginning, by server. Any other server may get a snapshot
+            from one of these, so none applies anything until the harness knows whether that was a compaction.
+    """
 
     _machines: ClassVar[dict[Role, type[Server]]] = {Role.RAFT: AppServer}
 
     def __init__(self, location: Location, seed: str, **options: Any) -> None:
         super().__init__(location, seed, **options)
+        self.cut_logs: dict[int, int] = {}
         self._running: AppServer | None = None
         self._takers[DeliverRequest] = self._deliver
         self._takers[SetReach] = self._set_reach

@@ -77,6 +77,8 @@ class _OsCalls:
         if files.project is not None and flags & os.O_RDWR and not flags & (os.O_TRUNC | os.O_EXCL):
             files.project.note_store()
         node = found.node
+        if files.project is not None and not flags & (os.O_WRONLY | os.O_TRUNC):
+            files.project.note_read(node)
         if flags & _TMPFILE == _TMPFILE:
             fail(errno.EOPNOTSUPP, path)  # tempfile then makes a file with a name
         if flags & os.O_CREAT and found.has_slash and not found.is_dots:

@@ -7,12 +7,15 @@ by an absolute path: beside its source, or in ``/tmp``. No real file is ever cha
 import os
 import posix  # the functions of os would lead back here
 import stat
+import sys
+import traceback
 from collections.abc import Mapping
 from contextlib import suppress
 from io import FileIO
 from pathlib import Path
 from typing import Any
 
+from raftkit.model import schedules
 from raftkit.model.files import MOST_BYTES, ROOT, is_folder
 from raftkit.simulator import is_importing
 from raftkit.support.paths import is_library_file, real_mode
@@ -23,6 +26,8 @@ OUTSIDE = "outside"
 MOST_COPIED_BYTES = 64 * 1024
 """A longer file that the app writes to is the output of an earlier run, and begins empty."""
 _SYSTEM = ("/dev/", "/proc/", "/sys/", "/usr/", "/lib/")
+_CACHING_PACKAGES = ("importlib.metadata", "importlib_metadata", "linecache", "mimetypes")
+"""They look for files, but not for saved state, and often only in the first test of a process."""
 
 
 class ProjectFiles:
@@ -32,7 +37,9 @@ class ProjectFiles:
         given: What the adapter's ``files`` has returned.
     """
 
-    def __init__(self, files: FileSystem, project: Path, given: Mapping[str, str | bytes | None]) -> None:
+    def __init__(
+        self, files: FileSystem, project: Path, given: Mapping[str, str | bytes | None], schedule: int
+    ) -> None:
         self._files, self._project = files, str(project)
         self._given: dict[str, bytes] = {}
         self._hidden: set[str] = set()
@@ -45,6 +52,18 @@ class ProjectFiles:
         self._lent: dict[str, int] = {}
         self._sought: set[str] = set()
         self._has_opened_store = False
+        self._ignores_packages = schedules.APP_SAVING_TRIED.is_in(schedule)
+        self._saved = dict(files.contents.files)
+        self._read_nodes: set[int] = set()
+
+    @property
+    def read_back(self) -> list[bytes | bytearray]:
+        """The contents of the files that an earlier incarnation has written, and this one has opened to read."""
+        return [content for node, content in self._saved.items() if node in self._read_nodes]
+
+    def note_read(self, node: int) -> None:
+        """Note that the app opens a file to read it."""
+        self._read_nodes.add(node)
 
     @property
     def read(self) -> list[str]:
@@ -59,7 +78,7 @@ class ProjectFiles:
 
     def note_store(self) -> None:
         """Note that the app reads what it may have saved without asking first, as by the mode "a+"."""
-        self._has_opened_store = True
+        self._has_opened_store |= self._is_app_asking()
 
     def listing(self, folder: Any) -> dict[str, int]:
         """Return the nodes of what the project and the adapter have in a folder. Saved state may be sought so, too."""
@@ -109,11 +128,16 @@ class ProjectFiles:
             return self._lend(name, content)
         if is_writing or self._is_folder(name, real):
             self._make_folders(name, real)
-        elif not is_importing():
+        elif not is_importing() and self._is_app_asking():
             self._sought.add(name)
         if content is not None:
             self._copy(name, content if len(content) <= MOST_COPIED_BYTES else b"")
         return self._files.find(name)
+
+    def _is_app_asking(self) -> bool:
+        modules = (str(frame.f_globals.get("__name__")) for frame, _ in traceback.walk_stack(sys._getframe()))
+        is_package = is_importing() or any(module.startswith(_CACHING_PACKAGES) for module in modules)
+        return not (is_package and self._ignores_packages)
 
     def _is_no_data(self, real: str, is_writing: bool) -> bool:
         if real.startswith(_SYSTEM) and not real.startswith(f"{self._project}/"):
@@ -156,9 +180,8 @@ class ProjectFiles:
             node = self._lent[name] = files.new_node()
             files.contents.files[node] = bytearray(content)
             files.opens[node] += 1
-        self._has_opened_store |= len(content.strip()) <= len(
-            "{}"
-        )  # a project may come with empty files of state
+        if len(content.strip()) <= len("{}"):  # a project may come with empty files of state
+            self.note_store()
         return PathEnd(ROOT, os.path.basename(name), self._lent[name], False)
 
     def _make_folders(self, name: str, real: str) -> None:

@@ -1,0 +1,78 @@
+"""Finds out whether an app saves its state, if its adapter does not say: its servers get a command, and restart.
+
+The answer follows from the app's files alone, so it does not matter which test asks, and in which process.
+"""
+
+import gc
+from contextlib import suppress
+from dataclasses import replace
+
+from raftkit.cluster import Saving
+from raftkit.errors import RunFailed
+from raftkit.model import SECOND, RunMode, schedules
+from raftkit.runner.assemble import assemble_side_run, run_unjudged
+from raftkit.runner.failures import too_many_events
+from raftkit.runner.go_lab import edition_for
+from raftkit.runner.left_out import lacking
+from raftkit.runner.request import RunRequest
+from raftkit.runner.subject import scope_for
+from raftkit.runner.tested_source import implementation
+from raftkit.suite import Test
+from raftkit.trace import Event, Trace
+
+SEED = "saving"
+SERVERS = 3
+LONGEST_NS = 600 * SECOND
+"""Each start of a server may take 30 s."""
+MOST_EVENTS = 20_000
+"""The included apps need under a thousand."""
+
+_found: dict[tuple[str, RunMode], Saving] = {}
+
+
+def find_saving(request: RunRequest, test: Test) -> Saving | None:
+    """Return what an app's adapter declares, or else what a restart shows; None if the test does not need to know."""
+    if not request.location.is_app:
+        return None
+    edition, asked = edition_for(request.location, request.mode), request.mode
+    if edition.saves is not None:
+        return Saving.YES if edition.saves else Saving.NO
+    mode = RunMode(
+        isolate=asked.isolate, clock_factor=asked.clock_factor, schedule=test.schedule_in(asked.schedule)
+    )
+    will_run = not lacking(edition, test)
+    if not (test.needs_persister and will_run and schedules.APP_SAVING_TRIED.is_in(mode.schedule)):
+        return None
+    key = implementation("", request.implementation, scope_for(mode)).digest + request.implementation, mode
+    if key not in _found:
+        servers = edition.cluster_size or SERVERS
+        plain = Test(id=SEED, part="", title="", suite="", line=0, servers=servers, steps=())
+        _found[key] = _try_restarts(replace(request, mode=mode), plain)
+        gc.collect()  # the run that follows is to find things as if it were the first
+    return _found[key]
+
+
+def _try_restarts(request: RunRequest, test: Test) -> Saving:
+    def give_up(_: Event) -> None:
+        if trace.lines == MOST_EVENTS:
+            raise RunFailed(too_many_events(MOST_EVENTS))
+
+    def main() -> None:
+        cluster.spawn(cluster.sleep, LONGEST_NS, name="limit")  # time must pass even if all servers hang
+        cluster.boot()
+        with suppress(RunFailed):  # without a command, there is still a term to save
+            group.agree(1, test.servers, retry=True)
+        cluster.sleep(SECOND)  # an app may save on a timer
+        for server in range(test.servers):  # all at once: no server is to get its state from another
+            cluster.crash(server)
+        for server in range(test.servers):
+            cluster.restart(server)
+
+    trace = Trace()
+    trace.subscribe(give_up)
+    group = assemble_side_run(request, test, SEED, trace)
+    cluster = group.cluster
+    assert cluster.app is not None
+    cluster.app.saving, cluster.app.judges_logs = Saving.UNCLEAR, False
+    run_unjudged(cluster.simulation, main, LONGEST_NS)
+    return cluster.app.shown_saving
