@@ -121,7 +121,9 @@ APP_LOGS_CHECKED = ScheduleChange(6)
 APP_SAVING_TRIED = ScheduleChange(6)
 """A side run with restarts finds out whether an app saves."""
 APP_VARIABLES_CONFIRMED = ScheduleChange(6, is_in_learning=True)
-"""An app's requests must confirm which list is its log, and which number is the leader's role."""
+"""An app's requests must confirm which list is its log, how its commit index counts, and the leader's role."""
+APP_GETTERS_IN_NO_THREAD = ScheduleChange(6)
+"""What an adapter's getter reads is never a data race, also while the app starts or sends."""
 APP_DUMMY_ENTRIES = ScheduleChange(6)
 """The trace leaves out an entry that only marks an app's heartbeat."""
 OTHER_SIZES = ScheduleChange(6)

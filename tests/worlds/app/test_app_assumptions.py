@@ -48,7 +48,7 @@ IN_A_FOLDER = {
     "if os.path.exists(self.file):": "if not os.path.exists('data'):\n            os.mkdir('data'); self.save()\n        else:",
 }  # fmt: skip
 LOAD = "self.current_term, self.voted_for, self.log = json.load"
-RESTARTS = [AGREE, "restart: all", AGREE]
+RESTARTS = [AGREE, "restart: all", AGREE.replace("101", "102")]
 
 
 @table({
@@ -60,7 +60,7 @@ RESTARTS = [AGREE, "restart: all", AGREE]
     "declared to be missing": ({}, "saves = False", NO_SAVING),
     "loaded if a folder exists": (IN_A_FOLDER, "", PASSES),
     "only the log is loaded": (IN_A_FOLDER | {LOAD: "_, _, self.log = json.load"}, "", "VotedTwice"),
-    "only the term is loaded": (IN_A_FOLDER | {LOAD: "self.current_term, self.voted_for, _ = json.load"}, "", "AcknowledgedEntryLost"),
+    "only the term is loaded": (IN_A_FOLDER | {LOAD: "self.current_term, self.voted_for, _ = json.load"}, "", "LeaderCompletenessViolated"),
     "read and dropped": (IN_A_FOLDER | {LOAD: "json.load"}, "", ASKS_SAVES),
     "sought and never written": (NEVER_SAVES, "", ASKS_SAVES),
     "a failure before any restart": (NEVER_SAVES | {"[-self.majority]": "[-1]"}, "", "CommittedWithoutMajority"),

@@ -77,10 +77,11 @@ def test_a_commit_index_that_may_be_a_count_is_not_guessed(child, tmp_path):
     "changes",
     [
         pytest.param({"self.log": "self.log_data"}, id="unknown name"),
+        pytest.param({"commit_index = 0": "commit_index = -1"}, id="a commit index below the placeholder"),
         pytest.param({"self.log": "self.entries", "self.me = me": "self.me, self.log = me, ['up'] * 3", "            self.deadline = 0.0": "            self.log.append(request.request); self.deadline = 0.0"}, id="a list for debugging"),
     ],
 )  # fmt: skip
-def test_the_advised_getter_of_the_log_works(child, tmp_path, changes):
+def test_the_advised_getter_works(child, tmp_path, changes):
     with pytest.raises(ContractError) as refused:
         run_steps(child, changed_example(tmp_path, "with_grpc", changes), AGREE)
     write_adapter(tmp_path, refused.value.advice.splitlines()[-1])

@@ -221,6 +221,16 @@ def unclear_commit_index(variable: AppVariable, log: AppVariable | None) -> Cont
     )
 
 
+def low_commit_index(variable: AppVariable, first: StateReading) -> ContractError:
+    """A commit index begins below the placeholder of the log, so its first value does not tell how it counts."""
+    value = variable.expression or variable.text
+    return ContractError(
+        f"{variable.text} begins at {first.commit_index}, below the end of a new log of length {first.length}",
+        advice="if it is a position in that list, add to the adapter:\n"
+        f"def commit_index(self): return max({value}, {first.length - 1})",
+    )
+
+
 def unreadable(getter: str, error: Exception) -> ContractError:
     """A getter raises, or gives a value of the wrong type."""
     summary, details, _ = describe_error(error)

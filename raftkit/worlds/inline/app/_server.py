@@ -219,7 +219,7 @@ class AppServer(Server):
                     self._on_not_listening(process, stack_of(kernel, main))
             elif is_late or not any(map(is_in_motion, threads)):
                 getters = Getters(self.adapter, variables := self._variables())
-                if not getters.missing and (first := getters.try_read()) is not None:
+                if not getters.missing and (first := self.state.read_within_step(getters)) is not None:
                     return getters, first
                 if is_late and getters.missing:
                     self.refuse(_mistakes.not_found(getters.missing, variables))

@@ -89,7 +89,19 @@ class AppState:
 
     def without_dummy(self, view: Any) -> Any:
         """Return the view of a request that is about to leave, without an entry that only marks a heartbeat."""
-        return view if self._dummies is None else self._dummies.without_dummy(view, self._read_within_step)
+        if self._dummies is None:
+            return view
+        return self._dummies.without_dummy(view, lambda: self.read_within_step(self._getters))
+
+    def read_within_step(self, getters: Getters | None) -> StateReading | None:
+        """Read as if between two steps: a getter's reads are not the running thread's, so they race with nothing."""
+        task = self._kernel.current
+        if schedules.APP_GETTERS_IN_NO_THREAD.is_in(self._server.world.schedule):
+            self._kernel.current = None
+        try:
+            return getters.try_read() if getters else None
+        finally:
+            self._kernel.current = task
 
     def on_spoken(self) -> None:
         """Note a request or a reply to another server."""
@@ -101,7 +113,7 @@ class AppState:
         self.on_spoken()
         term = number(view, "term")
         if term is None:
-            reading = self._getters and self._getters.try_read()
+            reading = self.read_within_step(self._getters)
             term = reading.term if reading else -1
         self._sent_in_term = max(self._sent_in_term, term)
         self._wrong_variables.on_sent(title, view)
@@ -134,14 +146,6 @@ class AppState:
         self._apply_committed()
         while self._readers:
             self._kernel.wake(self._readers.pop(), (now.term, self._leads()))
-
-    def _read_within_step(self) -> StateReading | None:
-        """Read as if between two steps: a getter's reads are not the running thread's, so they race with nothing."""
-        task, self._kernel.current = self._kernel.current, None
-        try:
-            return self._getters.try_read() if self._getters else None
-        finally:
-            self._kernel.current = task
 
     def _may_be_halfway(self, task: Task, steps: int) -> bool:
         if task.on_park is None or is_in_motion(task):
@@ -184,6 +188,7 @@ class AppState:
             self._reading, committed, is_first=is_first
         ):
             return
+        self._wrong_variables.on_settled(self._reading, committed)
         is_applying = bool(self._committed)
         for entry in self._reading.entries(self._passed, committed):
             self._passed += 1

@@ -34,6 +34,7 @@ class WrongVariables:
         self._stood_in_term: int | None = None
         self._term = self._last_step = 0
         self._numbered_role: AppVariable | None = None  # until a request has confirmed the leader's number
+        self._low_start: StateReading | None = None  # a first commit index below the last placeholder
         self._logs: list[AppVariable] = []  # until a request has shown a command
 
     def begin(self, getters: Getters, first: StateReading) -> None:
@@ -49,6 +50,7 @@ class WrongVariables:
                 role = getters.places.get("is_leader")
                 self._numbered_role = role if role and type(role.value) is int else None
                 self._logs = getters.fitting.get("log", [])
+                self._low_start = first if commit and first.commit_index < first.length - 1 else None
 
     def on_reading(self, now: StateReading) -> None:
         """Trust the variables that have changed."""
@@ -58,6 +60,12 @@ class WrongVariables:
         }
         if now.is_leader and "term" in self._unchanged and self._stood_in_term not in (None, now.term):
             self._report("term")  # at once: a leader of the wrong term would fail the test
+
+    def on_settled(self, now: StateReading, committed: int) -> None:
+        """Check the assumption that all of the first log was committed: a leader cannot commit more than it has."""
+        first = self._low_start
+        if first is not None and now.is_leader and committed > now.length > first.length:
+            self._server.report(_mistakes.low_commit_index(self._sources["commit_index"][0], first))
 
     def on_sent(self, title: str, view: Any) -> None:
         """Take in a request of this server."""
