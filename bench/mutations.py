@@ -72,6 +72,11 @@ def _rewrite(file: Path, source: bytes) -> None:
         compiled.unlink()
 
 
+def _left_out(folder: str, names: list[str]) -> set[str]:
+    """A link that leads nowhere, as in raftkit's stored test data, cannot be copied."""
+    return NOT_COPIED(folder, names) | {name for name in names if not Path(folder, name).exists()}
+
+
 def _go_builds(file: Path) -> bool:
     command = [GO, "build", "-o", os.devnull, "."]
     return subprocess.run(command, cwd=file.parent, capture_output=True, check=False).returncode == 0
@@ -120,7 +125,7 @@ def run_each(
         raise SystemExit(f"{out} has the rows of another draw; choose a new folder")
     with TemporaryDirectory(prefix="raftkit-mutations-") as folder:
         copy = Path(folder, project.resolve().name)
-        shutil.copytree(project, copy, ignore=NOT_COPIED)
+        shutil.copytree(project, copy, ignore=_left_out)
         out.mkdir(parents=True, exist_ok=True)
         if _run(command, copy, "", out / "sound.txt", seconds)["exit"] != 0:
             raise SystemExit(f"the command does not pass even without a bug; see {out / 'sound.txt'}")
