@@ -40,19 +40,25 @@ def last_failed_options(options: Options) -> Options:
     """
     spec = locate(options.implementation, impls=impls_dir()).spec if options.implementation else ""
     for entry in find_repeats("test", spec):
-        if not (spec or entry.has_implementation):
-            forget_tests("test", entry.spec, entry.failed)
-            continue
-        gone = set(filter(_is_gone, entry.failed))
-        forget_tests("test", entry.spec, gone)
-        tests = entry.failed.keys() - gone
+        tests = _runnable_tests(entry, options)
+        if spec in ("", entry.spec):
+            forget_tests("test", entry.spec, entry.failed.keys() - names_of(tests))
+        chosen = names_of(
+            [test for test in tests if not options.fits or options.fits(f"{test.id} {test.title}")]
+        )
         if options.names:
-            tests &= names_of(find_tests(options.names, suites_dir=suites_dir()))
-        if tests:  # -k may leave some out, and so may an implementation that now declares a part as missing
-            tests = names_of(select_tests(repeating(entry.among(tests), options)).tests)
-        if tests:
-            return repeating(entry.among(tests), options)
+            chosen &= names_of(find_tests(options.names, suites_dir=suites_dir()))
+        if chosen:
+            return repeating(entry.among(chosen), options)
     raise none_has_failed("test")
+
+
+def _runnable_tests(entry: FailedRuns, options: Options) -> list[Test]:
+    """The user may have removed a test or the implementation, or have declared a part of Raft as missing."""
+    entry = entry.among([test for test in entry.failed if not _is_gone(test)])
+    if not (entry.failed and (options.implementation or entry.has_implementation)):
+        return []
+    return select_tests(replace(repeating(entry, options), fits=None)).tests
 
 
 def repeating(entry: FailedRuns, options: Options) -> Options:

@@ -113,6 +113,14 @@ def test_failures_with_other_options_are_named_and_come_next(lab, test):
     assert runs() == [("TestFirst2A", 1)]
 
 
+def test_a_pass_with_other_options_leaves_the_failure_open(lab, test):
+    lab(*fails_if("request.mode.oracles == 'all'"))
+    test("2A.yaml", "--impl", "raft.py")
+    assert "next, with the options that have failed" in test("--lf", "--oracles", "lab", "-k", "First").stdout
+    assert len(runs()) == 1
+    assert (test("--lf").returncode, len(runs())) == (1, 3)
+
+
 def test_it_repeats_what_stress_has_found(lab, raftkit, test):
     lab(*fails_if("(request.test, request.seed) == ('TestThird2A', 2)"))
     raftkit("stress", "2A.yaml", "--impl", "raft.py", "--seeds", "1..3", "-j", "1")

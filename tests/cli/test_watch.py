@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import select
 import signal
 import subprocess
@@ -100,6 +101,19 @@ def test_the_failure_goes_first_and_results_are_those_of_a_fresh_start(tmp_path)
     ]
     subprocess.run(fresh, cwd=tmp_path, check=True, capture_output=True)
     assert results(tmp_path / "watched.json") == results(tmp_path / "fresh.json")
+
+
+@pytest.mark.slow
+def test_it_begins_with_the_open_failures_of_its_own_tests(lab, raftkit):
+    folder = lab(
+        "return dict(verdict=Verdict.FAILED, reason='no', failure=Failure(kind='NoLeader', summary='no'))"
+    )
+    raftkit("test", "2A.yaml::TestFirst2A", "--impl", "raft.py", "--seed", "47")
+    raftkit("test", "2A.yaml::TestThird2A", "--impl", "raft.py", "--seed", "48")
+    lab()
+    with closing(Watching(folder, "2A.yaml::TestFirst2A", "--impl", "raft.py", "--seed", "1")) as watching:
+        assert re.findall(r"(?m)^PASS .* seed (\d+)", watching.until()) == ["47", "1"]
+    assert re.findall(r"(?m)^PASS .* seed (\d+)", raftkit("test", "--lf").stdout) == ["48"]
 
 
 @pytest.mark.slow

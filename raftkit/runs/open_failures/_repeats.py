@@ -69,10 +69,14 @@ def repeat_notes(command: Command, repeat: FailedRuns) -> list[str]:
 
 def next_after_repeat(command: Command, repeat: FailedRuns) -> str:
     """Return the line that follows when the repeated tests have passed."""
-    if left := open_entries(command):
+    left = open_entries(command)
+    if not left:
+        return sanitize_line(f"next, the whole run: {repeat.whole_from_here}")
+    if any(_settings(each) == _settings(repeat) and each.runs & repeat.runs for each in left):
+        what = "with the options that have failed"  # the user has changed an option
+    else:
         what = "the open findings" if all(each.is_finding for each in left) else "the other failed tests"
-        return f"next, {what}: raftkit {command} --last-failed"
-    return sanitize_line(f"next, the whole run: {repeat.whole_from_here}")
+    return f"next, {what}: raftkit {command} --last-failed"
 
 
 def _settings(entry: FailedRuns) -> tuple[object, ...]:
