@@ -19,7 +19,7 @@ EARLY_SEEDS = 10
 """A batch with fewer seeds has no checks, and each test spends its advance on so many."""
 START_EVENTS = 250
 """Starting a run is as much work as this many events."""
-SHORT_RUN_EVENTS = 2_000
+SHORT_RUN_EVENTS = 1_000
 """With slow places, a longer run has only its messages checked. Such runs must be many, since each has other places."""
 FEW_TESTS = 3
 """Whoever names fewer tests suspects them, so they share the advance of this many."""
