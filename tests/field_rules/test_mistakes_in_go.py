@@ -23,7 +23,7 @@ EDITS = [
     ("snapshot.go", "if rf.follows(args", f"{SAVE}\n\tif rf.follows(args"),
     ("election.go", MAKE, ""),
     ("raft.go", "rf.changed = sync.NewCond(&rf.mu)", f"rf.changed = sync.NewCond(&rf.mu); {MAKE}"),
-    ("replication.go", "reply.Success = true", "reply.Success = true\n\trf.votedFor = nobody"),
+    ("replication.go", "reply.Success = true", "reply.Success = true\n\trf.votedFor = -1"),
 ]
 
 
@@ -47,6 +47,6 @@ def test_each_mistake_is_a_finding_with_its_function(tmp_path):
     assert shown == {
         "tail_kept": "InstallSnapshot",
         "saved_before_cut": "InstallSnapshot",
-        "match_kept": "becomeLeader",
+        "match_kept": "lead",
         "vote_cleared": "AppendEntries",
     }

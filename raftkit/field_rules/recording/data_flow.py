@@ -1,7 +1,7 @@
 """Follows a value back through the source, to tell what a field is used for."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from raftkit.course.syntax_tree import VARIABLE_MARK, Form
 from raftkit.field_rules.recording.program import Program, may_write
@@ -13,13 +13,14 @@ def setters(program: Program, name: str) -> list[int]:
     return [number for number, site in enumerate(program.sites) if program.sets_own(site, name)]
 
 
-def names_behind(program: Program, statements: Iterable[int], *, with_conditions: bool) -> set[str]:
+def names_behind(program: Program, statements: Collection[int], *, with_conditions: bool) -> set[str]:
     """Return the fields and functions on which these statements depend.
 
     For ``rf.commitIndex = sorted[2]`` after ``copy(sorted, rf.matchIndex)``, ``matchIndex`` is one of them. The way
     leads through local variables, arguments and results, and ends at a field.
     """
     search = _BackwardSearch(program, with_conditions)
+    search.callers = {program.sites[number].function for number in statements}
     search.add_statements(statements)
     while search.open:
         search.follow(*search.open.pop())
@@ -27,12 +28,18 @@ def names_behind(program: Program, statements: Iterable[int], *, with_conditions
 
 
 class _BackwardSearch:
-    """Visits each statement once, and each name once in each function."""
+    """Visits each statement once, and each name once in each function.
+
+    Attributes:
+        callers: The functions whose parameters are followed to their calls. A getter such as ``termAt(index)`` is not
+            among them: what its other callers pass has nothing to do with this value.
+    """
 
     def __init__(self, program: Program, with_conditions: bool) -> None:
         self._program, self._with_conditions = program, with_conditions
         self._statements: set[int] = set()
         self._fillers: dict[str, dict[str, list[int]]] = {}
+        self.callers: set[str] = set()
         self.names: set[tuple[str, str]] = set()
         self.open: list[tuple[Site, str]] = []
 
@@ -52,8 +59,11 @@ class _BackwardSearch:
             self.add_statements(each for each in inside if program.sites[each].kind is SiteKind.RETURN)
             return
         self.add_statements(self._fillers_in(site.function)[name])
-        for number, call in enumerate(program.sites) if name in program.parameters(site) else ():
+        if site.function not in self.callers or name not in program.parameters(site):
+            return
+        for number, call in enumerate(program.sites):
             if site.function in call.calls and (argument := program.argument(call, site, name)):
+                self.callers.add(call.function)
                 self._add_names(call, argument.keys)
                 self.add_statements(self._conditions(number))
 

@@ -173,7 +173,7 @@ class History:
         Another grants only requests that raise its term, and never looks at ``votedFor``.
         """
         program = self.program
-        conditions = (number for number, site in enumerate(program.sites) if site.kind is SiteKind.CONDITION)
+        conditions = [number for number, site in enumerate(program.sites) if site.kind is SiteKind.CONDITION]
         users = {
             Field.MATCH: names_behind(
                 program, setters(program, self.name(Field.COMMIT)), with_conditions=True

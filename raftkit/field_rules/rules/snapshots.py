@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import dropwhile
 
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
@@ -108,7 +109,28 @@ def tails_behind_snapshots(history: History) -> Iterator[WrongStep]:
                 f"{write.who} installed a snapshot up to index {new.base} with term {request.named_term} {write.when}, "
                 f"and kept its entries up to index {new.last}, although its log {old.text_at(new.base, is_past=True)}"
             )
-            yield WrongStep(Breach.TAIL_KEPT, text, Taken(write), entries=range(new.base + 1, new.last + 1))
+            yield WrongStep(
+                Breach.TAIL_KEPT,
+                text,
+                _call_for_leader(history, write),
+                entries=range(new.base + 1, new.last + 1),
+            )
+
+
+def _call_for_leader(history: History, cut: Write) -> Taken:
+    """Leave out the helpers that also cut the log for the service's snapshots. There, the tail rightly stays."""
+    writes = (
+        change.write_of(Field.LOG, Field.BASE)
+        for change, old, new in log_changes(history)
+        if new.base > old.base
+    )
+    shared = {
+        number
+        for write in writes
+        if (got := write.message_at_hand()) and got.shows(SnapshotTaken)
+        for number in write.stack
+    }
+    return Taken(replace(cut, stack=tuple(dropwhile(shared.__contains__, cut.stack)) or cut.stack))
 
 
 def request_with_snapshot(write: Write, index: int) -> PaperCall | None:
