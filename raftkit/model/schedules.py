@@ -110,6 +110,10 @@ EARLY_REPLIES = ScheduleChange(6)
 """An app's HTTP reply leaves as soon as it is written, even if its handler goes on."""
 HOST_HEADER = ScheduleChange(6, is_in_learning=True)
 """An app's handler sees the address that was called, in the place of ``localhost``."""
+UNCLEAR_BALLOTS = ScheduleChange(6)
+"""A result says if no vote request was surely a ballot. Grades compare that, and ``--harsh`` then proves no stall."""
+UNSEEN_BY_TAPS = ScheduleChange(6)
+"""If a lab has renamed what the taps of ``gotest`` look for, the trace and the checks leave it out."""
 INPUT_READS_STDIN = ScheduleChange(6, is_in_learning=True)
 """An app's ``input()`` reads what the app has put into ``sys.stdin``."""
 KILLED_RAFTS_APPLY = ScheduleChange(6)

@@ -360,7 +360,7 @@ class Console:
                 screen.line(line)
         notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
         if has_cause(defects[0].shown.failure):  # else the missing checks might have found one
-            notes = notes[:1]
+            notes = notes[:2]
         notes += RemarksTold(result.remarks for result in results).headlines()
         if (printed := sum(result.printed_lines for result in results)) and not (
             self._in_full or self.is_quiet

@@ -99,7 +99,7 @@ class UncheckedSummary:
                 blind.methods, blind.language = one.methods, one.language
 
     def lines(self) -> list[str]:
-        """Return how many oracles did not judge, in how many runs, for want of what; often nothing."""
+        """Return which oracles did not judge, in how many runs, for want of what; often nothing."""
         if not self._known:
             return []
         whole = _Blind()
@@ -114,6 +114,7 @@ class UncheckedSummary:
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
             f"{pluralize(len(whole.oracles), 'check')} skipped messages that raftkit cannot read{runs}",
+            f"  checks  {sanitize_line(', '.join(whole.oracles))}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),
             *(

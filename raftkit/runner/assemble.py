@@ -1,7 +1,7 @@
 """Builds what a run needs: a world, a simulation, a cluster, and one Raft group of all its servers."""
 
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -111,7 +111,13 @@ def running(simulation: Simulation) -> Iterator[None]:
         yield
 
 
-def run_unjudged(simulation: Simulation, main: Callable[[], None], limit_ns: int) -> None:
-    """Run a side run to its end. If it fails, the run that is judged will tell."""
-    with running(simulation), suppress(RunFailed, MemoryError):
-        simulation.run(main, limit_ns=limit_ns)
+def run_unjudged(simulation: Simulation, main: Callable[[], None], limit_ns: int) -> str:
+    """Run a side run to its end. Return what has ended it early, if anything; that is never a verdict."""
+    with running(simulation):
+        try:
+            simulation.run(main, limit_ns=limit_ns)
+        except RunFailed as error:
+            return f"{error.failure.kind}: {error.failure.summary}"
+        except MemoryError:
+            return MemoryError.__name__
+    return ""

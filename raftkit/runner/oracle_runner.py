@@ -32,6 +32,7 @@ from raftkit.oracles import (
     offers,
 )
 from raftkit.oracles.rpc_flood import RpcFlood
+from raftkit.oracles.shared.unclear_ballots import UnclearBallots
 from raftkit.runner.request import GO_TEST_REMARKS
 from raftkit.suite import Test
 from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
@@ -91,7 +92,10 @@ class OracleRunner:
                 oracle.record = self.record
             if offers(oracle, MakesRemarks):
                 oracle.remarks.listener = partial(self._note, is_traced=oracle.remarks.is_traced)
-        self._unreadable = UnreadableMessages({name: oracle.needs for name, oracle in self._oracles.items()})
+        needs = {name: oracle.needs for name, oracle in self._oracles.items()}
+        self._unreadable, self._unclear = UnreadableMessages(needs), UnclearBallots(needs)
+        if schedules.UNCLEAR_BALLOTS.is_in(schedule):
+            self._subscribe(self._unclear)
         self.facts = RequiredEvents(test.must_happen, quorum, test.voters)
         self._excuses = RequiredEvents(test.excuses, quorum, test.voters)
         for listener in (self._unreadable, self.facts, self._excuses):
@@ -215,7 +219,7 @@ class OracleRunner:
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
         """The messages that oracles could not read, and the oracles that gave up."""
-        unseen = self._unreadable.not_judged
+        unseen = self._unreadable.not_judged + self._unclear.not_judged
         known = {name for one in unseen for name in one.oracles}
         return unseen + tuple(
             NotJudged(what="only messages that raftkit can read", instead=oracle.gave_up, oracles=(name,))

@@ -39,12 +39,15 @@ class Marks:
             make is None or not make.parameters or any("Persister" in each.type for each in make.parameters)
         )
         self.has_old_message = "Index" in fields and "CommandValid" not in fields
-        if "start1" in methods:  # the course's tester until 2024
-            self.has_snapshots = "applierSnap" in methods
+        # The course's tester until 2024. Whatever its applier is called, it has snapshots if it looks for them.
+        testers = [file for file in self._files if any(name.endswith(".start1") for name in file.declared)]
+        tests_snapshots = "applierSnap" in methods or any(".SnapshotValid" in file.code for file in testers)
+        if testers:
+            self.has_snapshots = tests_snapshots
         else:
             own = self.declared & {"Raft.Snapshot", "Raft.CondInstallSnapshot"}
             self.has_snapshots = not fields or "SnapshotValid" in fields or bool(own)
-        is_of_2021 = "applierSnap" in methods and "ingestSnap" not in methods
+        is_of_2021 = tests_snapshots and "ingestSnap" not in methods
         self.is_after_2021 = self.has_snapshots and not self.has_old_message and not is_of_2021
 
     def has(self, *texts: str) -> bool:

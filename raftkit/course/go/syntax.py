@@ -234,7 +234,12 @@ def find(files: Iterable[GoFile], name: str) -> GoDeclaration | None:
 
 
 def message_fields(files: Iterable[GoFile], name: str = "ApplyMsg") -> frozenset[str]:
-    """Return the names of the fields of ``ApplyMsg``; none if the files lack the type, or it embeds another."""
-    message = find(files, f"type {name}")
-    names = frozenset(field.name for field in message.fields) if message else frozenset()
-    return frozenset() if "" in names else names
+    """Return the names of the fields of ``ApplyMsg``; none if the files lack the type, or one that it embeds."""
+    files, types, names = list(files), [name], set[str]()
+    for each in types:
+        if (declared := find(files, f"type {each}")) is None or not declared.fields:
+            return frozenset()
+        embedded = [field.type.lstrip("*") for field in declared.fields if not field.name]
+        names.update(embedded, (field.name for field in declared.fields if field.name))
+        types += [inner for inner in embedded if inner not in types]
+    return frozenset(names)

@@ -19,6 +19,7 @@ from raftkit.trace.messages import (
     number,
     parse_append_request,
     parse_vote_request,
+    pre_vote_mark,
 )
 
 AT_ONCE_NS = 50 * MS
@@ -129,13 +130,34 @@ class UnsentChanges:
 
 
 class PreVotes:
-    """A server asks for votes before it stands (thesis §9.6)."""
+    """A server asks for votes before it stands (thesis §9.6).
+
+    A field such as ``type`` may mark a PreVote, or be the same in all requests. So that counts only once the run has
+    had vote requests of two forms, unless a name says "pre".
+    """
 
     def __init__(self) -> None:
         self._calls: set[int] = set()
         self._rounds: dict[tuple[int, int], tuple[int | None, int]] = {}  # of two servers: term and moment
+        self._forms: set[tuple[object, ...]] = set()
+        self._is_named = self._has_failed = False
 
     def shows(self, event: Event) -> bool:
+        """Whether such a round has failed."""
+        if type(event) is RpcSent and len(self._forms) < 2:
+            self._note_form(event)
+        self._has_failed |= self._fails(event)
+        return self._has_failed and (self._is_named or len(self._forms) > 1)
+
+    def _note_form(self, event: RpcSent) -> None:
+        self._is_named |= names_a_pre_vote(event.method)
+        if kind_of(event.method) is MessageKind.REQUEST_VOTE and type(event.args) is dict:
+            mark = pre_vote_mark(event)
+            marks = [(key, value) for key, value in event.args.items() if key == mark or value is True]
+            self._forms.add((event.method, repr(marks), parse_vote_request(event) is None))
+            self._is_named |= "pre" in repr(marks).lower()
+
+    def _fails(self, event: Event) -> bool:
         """Whether too few would vote for it: one says no, or it has to ask again in the same term."""
         if type(event) is RpcSent and _asks_without_standing(event):
             self._calls.add(event.call)

@@ -24,7 +24,7 @@ REFERENCE = Path(__file__).parents[3] / "impls/reference/raft.py"
 def events() -> list[Event]:
     """What the reference says, which calls everything as the paper does."""
     request = RunRequest(suite="", test="", implementation=str(REFERENCE), seed=0, limits=Limits())
-    return observe(request, script()[0])
+    return observe(request, script()[0])[0]
 
 
 class Disguise:

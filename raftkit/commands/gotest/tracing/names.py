@@ -20,7 +20,11 @@ class LabNames:
         )
         self._declared = declared_names(request.location)
         self._lock = threading.Lock()
-        self._can_learn = True
+        self._refusal = ""
+
+    def error(self) -> str:
+        """Return why names that were needed could not be learned; mostly empty."""
+        return self._refusal or self._lessons.error
 
     def translator(self) -> NameTranslator:
         """Return what translates the messages of one trace."""
@@ -31,12 +35,16 @@ class LabNames:
 
     def _layouts(self, method: str) -> MethodLayouts | None:
         with self._lock:
-            while self._can_learn:
+            while not self._refusal:
                 try:
                     return self._lessons(method)
                 except NotLearned as unknown:
                     try:
                         self._lessons.learn(unknown.test)
-                    except RaftkitError:  # a fork's Make may have parameters that only its own tester knows
-                        self._can_learn = False
+                    except RaftkitError as error:
+                        # For example, a fork's Make may have parameters that only its own tester knows.
+                        why = str(error).partition("\n")[0]
+                        self._refusal = (
+                            f"raftkit cannot run this Raft by itself to learn the names in messages: {why}"
+                        )
         return None

@@ -1,0 +1,59 @@
+"""Notices vote requests that have readable names, but from which the oracles still cannot conclude anything.
+
+For example, a field ``type`` may mark a PreVote, so a request with it never counts as a ballot. If all requests have
+it, no vote of the run is judged, and a pass must say so.
+"""
+
+from collections.abc import Callable, Mapping
+
+from raftkit.model import NotJudged
+from raftkit.oracles.shared.unreadable_messages import MessageView
+from raftkit.trace import Event, RpcSent
+from raftkit.trace.messages import MessageKind, kind_of, number, parse_vote_request, pre_vote_mark
+
+_LOG_END = ("last_log_index", "last_log_term")
+
+
+class UnclearBallots:
+    """Follows the vote requests, until one is surely a ballot and names the end of its candidate's log.
+
+    Args:
+        needs: What each oracle has to see, by its name.
+    """
+
+    reads = (RpcSent,)
+
+    def __init__(self, needs: Mapping[str, tuple[MessageView, ...]]) -> None:
+        self._oracles = tuple(name for name, views in needs.items() if MessageView.BALLOT in views)
+        self._doubt = ""
+        self._lacking: tuple[str, ...] | None = None  # in the last ballot; None before the first
+        self._has_leader = False
+        self.on_done: Callable[[], None] = lambda: None
+
+    def __call__(self, event: Event) -> None:
+        """Look at one request."""
+        assert type(event) is RpcSent
+        kind = kind_of(event.method)
+        self._has_leader |= kind is MessageKind.APPEND_ENTRIES
+        if kind is not MessageKind.REQUEST_VOTE:
+            return
+        if parse_vote_request(event):
+            self._lacking = tuple(name for name in _LOG_END if number(event.args, name) is None)
+            if not self._lacking:
+                self.on_done()
+        elif (mark := pre_vote_mark(event)) is not None:
+            self._doubt = f"RequestVote has a field {mark!s:.40}, which may mark it as a PreVote"
+        elif number(event.args, "candidate") not in (None, event.source):
+            self._doubt = "the candidate in RequestVote is not the number of its sender"
+
+    @property
+    def not_judged(self) -> tuple[NotJudged, ...]:
+        """What the oracles could not judge. Without a leader, there may really have been only PreVotes."""
+        if self._lacking is None and self._doubt and self._has_leader and self._oracles:
+            what = "a RequestVote of its own candidate; for a PreVote, another method or a flag that is true"
+            return (NotJudged(what=what, instead=self._doubt, oracles=self._oracles),)
+        if self._lacking and "up_to_date" in self._oracles:
+            what = f"a RequestVote with {' and '.join(_LOG_END)}"
+            instead = f"RequestVote has no number that is known to be {' or '.join(self._lacking)}"
+            return (NotJudged(what=what, instead=instead, oracles=("up_to_date",), missing=self._lacking),)
+        return ()
