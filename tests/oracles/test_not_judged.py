@@ -188,14 +188,15 @@ def test_a_run_tells_it_once_and_harmlessly() -> None:
     )
     lines = UncheckedSummary([blind, (), blind]).lines()
     assert lines[0] == "3 checks skipped messages that raftkit cannot read, in 2 of 3 runs"
-    assert lines[2:4] == [f"  wanted  {MessageView.VOTE.value}", f"  wanted  {MessageView.APPEND.value}"]
+    assert lines[1] == "  checks  elected, one_vote, log_matching"
+    assert lines[3:5] == [f"  wanted  {MessageView.VOTE.value}", f"  wanted  {MessageView.APPEND.value}"]
     assert "\x1b" not in "".join(lines)
     assert UncheckedSummary([()]).lines() == []
 
 
 def test_another_name_in_every_run_is_told_a_few_times() -> None:
     many = [(NotJudged(what="w", instead=f"methods called m{n}", oracles=("elected",)),) for n in range(1000)]
-    assert len(UncheckedSummary(many).lines()) == MOST_TOLD + 2
+    assert len(UncheckedSummary(many).lines()) == MOST_TOLD + 3
 
 
 def test_messages_that_are_not_understood_get_one_paragraph() -> None:
@@ -206,6 +207,7 @@ def test_messages_that_are_not_understood_get_one_paragraph() -> None:
     ]
     assert UncheckedSummary([*runs, ()]).lines() == [
         "1 check skipped messages that raftkit cannot read, in 3 of 4 runs",
+        "  checks  elected",
         "  seen    methods named ask, tell, move",
         "  seen    Heartbeat has Id",
         "  wanted  w",

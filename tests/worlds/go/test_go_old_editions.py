@@ -193,6 +193,19 @@ def test_renamed_fields_of_apply_msg_are_named(tmp_path: Path) -> None:
         build(locate(str(lab)), Clock.VIRTUAL)
 
 
+def test_so_are_those_of_a_struct_that_it_embeds(tmp_path: Path) -> None:
+    head = "head.go", "", "package raft\n\ntype Head struct{ IsCommand bool }\n"
+    lab = edited(tmp_path, ("raft.go", "\tCommandValid bool", "\tHead"), head)
+    with pytest.raises(ContractError, match="ApplyMsg has no field CommandValid"):
+        build(locate(str(lab)), Clock.VIRTUAL)
+
+
+def test_an_index_of_another_type_is_not_read_as_0(tmp_path: Path, run: Run) -> None:
+    lab = edited(tmp_path, ("raft.go", "CommandIndex int", "CommandIndex interface{}"))
+    with pytest.raises(ContractError, match="this field in ApplyMsg: CommandIndex int"):
+        run(lab, "TestBasicAgree2B")
+
+
 def test_an_unknown_harness_is_left_out_of_a_lab_without_a_module(tmp_path: Path, run: Run) -> None:
     """The compiler names the copy in which raftkit has changed the imports."""
     harness = 'package raft\n\nimport "labrpc"\n\ntype tester struct{ net *labrpc.Network }\n'

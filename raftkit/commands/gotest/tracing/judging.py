@@ -51,6 +51,7 @@ class Judge:
         commands: Container[str] | None = None,
         indexes: Sequence[int] = (),
         schedule: int = SCHEDULE,
+        not_judged_by: tuple[str, ...] = (),
         killed_senders: Mapping[int, int] = MappingProxyType({}),
     ) -> None:
         self._trace = trace
@@ -64,6 +65,7 @@ class Judge:
             servers=servers,
             clerks=0,
             judged_by="safety",
+            not_judged_by=not_judged_by,
             steps=(),
         )
         # Before there were hunts, no oracle could end a run of gotest, so no older run depends on them.
@@ -92,9 +94,14 @@ class Judge:
         return self._oracles.not_judged
 
     @property
+    def has_unreadable_messages(self) -> bool:
+        """Whether some kind of Raft's messages could never be read."""
+        return self._oracles.has_unreadable_messages
+
+    @property
     def wrong_message(self) -> Objection | None:
         """The objection of the oracles of messages. If some messages cannot be read, those may justify what it saw."""
-        return None if self._oracles.has_unreadable_messages else self._wrong_message
+        return None if self.has_unreadable_messages else self._wrong_message
 
     def take_killed_answer(self, event: RpcAnswered) -> None:
         """A killed leader may still commit what it has saved. But no vote counts for a killed candidate."""

@@ -84,6 +84,8 @@ def _with_fields(
     reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded]
 ) -> tuple[WrittenTrace, RuleCheck]:
     """Judge each group; return the worst by its messages, and what the fields of all show."""
+    if run.unseen.reason:
+        return run.judge_groups(), RuleCheck()
     if not sources:
         why = "the lab does not compile with the code that raftkit adds to record fields"
         return run.judge_groups(), RuleCheck(blind_spot=why)

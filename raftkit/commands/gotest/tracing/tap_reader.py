@@ -44,7 +44,8 @@ class TapReader:
         return built_edition(self.raft, isolate=self._mode.isolate).allows_loose_applies
 
     @cached_property
-    def _names(self) -> LabNames:
+    def names(self) -> LabNames:
+        """What the names in the lab's messages mean."""
         mode, raft = RunMode(isolate=self._mode.isolate), str(self.raft.path)
         return LabNames(
             RunRequest(suite="", test="", implementation=raft, seed=0, limits=self._limits, mode=mode)
@@ -64,7 +65,8 @@ class TapReader:
             schedule=self._mode.schedule,
             has_service=self.has_service,
             is_loose=self._is_loose,
-            names=self._names.translator,
+            names=self.names.translator,
+            learning_error=self.names.error,
             statement=statement,
         )
         tapped = TappedRun(run, setting)

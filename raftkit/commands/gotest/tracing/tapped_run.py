@@ -14,9 +14,11 @@ from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.events import EventWriter, SnapshotOffer, TraceView
 from raftkit.commands.gotest.tracing.judging import Judge, Objection
 from raftkit.commands.gotest.tracing.layout import Group, Instance, RunLayout, title_of
+from raftkit.commands.gotest.tracing.unseen import UnseenParts
 from raftkit.model import NotJudged, Result, schedules
 from raftkit.runner.failures import traced_reason
 from raftkit.runner.side_runs.recording_parts import RecordedPart
+from raftkit.support.text import sanitize_line
 from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
 
 _RENEWED = "the test replaced a group by a new one of the same name"
@@ -29,6 +31,7 @@ class Setting:
 
     Attributes:
         names: Makes what translates the names in the lab's messages.
+        learning_error: Says why names could not be learned, if that is so.
     """
 
     result: Result
@@ -37,6 +40,7 @@ class Setting:
     is_loose: bool
     names: Callable[[], NameTranslator]
     statement: Callable[[str, int], str]
+    learning_error: Callable[[], str] = str
 
 
 class Blindness(NamedTuple):
@@ -86,8 +90,9 @@ class TappedRun:
     """The taps of one run."""
 
     def __init__(self, run: Sequence[taps.Tap], setting: Setting) -> None:
-        self._run, self._setting = run, setting
-        self.layout = RunLayout(run)
+        self.unseen = UnseenParts(run, setting.schedule)
+        self._run, self._setting = self.unseen.run, setting
+        self.layout = RunLayout(self._run)
 
     @property
     def place(self) -> taps.Reached | None:
@@ -218,7 +223,8 @@ class TappedRun:
         return Judge(
             trace,
             len(group),
-            checks_order=is_blamed or self._shows_order(view),
+            checks_order=(is_blamed and not self.unseen.reason) or self._shows_order(view),
+            not_judged_by=self.unseen.blind_oracles,
             is_loose=view.is_loose and not is_blamed,
             commands=self._commands,
             killed_senders=writer.killed_senders,
@@ -244,14 +250,30 @@ class TappedRun:
 
     def _shows_order(self, view: TraceView) -> bool:
         """Whether the trace has each step of a service. Until 2020, every lab had its own way to pass a snapshot."""
-        if self.layout.has_own_messages:
+        if self.layout.has_own_messages or self.unseen.hides_restored_snapshots:
             return False
+        if (
+            not view.is_loose
+            and self._has_snapshots
+            and schedules.UNSEEN_BY_TAPS.is_in(self._setting.schedule)
+        ):
+            # Only a call of Snapshot, under that name, tells at which index a restarted service begins.
+            return any(type(tap) is taps.Snapshotting for tap in self._run)
         shows_snapshots = self.layout.has_snapshot_messages or not self._has_snapshots
         return not view.is_loose or (view.is_complete and shows_snapshots)
 
     def _blind_spot(self, judge: Judge, writer: EventWriter, blindness: Blindness | None) -> str:
-        if judge.not_judged:
-            return "raftkit cannot read all messages of this Raft"
+        reasons = [self.unseen.reason]
+        if unread := judge.not_judged:
+            # See Judge.wrong_message: one kind of message that cannot be read silences them all.
+            names = dict.fromkeys(name for each in unread for name in each.oracles)
+            checks = "all checks of messages" if judge.has_unreadable_messages else ", ".join(names)
+            reasons += [
+                f"raftkit cannot read all messages of this Raft ({unread[0].instead}), so it leaves out {checks}",
+                self._setting.learning_error(),
+            ]
+        if any(reasons):
+            return sanitize_line("; ".join(filter(None, reasons)))
         if writer.renewed_line:
             return _RENEWED
         if blindness and blindness.line <= writer.last_active_line:

@@ -5,7 +5,7 @@ A ``server`` is the number of a call of Make, from 0, or -1 for none. An ``opera
 
 import os
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 import msgspec
 from msgspec import Raw
@@ -121,6 +121,13 @@ class TookAfterStop(Tap):
     is_snapshot: bool
 
 
+class Unseen(Tap):
+    """The run has shown that other taps miss or misread something, because the lab has other names."""
+
+    what: Literal["commands", "snapshots", "saved snapshots", "saves"]
+    why: str
+
+
 class Installed(OfServer):
     """CondInstallSnapshot has returned."""
 
@@ -224,7 +231,7 @@ class Ended(Tap):
 _Any = (
     Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
     | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
-    | Answered | Records | FinalStack | Paused | TookAfterStop | Ended
+    | Answered | Records | FinalStack | Paused | TookAfterStop | Unseen | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

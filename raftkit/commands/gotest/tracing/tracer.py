@@ -245,6 +245,10 @@ class Tracer:
             return replace(traced, warnings=(*result.warnings, *_objections(run.written)))
         if result.failure.variant == NIL_RAFT:
             return replace(traced, failure=result.failure)
+        if run.tapped.unseen.reason and not has_service and not run.written.objection:
+            # The explainer would take what the trace lacks for the cause, as in "S0 has never applied index 1".
+            warning = f"{result.id} has no cause: {run.written.blind_spot}"
+            return replace(traced, warnings=(*result.warnings, warning))
         if group is None:
             if above and has_service and (recording := self._service_recording(run)):
                 above = with_service_fields(above, recording, run.history, file)
@@ -303,11 +307,13 @@ class Tracer:
         return failure
 
     def _with_trace(self, result: Result, run: _SecondRun, file: Path) -> Result:
+        error = self._reader.names.error()
         return replace(
             self._with_place(result, run),
             trace_file=str(file),
             trace_digest=run.written.digest,
             events=run.written.lines,
+            warnings=(*result.warnings, error) if run.written.not_judged and error else result.warnings,
             not_judged=tuple(replace(each, language="Go") for each in run.written.not_judged),
         )
 

@@ -27,6 +27,11 @@ func (s *server) serve(next func() (interface{}, bool)) {
 
 // apply hands on a message. Its fields are found by their names: older editions have fewer, students add others.
 func (s *server) apply(message reflect.Value) {
+	// The check before the build sees neither types nor what another package declares. Snapshots only cost their tests.
+	if lacking := lackingField(message); lacking != "" && !flagOf(message, "SnapshotValid") {
+		s.outOfShape("ApplyMsg has no field `"+lacking+"`", lacking, field{"variant", "ApplyMsg"})
+		return
+	}
 	if index, isCommand := commandIndex(message); isCommand {
 		s.emit("ApplyMessage", append(s.from(),
 			field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)

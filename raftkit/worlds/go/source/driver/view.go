@@ -160,6 +160,31 @@ func commandIndex(message reflect.Value) (index int64, isCommand bool) {
 	return numberOf(message, "Index"), !flagOf(message, "UseSnapshot") && !flagOf(message, "SnapshotValid")
 }
 
+// lackingField names a field that this message needs and does not have; mostly none. The functions below return a zero
+// for such a field, which means nothing.
+func lackingField(message reflect.Value) string {
+	isNumber := func(name string) bool { v := message.FieldByName(name); return v.CanInt() || v.CanUint() }
+	valid := message.FieldByName("CommandValid")
+	_, isCommand := commandIndex(message)
+	switch {
+	case valid.Kind() != reflect.Bool && (valid.IsValid() || !isNumber("Index")):
+		return "CommandValid bool"
+	case isCommand && valid.IsValid() && !isNumber("CommandIndex"):
+		return "CommandIndex int"
+	case isCommand && !message.FieldByName("Command").IsValid():
+		return "Command interface{}"
+	case isCommand || !flagOf(message, "SnapshotValid"):
+		return ""
+	case !isNumber("SnapshotIndex"):
+		return "SnapshotIndex int"
+	case !isNumber("SnapshotTerm"):
+		return "SnapshotTerm int"
+	case message.FieldByName("Snapshot").Kind() != reflect.Slice:
+		return "Snapshot []byte"
+	}
+	return ""
+}
+
 func fieldOf(message reflect.Value, name string) interface{} {
 	if v := message.FieldByName(name); v.IsValid() && v.CanInterface() {
 		return v.Interface()

@@ -20,6 +20,8 @@ type server struct {
 	applyCh    reflect.Value
 	raft       uintptr
 	services   []uintptr // whose methods handle requests
+	lastState  []byte    // as the last tapped save has left it
+	openSaves  int
 }
 
 // A stoppedServer has the address of its channel at hand: each receive of a test looks at hundreds of them.
@@ -91,6 +93,7 @@ func Make(_ string, given ...interface{}) ending {
 		return nothing
 	}
 	servers, running = append(servers, s), append(running, s)
+	s.checkArguments(given)
 	state, snapshot := s.saved()
 	write("Making", s.number, s.me, s.peers, len(state), len(snapshot), checksum(snapshot))
 	if recorder.WatchesService || watched == "all" || strings.Contains(watched, ","+strconv.Itoa(s.number)+",") {
@@ -129,9 +132,11 @@ func Raft(method string, given ...interface{}) ending {
 	if s == nil || here().isInRaft {
 		return nothing
 	}
+	s.checkSaves()
 	if method == "Kill" {
 		s.stop()
 	} else if data, ok := given[len(given)-1].([]byte); ok && method == "Snapshot" && len(given) == 3 {
+		s.checkSnapshotField()
 		write("Snapshotting", s.number, given[1], len(data), checksum(data))
 		end := s.inRaft(nothing)
 		recorder.Received(1)
@@ -166,7 +171,11 @@ func Persister(method string, given ...interface{}) ending {
 	if s == nil {
 		return nothing
 	}
+	s.checkSaves()
+	s.openSaves++
 	return func(...interface{}) {
+		s.openSaves--
+		s.lastState, _ = s.saved()
 		if state, snapshot := s.saved(); strings.HasPrefix(method, "Save") {
 			recorder.Emits()
 			write("SaveReturned", s.number, len(state), len(snapshot), len(given) > 2 || strings.Contains(method, "Snap"))
@@ -180,7 +189,7 @@ func Persister(method string, given ...interface{}) ending {
 func (s *server) saved() (state []byte, snapshot []byte) {
 	for i := 0; s.persister.IsValid() && i < s.persister.Elem().NumField(); i++ {
 		if field := s.persister.Elem().Field(i); field.Type() == reflect.TypeOf(state) {
-			if strings.Contains(strings.ToLower(s.persister.Elem().Type().Field(i).Name), "snap") {
+			if isSnapshotField(s.persister.Elem().Type().Field(i)) {
 				snapshot = field.Bytes()
 			} else if state == nil {
 				state = field.Bytes()
@@ -227,6 +236,7 @@ func (s *server) take(message reflect.Value) {
 	if c := here(); c.server == nil { // some testers start the service before its Raft
 		enter(context{server: s})
 	}
+	checkMessage(message)
 	index, isSnapshot := appliedIndex(message)
 	recorder.Takes(unsafe.Pointer(s), index, isSnapshot)
 	recorder.Applies(unsafe.Pointer(s))
