@@ -1,6 +1,8 @@
 """What it takes to run a test again: kept in ``result.json`` beside its trace, and read by ``raftkit replay``."""
 
+import hashlib
 import platform
+import re
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -120,3 +122,17 @@ def load_failure(folder: Path) -> SavedFailure:
         ) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise NoSuchRun(f"{file} is damaged: {error}") from None
+
+
+def is_recorded_suite(suite: Path, digest: str) -> bool:
+    """Whether a suite has the text with this digest, or has only got ``other_sizes`` at its end, as 2A to 2C have.
+
+    That field changes no run that was possible without it.
+    """
+    present = text_digest(suite)
+    if present in (digest, ""):
+        return present == digest
+    before, field, after = suite.read_bytes().partition(b"\nother_sizes:\n")
+    is_last_field = bool(field) and re.search(rb"^[^\s#]", after, re.MULTILINE) is None
+    earlier, _, heading = before.rpartition(b"\n")
+    return is_last_field and heading.startswith(b"#") and hashlib.sha256(earlier).hexdigest() == digest

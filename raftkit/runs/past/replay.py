@@ -11,7 +11,14 @@ from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
 from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import SUITE_COPY, Recipe, SavedFailure, load_failure, use_recorded_go
+from raftkit.runner.recipe import (
+    SUITE_COPY,
+    Recipe,
+    SavedFailure,
+    is_recorded_suite,
+    load_failure,
+    use_recorded_go,
+)
 from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
 from raftkit.runner.tested_source import (
     Implementation,
@@ -148,7 +155,7 @@ def unchanged_text(kept: SavedFailure) -> str:
 def _suite(recipe: Recipe, folder: Path, changes: list[str]) -> Path:
     """The suite as it was: where it still lies, or else the copy."""
     there, copy = Path(recipe.suite), folder / SUITE_COPY
-    if text_digest(there) == recipe.suite_digest:
+    if is_recorded_suite(there, recipe.suite_digest):
         return there
     if text_digest(copy) != recipe.suite_digest:
         raise NoSuchRun(

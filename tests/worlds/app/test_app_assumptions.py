@@ -168,6 +168,26 @@ def test_a_real_no_op_stays_in_the_trace(child, tmp_path, mode):
     assert next(each for each in sent if each is not None) == [{"term": 1, "command": None}]
 
 
+OPTIONAL_FIELDS = """
+from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+file = descriptor_pb2.FileDescriptorProto.FromString(pb.DESCRIPTOR.serialized_pb)
+file.syntax = "proto2"
+optional = descriptor_pool.DescriptorPool().AddSerializedFile(file.SerializeToString())
+pb.AppendRequest = message_factory.GetMessageClass(optional.message_types_by_name["AppendRequest"])
+CALL_SECONDS ="""
+
+
+def test_a_previous_index_that_is_not_set_is_not_read_as_0(child, tmp_path):
+    changes = {
+        "CALL_SECONDS =": OPTIONAL_FIELDS,
+        "prev_log_index=previous": "prev_log_index=previous or None",
+    }
+    result = run_steps(child, changed_example(tmp_path, "with_grpc", changes), *RESTARTS)
+    sent = (each for each in read_trace(result.trace_file) if type(each) is RpcSent)
+    assert result.failure is None
+    assert {each.args.get("prev_log_index") for each in sent} == {None, 1, 2}
+
+
 # -- the role
 
 

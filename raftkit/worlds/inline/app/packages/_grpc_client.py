@@ -16,7 +16,7 @@ from raftkit.worlds.inline.app.packages._grpc_messages import (
     Metadatum,
     SizeLimits,
     converted,
-    fields_of,
+    request_fields,
     status_reply,
 )
 from raftkit.worlds.inline.app.packages.seams import replaces
@@ -44,7 +44,8 @@ class Invocation:
         self._deadline = None if timeout is None else self._now() + timeout
         self._waits_for_ready = options.get("wait_for_ready")
         self._metadata = [tuple(each) for each in metadata or ()]
-        self._body, self._fields = converted(method.serialize, request), fields_of(request)
+        self._body = converted(method.serialize, request)
+        self._fields = request_fields(request, self.server.world.schedule)
         self.channel = method.channel
         self._call: AppCall | None = None
         refusal = self.channel.limits.refusal_to_send(self._body)

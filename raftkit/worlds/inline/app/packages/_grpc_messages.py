@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 import grpc
 
 from raftkit.model import schedules
+from raftkit.trace.messages import key_of
 from raftkit.worlds.inline.app._network import AppReply, Served
 
 CODES = {code.value[0]: code for code in grpc.StatusCode}
@@ -76,6 +77,16 @@ def fields_of(message: Any) -> Any:
             fields[name] = {key: fields_of(value[key]) for key in sorted(value)}
         else:
             fields[name] = [fields_of(each) for each in value]
+    return fields
+
+
+def request_fields(request: Any, schedule: int) -> Any:
+    """Return a request as a dict. One that names no previous index does not say that its entries begin the log."""
+    fields = fields_of(request)
+    if hasattr(request, "DESCRIPTOR") and schedules.UNSET_POSITIONS.is_in(schedule):
+        for name in filter(None, (key_of(fields, "prev_index"), key_of(fields, "prev_term"))):
+            if request.DESCRIPTOR.fields_by_name[name].has_presence and not request.HasField(name):
+                del fields[name]
     return fields
 
 
