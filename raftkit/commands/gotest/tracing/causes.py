@@ -138,7 +138,6 @@ def explained_rule(
     assert objection is not None
     failure = replace(
         failure,
-        where=failure.where and replace(failure.where, at_ns=objection.at_ns),
         blame=Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken", is_final=True)
         if has_service
         else None,

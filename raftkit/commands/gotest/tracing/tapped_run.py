@@ -94,10 +94,10 @@ class TappedRun:
         self._run, self._setting = self.unseen.run, setting
         self.layout = RunLayout(self._run)
 
-    @property
-    def place(self) -> taps.Reached | None:
-        """Where the test was at the end."""
-        return next((tap for tap in reversed(self._run) if type(tap) is taps.Reached), None)
+    def place_at(self, at_ns: int) -> taps.Reached | None:
+        """Return where the test was at a time."""
+        places = (tap for tap in reversed(self._run) if type(tap) is taps.Reached)
+        return next((place for place in places if place.at_ns <= at_ns), None)
 
     @property
     def goroutines(self) -> list[taps.FinalStack]:

@@ -320,7 +320,8 @@ class Tracer:
     def _with_place(self, result: Result, run: _SecondRun) -> Result:
         if (failure := result.failure) is None:
             return result
-        where = self._where(result, run.tapped, run.end_ns)
+        broken_ns = failure.findings.rule_broken_ns  # the test has gone on after that
+        where = self._where(result, run.tapped, run.end_ns if broken_ns is None else broken_ns)
         return replace(result, failure=replace(failure, where=where, details=run.stack or failure.details))
 
     def _repeat(
@@ -401,7 +402,7 @@ class Tracer:
         return shorten(text, LONGEST_STATEMENT)
 
     def _where(self, result: Result, run: TappedRun, at_ns: int) -> FailureLocation | None:
-        if (place := run.place) is None:
+        if (place := run.place_at(at_ns)) is None:
             return None
         file, text = (
             str(self._package.folder / Path(place.file).name),

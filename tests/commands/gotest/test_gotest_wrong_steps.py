@@ -1,0 +1,73 @@
+"""A lab's own tests show what no message does: a wrong step in the fields, and what a killed Raft applies."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from packages import LAB, needs_go, results
+from raftkit_command import run_raftkit
+
+pytestmark = [needs_go, pytest.mark.slow]
+
+CHECKED = ("kvraft", "--oracles", "all", "--seed", "1", "-j", "1")
+
+
+def edit(lab, name, old, new):
+    file = lab / "src" / name
+    assert old in file.read_text()
+    file.write_text(file.read_text().replace(old, new, 1))
+
+
+def marked_line(failure):
+    code = failure["code"]
+    return next(each["text"] for each in code["lines"] if each["line"] == code["line"]).strip()
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    """Only in a group of five, a new leader clears its vote."""
+    folder = shutil.copytree(LAB, tmp_path_factory.mktemp("steps") / "lab")
+    shutil.copytree(Path(__file__).with_name("steps_lab"), folder, dirs_exist_ok=True)
+    edit(folder, "labrpc/server.go", " && method[:dot] == s.name", "")
+    edit(
+        folder,
+        "raft/election.go",
+        "rf.role = leader",
+        "rf.role = leader\nif len(rf.peers) == 5 {\nrf.votedFor = -1\nrf.persist()\n}",
+    )
+    return folder
+
+
+@pytest.fixture(scope="module")
+def checked(lab):
+    return results(lab, *CHECKED, "-o", "checked")
+
+
+def test_a_step_of_one_group_below_a_service_gets_its_line(lab, checked):
+    failure = checked["TestBothGroups3A"]["failure"]
+    assert (failure["kind"], failure["explanation"]["cause"]) == ("WrongStep", "vote_cleared")
+    assert marked_line(failure) == "rf.votedFor = -1"
+    assert "Put(" in failure["where"]["step"]
+    assert "\nREPEATED" in run_raftkit("replay", "checked", cwd=lab, timeout=600).stdout
+
+
+@pytest.mark.parametrize("test", ["TestSmallGroup3A", "TestLateGroup3A"])
+def test_a_sound_group_passes_and_so_does_one_beyond_the_limit(checked, test):
+    assert (checked[test]["verdict"], checked[test].get("warnings", [])) == ("passed", [])
+
+
+def test_what_a_killed_raft_applies_to_its_successors_log_is_the_cause(tmp_path):
+    lab = shutil.copytree(LAB, tmp_path / "lab")
+    edit(lab, "raft/service_test.go", "s.apply(message.", "s.cfg.services[s.server].apply(message.")
+    edit(lab, "raft/service_test.go", "applied index %d after", "apply out of order %d after")
+    edit(
+        lab,
+        "raft/raft.go",
+        "for _, message := range",
+        "time.Sleep(50 * time.Millisecond)\nfor _, message := range",
+    )
+    failure = results(lab, "TestFigure82C", "--seed", "1", "-j", "1")["TestFigure82C"]["failure"]
+    assert (failure["explanation"]["cause"], marked_line(failure)) == (
+        "applied_after_kill",
+        "applyCh <- message",
+    )
