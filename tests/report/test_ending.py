@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from raftkit.report.ending import CommandEnding, Counts
+from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.junit import JunitCase, JunitOutcome, command_junit_xml, junit_xml
 from raftkit.report.report_files import ReportFiles
 
@@ -28,11 +28,17 @@ CASE = JunitCase(classname="2A", name="TestOne", seconds=1.5, outcome=None)
         (Counts(), {"troubles": ("the disk is full",)}, "INCONCLUSIVE", 3),
         (Counts(not_applicable=1), {}, "NOTHING RUN", 0),
         (Counts(missing=1), {"refusal": "it has no class"}, "NOTHING RUN", 4),
+        (Counts(passed=1), {"refusal": "does it save?"}, "INCONCLUSIVE", 4),
+        (Counts(passed=1), {"is_under_way": True}, "INCOMPLETE", 3),
+        (Counts(passed=1), {"fails_on_finding": True}, "FAIL", 1),
+        (Counts(passed=1, over_limit=1), {}, "FAIL", 1),
+        (Counts(), {"was_signalled": True}, "INTERRUPTED", 2),
     ],
 )
 def test_the_facts_decide_the_word_the_exit_code_and_the_colour_of_junit(counts, facts, word, code):
     ending = CommandEnding(counts=counts, **facts)
     assert (ending.word, ending.exit_code) == (word, code)
+    assert ending.has_passed is (word == "PASS")
     [suite] = ElementTree.fromstring(command_junit_xml("lab", [CASE], ending, 2))
     assert suite.get("errors") == ("1" if code else "0")
 
@@ -59,3 +65,14 @@ def test_a_lost_report_corrects_those_that_were_written_before_it(tmp_path: Path
     files.add(tmp_path / "no folder/second", bytes, is_asked_for=is_asked_for)
     files.write()
     assert (tmp_path / "first").read_text() == word
+
+
+def test_only_the_passes_are_named_even_if_there_are_none():
+    assert count_texts(Counts(missing=2).shown) == ["0 passed", "2 not run"]
+
+
+def test_a_finding_whose_seed_has_no_case_is_the_output_of_the_suite():
+    finding = replace(CASE, name="TestOne[10000001]", outcome=JunitOutcome("failure", "", "two leaders"))
+    [suite] = ElementTree.fromstring(command_junit_xml("lab", [CASE], PASSED, 2, [finding]))
+    assert (suite.get("tests"), suite.get("failures")) == ("1", "0")
+    assert suite.findtext("system-out").endswith("two leaders")

@@ -31,7 +31,7 @@ def _folder(tmp_path, monkeypatch):
     Path(".raftkit/runs").mkdir(parents=True)
 
 
-def command(runs: str, warn=pytest.fail, **settings) -> None:
+def command(runs: str, warn=pytest.fail, lacks_checks=False, **settings) -> None:
     """``A1-`` is a failure of test A with seed 1. ``t`` crosses the total limit, and ``f`` has a finding."""
     usual = {
         "named": "raft.py",
@@ -44,6 +44,7 @@ def command(runs: str, warn=pytest.fail, **settings) -> None:
     }
     own = FailedRuns(**usual | settings)
     outcomes = Outcomes(own, open_entries("test"))
+    outcomes.lacks_checks = lacks_checks
     for test, seed, end in runs.split():
         outcomes.add(test, int(seed), VERDICTS[end], is_over_total_limit=end == "t")
         if end == "f":
@@ -79,8 +80,13 @@ def still_open() -> str:
         pytest.param(
             "A1t", "A1+", {"limits": Limits(total_ns=900 * SECOND)}, "A1", id="total-limit-is-raised"
         ),
+        pytest.param(
+            "A1t", "A1+", EDITED | {"limits": Limits(total_ns=900 * SECOND)}, "", id="edit-and-raised"
+        ),
+        pytest.param("A1f", "A1f", {"mode": RACE}, "A1 A1", id="finding-in-another-mode"),
         pytest.param("A1f", "A1+", EDITED, "A1", id="finding-is-not-checked"),
         pytest.param("A1f", "A1+", {"mode": CHECKED}, "", id="finding-is-gone"),
+        pytest.param("A1f", "A1+", {"mode": CHECKED, "lacks_checks": True}, "A1", id="checks-are-cut-short"),
         pytest.param("A1f B1f", "A1f B1+", {"mode": CHECKED}, "A1 B1", id="finding-is-reported-once"),
         pytest.param("A1f", "A2f", {}, "A1 A2", id="another-finding"),
         pytest.param("A1f B1f", "A2f", EDITED, "A2 B1", id="edit-and-another-finding"),
@@ -104,6 +110,19 @@ def test_a_seed_that_fails_again_stays_as_rare_as_it_was():
     command("A1-")
     command("A3+", **EDITED)
     assert [(each.runs, each.whole) for each in find_repeats("test")] == [({("A", 1)}, "A1- A2+ B1+ B2+")]
+
+
+@pytest.mark.parametrize("larger", ["A1- A2+", "A1- B1+"])
+def test_a_larger_command_becomes_the_whole_run(larger):
+    command("A1-")
+    command(larger)
+    assert [each.whole for each in find_repeats("test")] == [larger]
+
+
+def test_a_finding_replaces_no_failure():
+    command("A1-", mode=CHECKED)
+    command("A2f", **EDITED)
+    assert still_open() == "A1 A2"
 
 
 def test_the_newest_failures_are_repeated_first_and_findings_last():

@@ -110,12 +110,8 @@ class RunProgress:
 
     @property
     def excused_tests(self) -> list[str]:
-        """The tests of which ``--harsh`` has excused every run. They have not passed."""
-        return [
-            name
-            for name, count in self.tally.tests.items()
-            if count.excused_seeds and not (count.passed or count.failed)
-        ]
+        """The tests of which ``--harsh`` has excused some run, and none has passed."""
+        return [name for name, count in self.tally.tests.items() if count.excused_seeds and not count.passed]
 
     @property
     def fails_on_finding(self) -> bool:

@@ -27,7 +27,7 @@ ONLY_LATE = {"slow": LATE, "slow+taps": LATE, "slow+taps+ending": LATE}
 
 def decide(mode, endings, checks, *, has_taps=True, **how):
     """Return the run that decides, and the names of all runs. ``endings`` and ``checks`` go by these names."""
-    made = []
+    made, checked = [], []
 
     def start(program):
         traits = {
@@ -47,6 +47,8 @@ def decide(mode, endings, checks, *, has_taps=True, **how):
 
     class TableRunner(SeedRunner):
         def check(self, tapped, *, seeks_stall=False):
+            assert mode.sought_step or tapped not in checked, "a check is too costly to make twice"
+            checked.append(tapped)
             is_seen = {"stall": seeks_stall, "wrong_steps": tapped.has_fields}
             found = checks.get(tapped.ended.name, {})
             return RuleCheck(**{name: value for name, value in found.items() if is_seen.get(name, True)})

@@ -258,3 +258,14 @@ def test_a_defect_is_shown_with_what_its_seed_has_drawn(progress):
     result = {"id": "Test0", "verdict": "failed", "seed": 100, "drawn": "servers: 4, links: halves"}
     (progress.folder / "Test0-100/result.json").write_text(json.dumps(result))
     assert "         setup    servers: 4, links: halves" in [line for line, _ in summary_lines(progress)]
+
+
+@pytest.mark.parametrize(
+    ("other", "word"), [(None, "INCONCLUSIVE"), (Verdict.PASSED, "PASS"), (Verdict.FAILED, "FAIL")]
+)
+def test_an_excused_run_leaves_the_verdict_to_the_other_seeds(tmp_path, other, word):
+    progress = RunProgress(tmp_path, asked(tests=1), jobs=1)
+    progress.add(entry(100, Verdict.NOT_APPLICABLE, is_excused=True, broke=None))
+    if other:
+        progress.add(entry(101, other))
+    assert progress.ending.word == word

@@ -1,5 +1,6 @@
 """The total limit of a batch does not depend on the order in which runs end, nor on where a session has ended."""
 
+from dataclasses import replace
 from itertools import permutations
 
 import msgspec
@@ -60,3 +61,20 @@ def test_a_resume_does_not_cross_the_limit_a_second_time():
         1, verdict=Verdict.TIMED_OUT, lab_ns=5 * SECOND, broke=FailureSignature(kind=TOTAL_LIMIT)
     )
     assert verdicts([outcome(2)], earlier(0), crossed) == ["not_run"]
+
+
+def test_an_error_of_the_pool_comes_after_the_runs_that_have_ended():
+    def breaking():
+        yield outcome(1)
+        raise OSError("no more processes")
+
+    settled = in_test_order(breaking(), SPEC, [])
+    assert next(settled).result.verdict is Verdict.PASSED
+    with pytest.raises(OSError, match="no more processes"):
+        next(settled)
+
+
+@pytest.mark.parametrize(("seconds", "verdict"), [(5, "passed"), (6, "timed_out")])
+def test_a_harsh_run_counts_with_its_time_without_pauses(seconds, verdict):
+    harsh = replace(outcome(0).result, slow_ns=10 * SECOND, unpaused_ns=seconds * SECOND)
+    assert verdicts([outcome(1)], earlier(0, result=harsh)) == [verdict]

@@ -20,7 +20,6 @@ from raftkit.trace import (
     OperationCalled,
     OperationReturned,
     Restored,
-    RpcSent,
     ServerCrashed,
     ServerCreated,
     SnapshotApplied,
@@ -58,8 +57,7 @@ def has_late_pause(events: Sequence[Event]) -> bool:
 
 def _stuck_raft(events: Sequence[Event], connected: list[int], since_ns: int) -> str:
     """A majority elects a leader. All apply what that leader has applied, or has accepted in its own term."""
-    reader = CallReader()
-    calls = (call for each in events if (call := reader.read(each)) and type(each) is RpcSent)
+    calls = filter(None, map(CallReader().read, events))
     late = [call for call in calls if call.sent_ns >= since_ns and call.source in connected]
     leaders = {call.leadership for call in late if call.leadership}
     if (

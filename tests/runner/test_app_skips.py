@@ -1,0 +1,111 @@
+"""What a run must show before a test of an app is skipped, or its user is asked. No app runs here."""
+
+from contextlib import nullcontext
+from types import SimpleNamespace
+from unittest.mock import Mock, call
+
+import pytest
+from msgspec.structs import replace
+
+from raftkit.cluster._app_facts import AppFacts, Saving
+from raftkit.errors import ContractError, RunFailed
+from raftkit.model import SECOND, Failure, Verdict
+from raftkit.runner.app_compaction import CompactionCheck
+from raftkit.trace import RpcReplied, RpcSent
+from raftkit.worlds.messages import AppEntryLost, AppLogCut, AppStarted
+
+FIRST = AppStarted(
+    0, 1, "", 0, seeks_saved_state=False, term=0, log_length=0, reads_own_file=False, reads_commands=False
+)
+AGAIN = replace(FIRST, incarnation=2)
+CUT = AppLogCut(server=1, incarnation=1, length=2)
+
+
+def facts_of(*outputs):
+    facts = AppFacts(Mock(), lambda: 0)
+    for output in outputs:
+        facts.takers[type(output)](output)
+    return facts
+
+
+@pytest.mark.parametrize(
+    ("starts", "saving"),
+    [
+        pytest.param([FIRST], Saving.UNCLEAR, id="no-restart"),
+        pytest.param([FIRST, AGAIN], Saving.NO, id="comes-back-empty"),
+        pytest.param([FIRST, replace(AGAIN, reads_own_file=True)], Saving.NO, id="reads-only-its-output"),
+        pytest.param([FIRST, replace(AGAIN, term=1)], Saving.NO, id="has-heard-the-term"),
+        pytest.param([FIRST, replace(AGAIN, term=1, reads_own_file=True)], Saving.YES, id="term"),
+        pytest.param([FIRST, replace(AGAIN, log_length=1, seeks_saved_state=True)], Saving.YES, id="log"),
+        pytest.param([replace(FIRST, seeks_saved_state=True), AGAIN], Saving.UNCLEAR, id="looks-in-vain"),
+        pytest.param([FIRST, replace(AGAIN, reads_commands=True)], Saving.UNCLEAR, id="reads-in-vain"),
+    ],
+)
+def test_what_restarts_show(starts, saving):
+    facts = facts_of(*starts)
+    facts.saving = facts.shown_saving
+    assert (facts.saving, facts.saves) == (saving, saving is not Saving.NO)
+
+
+@pytest.mark.parametrize(
+    ("outputs", "kind", "question"),
+    [
+        ([], "NoLeader", ""),
+        ([AGAIN], "NoLeader", "save"),
+        ([replace(AGAIN, term=1, reads_own_file=True)], "NoLeader", ""),
+        ([CUT], "NoLeader", "compacts"),
+        ([CUT], "VotedTwice", ""),
+        ([CUT, replace(CUT, length=None)], "NoLeader", ""),
+    ],
+)
+def test_the_user_is_asked_only_what_the_failure_depends_on(outputs, kind, question):
+    facts = facts_of(FIRST, *outputs)
+    facts.saving = Saving.UNCLEAR
+    with pytest.raises(ContractError, match=question) if question else nullcontext():
+        facts.refuse_if_in_doubt(Verdict.FAILED, Failure(kind=kind, summary=""))
+
+
+def test_a_lost_entry_fails_and_leaves_no_question_about_another_log():
+    facts = facts_of(FIRST, CUT)
+    with pytest.raises(RunFailed) as lost:
+        facts.takers[AppEntryLost](AppEntryLost(server=0, incarnation=1, position=1, command=""))
+    assert (lost.value.verdict, facts.cut_logs) == (Verdict.FAILED, {})
+
+
+def request(index=3, term=1, **fields):
+    usual = {"sent_ns": SECOND, "is_snapshot": False, "is_accepted": True}
+    return SimpleNamespace(**usual | {"append": SimpleNamespace(prev_index=index, prev_term=term)} | fields)
+
+
+SENT, SENT_BY_OTHER = (RpcSent(SECOND, 1, source, 2, "Append", 0, {}) for source in (1, 0))
+REPLIED = Mock(RpcReplied, call=1, target=1)
+
+
+@pytest.mark.parametrize(
+    ("event", "known", "has_compacted"),
+    [
+        pytest.param(SENT, request(), True, id="counts-more-than-it-has"),
+        pytest.param(SENT, request(index=2), False, id="counts-what-it-has"),
+        pytest.param(SENT, request(term=0), False, id="lacks-the-term"),
+        pytest.param(SENT, request(sent_ns=1), False, id="made-before-the-cut"),
+        pytest.param(SENT, request(is_snapshot=True, append=None), True, id="snapshot"),
+        pytest.param(SENT_BY_OTHER, request(is_snapshot=True, append=None), False, id="snapshot-of-another"),
+        pytest.param(REPLIED, request(), True, id="accepts"),
+        pytest.param(REPLIED, request(is_accepted=False), False, id="refuses"),
+        pytest.param(REPLIED, None, False, id="forgotten-call"),
+    ],
+)
+def test_which_messages_confirm_a_compaction(event, known, has_compacted):
+    cluster = Mock(app=facts_of(FIRST, CUT))
+    CompactionCheck(cluster, SimpleNamespace(calls={0: request(index=0), 1: known}))
+    hear = cluster.trace.subscribe.call_args.args[0]
+    hear(replace(SENT_BY_OTHER, call=0))
+    with pytest.raises(RunFailed, match="has compacted") if has_compacted else nullcontext():
+        hear(event)
+
+
+def test_only_a_crashed_server_with_a_cut_log_is_restarted_to_show_why():
+    cluster = Mock(app=facts_of(FIRST, CUT, replace(CUT, server=2)), n=3, is_alive=lambda server: server == 2)
+    with CompactionCheck(cluster, Mock()).deciding(Mock()):
+        pass
+    assert cluster.restart.mock_calls == [call(1)]

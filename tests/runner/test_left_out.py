@@ -1,0 +1,45 @@
+"""Which tests an implementation does not get, by its edition or by what it declares."""
+
+import pytest
+
+from raftkit.contract import SAVING, SNAPSHOTS, Edition
+from raftkit.errors import RunFailed
+from raftkit.model import SCHEDULE, Verdict
+from raftkit.runner import left_out
+from raftkit.suite import find_tests, suites_dir
+
+BYTES, PERSIST, NO_CRASH, SNAPSHOT = (
+    "TestRPCBytes2B",
+    "TestPersist12C",
+    "TestUnreliableAgree2C",
+    "TestSnapshotBasic2D",
+)
+TESTS = find_tests(["TestBasicAgree2B", BYTES, PERSIST, NO_CRASH, SNAPSHOT], suites_dir=suites_dir())
+
+
+def is_refused(edition, test):
+    try:
+        left_out.refuse_lacking(edition, test, SCHEDULE)
+    except RunFailed as error:
+        return error.verdict is Verdict.NOT_APPLICABLE
+    return False
+
+
+@pytest.mark.parametrize(
+    ("edition", "skipped", "owner"),
+    [
+        (Edition(), set(), ""),
+        (Edition(has_snapshots=False), {SNAPSHOT}, "edition"),
+        (Edition(has_persister=False), {PERSIST, NO_CRASH, SNAPSHOT}, "edition"),
+        (Edition(has_lab_demands=False), {BYTES}, "edition"),
+        (Edition(has_snapshots=False, missing=frozenset({SNAPSHOTS})), {SNAPSHOT}, "implementation"),
+        (Edition(has_persister=False, missing=frozenset({SAVING})), {PERSIST, SNAPSHOT}, "implementation"),
+        (Edition(has_snapshots=False, is_app=True), {SNAPSHOT}, "this app"),
+    ],
+)
+def test_the_plan_and_a_single_run_skip_the_same_tests(edition, skipped, owner):
+    kept, line = left_out.tests_for(edition, TESTS)
+    assert {test.id for test in TESTS if test not in kept} == skipped
+    assert {test.id for test in TESTS if is_refused(edition, test)} == skipped
+    assert owner in line
+    assert bool(line) is bool(skipped)
