@@ -61,6 +61,14 @@ def test_the_taps_notice_other_names(tmp_path, monkeypatch):
     }
     for file in tmp_path.glob("lab/src/raft/*.go"):
         file.write_text(re.sub(r"\w+", lambda word: names.get(word[0], word[0]), file.read_text()))
+    (tmp_path / "lab/src/raft/own_test.go").write_text(
+        'package raft\nimport "testing"\n'
+        'func TestOwn(t *testing.T) { TestBasicAgree2B(t); t.Fatal("failed to reach agreement") }\n'
+    )
+    failed = run_raftkit("gotest", "TestOwn", "--seed", "1", timeout=600)
+    assert (failed.returncode, "TestOwn has no cause: " in failed.stdout + failed.stderr) == (1, True), (
+        failed.stdout
+    )
     done = run_raftkit("gotest", "TestSnapshotInstallCrash2D", "--oracles", "all", "--seed", "1", timeout=600)
     screen = " ".join((done.stdout + done.stderr).split())
     assert done.returncode == 0, screen

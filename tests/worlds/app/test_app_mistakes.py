@@ -21,6 +21,7 @@ MISTAKES = {
     "own metadata": (at_start("import importlib.metadata as m; m.version('nobody')"), "", "metadata of nobody", "-e ."),
     "not generated": (at_start("import kv_pb2"), "", "kv_pb2", "grpc_tools.protoc"),
     "never listens": ({START: "    time.sleep(99)\n"}, "", "time.sleep(99)", "argv()"),
+    "input": ({"int(sys.argv[1])": "int(input())"}, "", "standard input", "sys.stdin = io.StringIO"),
     "ends": ({"    main()": "    print('usage')"}, "", "usage", "argv()"),
     "other port": ({"port(addresses[me])": "port('[::]:80')"}, "", "port 80", "def address"),
     "unknown address": ({"channel(address)": "channel('localhost:9')"}, "", "localhost:9", "cluster_size"),

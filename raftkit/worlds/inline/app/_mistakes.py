@@ -107,6 +107,19 @@ def never_listens(port: int, ports: list[int], argv: Sequence[str], stack: str, 
     )
 
 
+def waits_for_input(argv: Sequence[str], stack: str) -> ContractError:
+    """The app asks a person for something, such as its number, before it listens."""
+    return ContractError(
+        "the app waits for a line on its standard input, and never listens",
+        where=shlex.join(argv),
+        found=stack.rstrip(),
+        advice='let argv() return ["start.py", self.me], and give the app its lines in that script:\n'
+        "import io, sys\n"
+        'sys.stdin = io.StringIO(sys.argv[1] + "\\n")\n'
+        "then import the app there, and call its main function",
+    )
+
+
 def unusable_addresses(addresses: Sequence[str]) -> ContractError:
     """``address`` does not tell the servers apart."""
     return ContractError(

@@ -64,6 +64,11 @@ class AppProcess:
         self._outer = sys.argv, os.environ, sys.stderr
         sys.argv, vars(os)["environ"], sys.stderr = self._arguments, self._environ, self.output
 
+    @property
+    def waits_for_input(self) -> bool:
+        """Whether one of its threads waits for somebody to type."""
+        return any(task.waits_for is _INPUT for task in self._space.kernel.tasks(self._server.group))
+
     def leave(self) -> None:
         """Give them raftkit's own again."""
         if self._outer is not None:

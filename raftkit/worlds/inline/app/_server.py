@@ -229,6 +229,8 @@ class AppServer(Server):
     def _on_not_listening(self, process: AppProcess, stack: str) -> NoReturn:
         if self.incarnation == 1:
             ports = list(self.network.listeners)
+            if process.waits_for_input and not ports:
+                self.refuse(_mistakes.waits_for_input(process.argv, stack))
             self.refuse(
                 _mistakes.never_listens(self.network.port, ports, process.argv, stack, process.output.text)
             )
