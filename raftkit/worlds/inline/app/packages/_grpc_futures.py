@@ -73,11 +73,13 @@ class CallFuture(_Future):
         return self._invocation.response()
 
     def code(self) -> Any:
+        """Wait for the call to end, and return its status."""
         with suppress(grpc.FutureCancelledError):
             self.exception()
         return grpc.StatusCode.CANCELLED if self.cancelled() else self._invocation.code()
 
     def details(self) -> str:
+        """Wait likewise, and return the text of that status."""
         self.code()
         return self._invocation.details()
 
