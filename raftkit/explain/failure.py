@@ -122,7 +122,7 @@ def _with_line_of_step(run: FailedRun) -> Failure:
 
     failure = replace(run.failure, explanation=None)
     if run.watched is None or (cause := find_step_again(failure, run.watched)) is None:
-        return run.failure
+        return run.failure if run.failure.explanation else _with_cause(failure, run.history, NO_CAUSE)
     evidence = [run.history.line(cause.step)] if cause.step else []
     return _with_cause(replace(failure, observed=""), run.history, replace(cause, evidence=evidence))
 

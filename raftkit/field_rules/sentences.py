@@ -128,6 +128,7 @@ REACHING_TESTS = (
     "TestLateMessagesStorm",
     "TestMinorityStorm",
     "TestOldRequestsChaos",
+    "TestEntriesBehindSnapshotChaos",
     "TestDivergentLogAndSnapshotChaos",
 )
 """A Raft can break a sentence in these tests and pass. So the whole ``raftkit test`` always checks their fields."""

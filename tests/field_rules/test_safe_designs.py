@@ -134,3 +134,16 @@ def test_a_log_whose_start_is_misread_is_not_judged(tmp_path):
     check = run_with_fields(raft_of(edits, tmp_path), SNAPSHOTS).check()
     assert check.steps == ()
     assert check.left_out.endswith("the log")
+
+
+def test_state_may_be_restored_in_the_step_that_handles_the_first_request(tmp_path):
+    """As in an event loop, no event shows the restored state before it changes again."""
+    edits = {
+        "        self._restore()\n": "        self._is_restored = False\n",
+        "if state := self._persister.read_raft_state():": "is_due, self._is_restored = not self._is_restored, True\n        if is_due and (state := self._persister.read_raft_state()):",
+        'receiver."""\n        with self._lock:\n': 'receiver."""\n        with self._lock:\n            self._restore()\n',
+        "if args.term < self.current_term:": "self._restore()\n            if args.term < self.current_term:",
+        "self.current_term += 1": "self._restore()\n        self.current_term += 1",
+    }
+    run = run_with_fields(raft_of(edits, tmp_path), "TestPersist12C", oracles=OracleSet.LAB)
+    assert (run.result.verdict, run.mistakes()) == (Verdict.PASSED, [])

@@ -1,5 +1,6 @@
 """A Raft may read its saved state in a thread of its own, before it serves anybody. That is then its first state."""
 
+from dataclasses import replace
 from itertools import takewhile
 
 from raftkit.field_rules.recording.life import Life, Writes
@@ -16,13 +17,28 @@ def fold_late_starts(lives: list[Life]) -> None:
     for life in lives:
         if (state := saved.get(life.server)) and life.first.term != state.term:
             if changes := _restoring_changes(life, state, usual):
-                life.first, life.changes, starts_late = changes[-1].after, life.changes[len(changes) :], True
+                _fold(life, changes, state)
+                starts_late = True
             elif life.first_output is None:
                 silent.append((life, state))
         if save := life.last_save:
             saved[life.server] = save.state
     for life, state in silent if starts_late else ():  # they have ended before that thread ran
         life.first, life.changes = state, []
+
+
+def _fold(life: Life, changes: list[Writes], saved: State) -> None:
+    """Make the first changes of a life its first state.
+
+    An event loop may handle a waiting request in the same step. What it had restored is then unknown, and is taken to
+    be right.
+    """
+    last, later = changes[-1], life.changes[len(changes) :]
+    if life.received and life.received[0].position < last.writes[-1].position:
+        life.first = last.before = replace(life.first, term=saved.term, vote=saved.vote, log=saved.log)
+        life.changes = [last, *later]
+    else:
+        life.first, life.changes = last.after, later
 
 
 def _restoring_changes(life: Life, saved: State, usual: set[tuple[int, ...]]) -> list[Writes]:

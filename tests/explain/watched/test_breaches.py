@@ -41,14 +41,12 @@ BUGS = {
         "self.match_index = [0] * len(self._peers)",
         "pass",
         "storm::TestMinorityStorm",
+        seed=3,
         given=(
             ("match_index: list[int] = []", "match_index = [0] * len(peers)"),
             ("self.match_index[peer] + 1)", "1)"),
             ("elif prev > self.match_index[peer]:", "else:"),
         ),
-    ),
-    Breach.TAIL_KEPT: Bug(
-        " and self.log.term_at(index) == term:", ":", "chaos/snapshots::TestDivergentLogAndSnapshotChaos"
     ),
     Breach.TERM_WENT_BACK: Bug(
         "if term > self.current_term:", "if term != self.current_term:", "2A::TestManyElections2A", seed=2
@@ -224,7 +222,8 @@ def test_every_breach_has_a_bug() -> None:
         Breach.NEVER_AWAITED,
         Breach.EVENT_LOOP_BLOCKED,
     }  # their bugs are in test_asyncio_mistakes.py
-    assert set(BUGS) == set(Breach) - of_asyncio
+    of_passing_runs = {Breach.TAIL_KEPT}  # its bug is in tests/field_rules
+    assert set(BUGS) == set(Breach) - of_asyncio - of_passing_runs
 
 
 @pytest.mark.parametrize(
