@@ -128,7 +128,7 @@ def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Wro
     """Check the added entries that no other server has ever had. Only a leader may make one, and only of its term."""
     write = change.write_of(Field.LOG)
     for index, term in new.lacking_in(old):
-        if history.holders(index, term, change.position) - {write.server}:
+        if history.holders(index, term, write.position) - {write.server}:
             continue
         did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
         if term != change.after.term and _leads_throughout(history, change):
