@@ -130,6 +130,8 @@ APP_GETTERS_IN_NO_THREAD = ScheduleChange(6)
 """What an adapter's getter reads is never a data race, also while the app starts or sends."""
 APP_DUMMY_ENTRIES = ScheduleChange(6)
 """The trace leaves out an entry that only marks an app's heartbeat."""
+APP_SILENT_LEADERS = ScheduleChange(6)
+"""An app that makes itself the leader without any request counts as a leader."""
 UNSET_POSITIONS = ScheduleChange(6)
 """The trace leaves out the previous index or term of a gRPC request if it is ``optional`` and was not set."""
 OTHER_SIZES = ScheduleChange(6)

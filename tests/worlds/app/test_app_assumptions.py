@@ -212,6 +212,11 @@ def test_a_name_alone_makes_no_leader(ending, changes, adapter, expected):
     assert ending(changes, adapter, ["check_one_leader", AGREE, "restart: current_leader", AGREE]) == expected
 
 
+def test_a_server_that_leads_without_asking_anybody_is_a_leader(ending):
+    alone = {"if peer != me": "if False", "len(addresses) // 2 + 1": "1"}
+    assert ending(alone, "", ["sleep: 1s", "check_one_leader"]) == "ElectionSafetyViolated"
+
+
 # -- timers
 
 SLOW = {"= 0.11": "= 1.0", "(0.4, 0.8)": "(12, 18)", "sleep(0.02)": "sleep(0.4)"}

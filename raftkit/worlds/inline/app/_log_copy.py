@@ -71,7 +71,7 @@ class LogCopy:
         if position >= self._committed:
             # One step may commit entries and compact them. It may also replace a conflict, and commit the new entries.
             has_moved = any(
-                self.words[position + 1 :].count(word) for word in filter(None, words[: position + 1])
+                word in self.words[position + 1 :] for word in filter(None, words[: position + 1])
             )
             is_shifted = not has_word_in_place and (has_moved or committed > len(words))
             if position >= committed or not is_shifted:

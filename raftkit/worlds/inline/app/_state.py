@@ -59,6 +59,7 @@ class AppState:
         self._changers: dict[Task, int] = {}  # each with its steps since the change
         self._readers: list[Task] = []
         self._sent_in_term = -1
+        self._became_leader_in_term: int | None = None
         self._passed = 0  # entries that are committed, with no-ops
         self._applied = 0  # the commands among them
         self._committed: deque[ApplyMsg] = deque()
@@ -155,9 +156,9 @@ class AppState:
         return has_callbacks or any(map(is_in_motion, self._kernel.tasks(task.group)))
 
     def _leads(self) -> bool:
-        """A thread may even sleep halfway. But no server has won a term in which it has asked nobody for anything."""
+        """A thread may even sleep halfway. So a role from an earlier term counts only once the server acts on it."""
         has_stood = self._sent_in_term >= self._reading.term or len(self._server.peers) == 1
-        return self._reading.is_leader and has_stood
+        return self._reading.is_leader and (has_stood or self._became_leader_in_term == self._reading.term)
 
     def _take(self, before: StateReading, now: StateReading) -> None:
         server, self._reading = self._server, now
@@ -165,6 +166,12 @@ class AppState:
             self._getters = None
             server.world.emit(AppCompacted(server.number, server.incarnation))
             return
+        if (
+            now.is_leader
+            and not before.is_leader
+            and schedules.APP_SILENT_LEADERS.is_in(server.world.schedule)
+        ):
+            self._became_leader_in_term = now.term
         self._wrong_variables.on_reading(now)
         if self._dummies is not None:
             self._dummies.on_reading(now)
