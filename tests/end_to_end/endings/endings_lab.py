@@ -2,6 +2,7 @@
 
 Each run begins by reading two bytes from the *gate*, a named pipe. If that has five bytes, two runs get through, and the
 third waits for its second byte. So an empty pipe proves that a run is under way, however slow the machine is.
+An app and isolated code cannot reach the gate, so only options stop their commands.
 """
 
 import os
@@ -9,6 +10,7 @@ import select
 import shutil
 import signal
 import time
+from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -21,13 +23,15 @@ from waiting import is_alive, wait_for
 
 TESTS = ("TestA", "TestB", "TestC")
 FOR_SECONDS = 0.5
-OPEN_GATE = bytes(1000)
+OPEN_GATE = bytes(4000)
 """More than any command reads."""
 
 IDLE_RAFT = """
+from contextlib import suppress
+
 class Raft:
     def __init__(self, peers, me, persister, apply_ch):
-        with open({gate!r}, "rb", buffering=0) as gate:
+        with suppress(OSError), open({gate!r}, "rb", buffering=0) as gate:
             gate.read(1), gate.read(1)
 
     def get_state(self): return 0, False
@@ -50,37 +54,84 @@ GO_TESTS = """package raft
 
 import ("fmt"; "math/rand"; "os"; "syscall"; "testing"; "time"; "unsafe")
 
-// The scripts lie outside the module, so that new ones need no new build.
+func meetsSlowPlace() bool {
+	for rf, calls := new(Raft), 0; calls < 2; calls++ {
+		began := time.Now()
+		if rf.Work(); time.Since(began) > 100*time.Millisecond {
+			return true
+		}
+	}
+	return false
+}
+
+// The scripts are data, so that new ones need no new build.
 func follow(t *testing.T) {
 	gate, _ := syscall.Open("OUTSIDE/gate", syscall.O_RDONLY, 0)
-	for read := 0; read < 2; { // a raw call, because virtual time would pass during any other
+	for read := 0; gate >= 0 && read < 2; { // a raw call, because virtual time would pass during any other
 		if n, _, _ := syscall.RawSyscall(syscall.SYS_READ, uintptr(gate), uintptr(unsafe.Pointer(new(byte))), 1); n == 1 {
 			read++
 		}
 	}
-	script, _ := os.ReadFile("OUTSIDE/" + t.Name())
+	script, _ := os.ReadFile("testdata/" + t.Name())
 	seconds, end, isUnlucky := 0, "", rand.Intn(2) == 0
 	fmt.Sscan(string(script), &seconds, &end)
+	isSlow := (end == "late" || end == "unsafe") && meetsSlowPlace()
 	time.Sleep(time.Duration(seconds) * time.Second)
 	if end == "vacuous" {
 		t.Skip()
 	} else if end == "fails" || end == "flaky" && isUnlucky {
 		t.Fatal("as scripted")
+	} else if isSlow && end == "late" {
+		t.Fatal("one(1) failed to reach agreement")
+	} else if isSlow {
+		t.Fatal("term 3 has 2 (>1) leaders")
 	}
 }
 """ + "".join(f"func {test}(t *testing.T) {{ follow(t) }}\n" for test in TESTS)
-FAILING_PERCENT = {"passes": 0, "vacuous": 0, "flaky": 50, "fails": 100}
+GO_RAFT = """package raft
+
+import "sync"
+
+type Raft struct{ mu sync.Mutex }
+
+func (rf *Raft) Work() {
+	rf.mu.Lock()
+	rf.mu.Unlock()
+	c := make(chan int, 1)
+	c <- 1
+	<-c
+	rf.mu.Lock()
+	rf.mu.Unlock()
+}
+"""
+WITHOUT_DISK = {
+    "os.path.exists(self.file)": "False",
+    "def save(self) -> None:": "def save(self):\n        return",
+}
+FAILING_PERCENT = Counter(flaky=50, fails=100)
+ENDS = {
+    "idle.py": ("flaky", "fails", "vacuous", "skipped"),
+    "app": ("flaky", "fails", "skipped"),
+    "raft": ("flaky", "fails", "vacuous", "late", "unsafe"),
+    "shaky.py": ("flaky", "fails"),
+}
+"""What the tests of each implementation can do. With any other script, they pass."""
 
 
 class ScriptedLab:
-    """A suite, a Go package and a Raft for ``chaos``. Each lab has the same path, so that Go's cache knows it."""
+    """Two Rafts, an app without a disk, and a Go package. Each lab has the same path, so Go's cache knows it."""
 
     def __init__(self, outside: Path, scripts: dict[str, Script]) -> None:
         self.folder = outside / "lab"
         self.version = 0
         self._gate = outside / "gate"
         shutil.rmtree(self.folder, ignore_errors=True)
-        (self.folder / "raft").mkdir(parents=True)
+        (self.folder / "raft/testdata").mkdir(parents=True)
+        shutil.copytree(ROOT / "impls/apps/with_grpc", self.folder / "app")
+        self._app = (self.folder / "app/node.py").read_text()
+        for old, new in WITHOUT_DISK.items():
+            assert old in self._app
+            self._app = self._app.replace(old, new)
         shutil.copy(ROOT / "impls/reference/raft.py", self.folder / "reference.py")
         self.edit(scripts)
 
@@ -90,30 +141,38 @@ class ScriptedLab:
         self.version += 1
         gate, version = str(self._gate), f"Version = {self.version}\n"
         files = {
-            "mine.yaml": "part: mine\ntests:\n" + "".join(_as_yaml(*each) for each in scripts.items()),
+            **{f"{impl}.yaml": self.suite(impl, TESTS) for impl in ("idle.py", "app")},
+            "app/node.py": self._app + version,
             "idle.py": IDLE_RAFT.format(gate=gate) + version,
             "shaky.py": CHAOS_RAFT.format(gate=gate, percent=FAILING_PERCENT[scripts["TestA"].end]) + version,
             "go.mod": "module lab\n\ngo 1.22\n",
-            "raft/raft.go": f"package raft\n\ntype Raft struct{{}}\n\nvar {version}",
+            "raft/raft.go": GO_RAFT,
+            "raft/testdata/version": version,
             "raft/test_test.go": GO_TESTS.replace("OUTSIDE", str(self.folder.parent)),
-            **{f"../{test}": f"{script.seconds} {script.end}" for test, script in scripts.items()},
+            **{f"raft/testdata/{test}": f"{script.seconds} {script.end}" for test, script in scripts.items()},
         }
         for name, text in files.items():
             (self.folder / name).write_text(text)
 
-    def choose(self, command: str, tests: tuple[str, ...]) -> tuple[str, dict[str, Script]]:
-        """Return a command for these tests, and their scripts. ``chaos`` has one test, which fails like the first."""
-        if command == "chaos":
-            script = Script(0, self._scripts["TestA"].end.replace("vacuous", "passes"))
-            return "chaos --impl shaky.py --servers 2 --workload plain --nemesis slow", {"TestChaos": script}
-        if command == "gotest":
-            words = [*(() if tests == TESTS else tests), "--impl raft"]
-        else:
-            words = [
-                *(["mine.yaml"] if tests == TESTS else map("mine.yaml::{}".format, tests)),
-                "--impl idle.py",
-            ]
-        return " ".join([command, *words]), {test: self._scripts[test] for test in tests}
+    def scripts(self, impl: str, tests: tuple[str, ...]) -> dict[str, Script]:
+        """``chaos`` has one test, which fails like the first. A real Raft sleeps only briefly, since that costs time."""
+        chosen = (
+            {"TestChaos": self._scripts["TestA"]}
+            if impl == "shaky.py"
+            else {test: self._scripts[test] for test in tests}
+        )
+        return {
+            test: Script(
+                1 if impl in ("app", "shaky.py") else script.seconds,
+                script.end if script.end in ENDS[impl] else "passes",
+            )
+            for test, script in chosen.items()
+        }
+
+    def suite(self, impl: str, tests: tuple[str, ...]) -> str:
+        return "part: mine\ntests:\n" + "".join(
+            _as_yaml(impl, *each) for each in self.scripts(impl, tests).items()
+        )
 
     def run(self, words: list[str], subfolder: str = "") -> CompletedProcess[str]:
         self._gate.unlink(missing_ok=True)
@@ -143,6 +202,16 @@ class ScriptedLab:
         return done, has_struck
 
 
+def command_line(command: str, impl: str, tests: tuple[str, ...]) -> str:
+    if command == "chaos":
+        words = ["--servers 2 --workload plain --nemesis slow"]
+    elif command == "gotest":
+        words = [] if tests == TESTS else list(tests)
+    else:
+        words = [f"{impl}.yaml"] if tests == TESTS else [f"{impl}.yaml::{test}" for test in tests]
+    return " ".join([command, *words, "--impl", impl])
+
+
 def _strike(pid: int, stop: Stop) -> None:
     if stop is Stop.TIME_UP:
         time.sleep(2 * FOR_SECONDS)
@@ -156,7 +225,12 @@ def _strike(pid: int, stop: Stop) -> None:
                     child.kill()
 
 
-def _as_yaml(test: str, script: Script) -> str:
+def _as_yaml(impl: str, test: str, script: Script) -> str:
+    if script.end == "skipped":
+        lacking = (
+            "steps: [{sleep: 1s}, {restart: 0}]" if impl == "app" else "needs: [reads], steps: [{sleep: 1s}]"
+        )
+        return f"  {test}: {{servers: 1, {lacking}}}\n"
     needs = "must_happen: [leader_elected], " if script.end == "vacuous" else ""
     failure = f"{{chance: {FAILING_PERCENT[script.end]}%, steps: [{{check: 1 == 2}}]}}"
     return f"  {test}: {{servers: 1, {needs}steps: [{{sleep: {script.seconds}s}}, {failure}]}}\n"

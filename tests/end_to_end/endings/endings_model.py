@@ -4,7 +4,7 @@ A command that nothing stops has exactly one legal ending. If it is stopped, tim
 model then says which outcomes each run may have, and which verdict follows from those that were reported.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum, StrEnum, auto
 from itertools import pairwise
@@ -15,6 +15,8 @@ class Outcome(StrEnum):
     FAILED = auto()
     INCONCLUSIVE = auto()
     NOT_RUN = auto()
+    NOT_APPLICABLE = auto()
+    EXCUSED = auto()  # by the slow places of --harsh; it is counted as inconclusive
 
 
 class Exit(IntEnum):
@@ -23,6 +25,7 @@ class Exit(IntEnum):
     INTERRUPTED = 2
     NO_VERDICT = 3
     REFUSED = 4
+    NOTHING = 5
 
 
 class Stop(StrEnum):
@@ -41,15 +44,28 @@ TIMES = {Stop.NO_TIME, Stop.TIME_UP}
 SIGNALS = {Stop.SIGINT, Stop.SIGTERM}
 LOSSES = {Stop.LOST_RUN, Stop.LOST_WORKER}
 TEST_LIMIT, TOTAL_LIMIT = 120, 600
+HUNT_SEEDS = 10
 
 Run = tuple[str, int]
 """A test and a seed."""
 Outcomes = dict[Run, Outcome]
+OUTCOMES = {
+    "passes": Outcome.PASSED,
+    "fails": Outcome.FAILED,
+    "unsafe": Outcome.FAILED,
+    "vacuous": Outcome.INCONCLUSIVE,
+    "skipped": Outcome.NOT_APPLICABLE,
+    "late": Outcome.EXCUSED,
+}
 
 
 @dataclass(frozen=True)
 class Script:
-    """A test that sleeps for some virtual seconds, and then ``passes``, ``fails``, or is ``flaky`` or ``vacuous``."""
+    """A test that sleeps for some virtual seconds, and then ``passes``, ``fails``, or is ``flaky`` or ``vacuous``.
+
+    A test of a suite can also be ``skipped``. A Go test that has met a slow place can complain that the lab is
+    ``late``, or that it is ``unsafe``.
+    """
 
     seconds: int
     end: str
@@ -62,6 +78,9 @@ class Model:
     Attributes:
         scripts: The chosen tests, in their order.
         unlucky: The runs in which a flaky test fails.
+        slow: The runs that meet a slow place if they have any.
+        mode: Further options, such as ``--harsh``.
+        findings: The runs in which the latest command has reported one.
         seeds: Those that were asked for last.
         stops: What has struck the latest command, and the options that a resume may have inherited.
         recorded: What was reported before the latest command.
@@ -71,7 +90,10 @@ class Model:
     command: str
     scripts: dict[str, Script]
     unlucky: set[Run]
-    seeds: range
+    slow: set[Run]
+    mode: str
+    findings: Sequence[Run] = ()
+    seeds: Sequence[int]
     test_limit: int
     total_limit: int
     stops: set[Stop] = field(default_factory=set)
@@ -80,25 +102,43 @@ class Model:
 
     def resume(self, recorded: Outcomes, runs: int | None) -> None:
         self.out_of_order = {seed for _, seed in recorded if self._is_out_of_order(seed, recorded)}
-        self.seeds = range(self.seeds.start, self.seeds.start + (runs or len(self.seeds)))
+        self.seeds = range(self.seeds[0], self.seeds[0] + (runs or len(self.seeds)))
         self.recorded = recorded
         self.stops -= SIGNALS | LOSSES
 
     @property
-    def _times(self) -> list[int]:
-        return [min(script.seconds, self.test_limit) for script in self.scripts.values()]
+    def fails_on_finding(self) -> bool:
+        return bool(self.findings) and "--fail-on-remarks" in self.mode
+
+    def may_find(self, test: str, reported: Outcomes) -> bool:
+        """Only a hunt has findings here, and only in a test that slow places make unsafe."""
+        has_many_seeds = len({seed for _, seed in (*reported, *self.recorded)}) >= HUNT_SEEDS
+        is_hunt = self.command == "gotest" and has_many_seeds and "--oracles" not in self.mode
+        return is_hunt and self.scripts[test].end == "unsafe"
+
+    def _end(self, test: str, seed: int) -> str:
+        script = self.scripts[test]
+        if script.seconds > self.test_limit and script.end != "skipped":
+            return "fails"
+        if script.end == "flaky":
+            return "fails" if (test, seed) in self.unlucky else "passes"
+        is_slow = "--harsh" in self.mode and (test, seed) in self.slow
+        return "passes" if script.end in ("late", "unsafe") and not is_slow else script.end
+
+    def _times(self, seed: int) -> list[int]:
+        """A run that is unsafe with slow places is not made without them, so it has no time that counts."""
+        return [
+            0 if self._end(test, seed) in ("skipped", "unsafe") else min(script.seconds, self.test_limit)
+            for test, script in self.scripts.items()
+        ]
 
     def alone(self, test: str, seed: int) -> Outcome:
         """The outcome of a run if there were no total limit."""
-        script = self.scripts[test]
-        is_unlucky = script.end == "flaky" and (test, seed) in self.unlucky
-        if script.seconds > self.test_limit or script.end == "fails" or is_unlucky:
-            return Outcome.FAILED
-        return Outcome.INCONCLUSIVE if script.end == "vacuous" else Outcome.PASSED
+        return OUTCOMES[self._end(test, seed)]
 
     def undisturbed(self, test: str, seed: int) -> Outcome:
         """The test in which a seed's time crosses the total limit fails, and those after it are not run."""
-        times = self._times
+        times = self._times(seed)
         position = list(self.scripts).index(test)
         if sum(times[:position]) > self.total_limit:
             return Outcome.NOT_RUN
@@ -114,7 +154,7 @@ class Model:
 
     def _legal_for(self, run: Run, reported: Outcomes) -> set[Outcome]:
         before, seed = self.recorded.get(run, Outcome.NOT_RUN), run[1]
-        if before in (Outcome.PASSED, Outcome.FAILED):
+        if before not in (Outcome.NOT_RUN, Outcome.INCONCLUSIVE):
             return {before}
         legal = {self.undisturbed(*run)}
         if self._may_end_early(reported):
@@ -132,7 +172,7 @@ class Model:
         unknown = {Outcome.NOT_RUN, Outcome.INCONCLUSIVE} if self.stops & LOSSES else {Outcome.NOT_RUN}
         outcomes = [reported.get((test, seed), Outcome.NOT_RUN) for test in self.scripts]
         has_gap = any(one in unknown and other is not Outcome.NOT_RUN for one, other in pairwise(outcomes))
-        is_too_slow = sum(self._times) > self.total_limit
+        is_too_slow = sum(self._times(seed)) > self.total_limit
         return seed in self.out_of_order or (is_too_slow and has_gap and self._may_end_early(reported))
 
     def legal_exits(self, reported: Outcomes) -> set[Exit]:
@@ -140,9 +180,9 @@ class Model:
         made = {run for run, outcome in reported.items() if outcome is not Outcome.NOT_RUN}
         missing = [run for run in reported.keys() - made if run[1] not in self.out_of_order]
         lacks_runs = any(self.undisturbed(*run) is not Outcome.NOT_RUN for run in missing)
-        lacks_tests = {test for test, _ in made} != set(self.scripts)
+        lacks_tests = {run[0] for run in made if reported[run] is not Outcome.EXCUSED} != set(self.scripts)
         is_cut_short = lacks_runs and not self._may_end_by_option(reported)
-        if Outcome.FAILED in reported.values():
+        if Outcome.FAILED in reported.values() or self.fails_on_finding:
             verdict = Exit.FAILED
         elif Outcome.INCONCLUSIVE in reported.values() or lacks_tests or is_cut_short:
             verdict = Exit.NO_VERDICT
@@ -157,5 +197,32 @@ class Model:
 
     def _may_end_by_option(self, reported: Outcomes) -> bool:
         stops_at = {Outcome.FAILED, Outcome.INCONCLUSIVE} if self.command == "test" else {Outcome.FAILED}
-        has_failed = not stops_at.isdisjoint(reported.values())
+        has_failed = not stops_at.isdisjoint(reported.values()) or self.fails_on_finding
         return bool(self.stops & TIMES) or (Stop.FIRST_FAILURE in self.stops and has_failed)
+
+
+@dataclass
+class OpenRuns:
+    """The law that a failure stays until it has passed, for one implementation.
+
+    Attributes:
+        by_mode: What ``--last-failed`` must still know. After an edit, it may forget that.
+        seeds: All that it may know.
+    """
+
+    by_mode: dict[str, set[Run]] = field(default_factory=dict)
+    seeds: set[int] = field(default_factory=set)
+
+    def add(self, model: Model, outcomes: Outcomes) -> None:
+        own = self.by_mode.setdefault(model.mode, set())
+        own -= {run for run, outcome in outcomes.items() if outcome in (Outcome.PASSED, Outcome.EXCUSED)}
+        own |= {run for run, outcome in outcomes.items() if outcome is Outcome.FAILED}
+        self.by_mode.setdefault("--harsh", set()).update(model.findings)
+        not_passed = (
+            run for run, outcome in outcomes.items() if outcome in (Outcome.FAILED, Outcome.INCONCLUSIVE)
+        )
+        self.seeds |= {seed for _, seed in (*not_passed, *model.findings)}
+
+    @property
+    def runs(self) -> set[Run]:
+        return set().union(*self.by_mode.values())

@@ -28,6 +28,7 @@ JUNIT_TAGS = {"failure": Outcome.FAILED, "error": Outcome.INCONCLUSIVE, "skipped
 JSON_VERDICTS = {
     "passed": Outcome.PASSED,
     "not_run": Outcome.NOT_RUN,
+    "not_applicable": Outcome.NOT_APPLICABLE,
     **dict.fromkeys(("vacuous", "error"), Outcome.INCONCLUSIVE),
     **dict.fromkeys(("failed", "timed_out", "crashed"), Outcome.FAILED),
 }
@@ -37,8 +38,25 @@ def junit_runs(suite: Element, only_seed: int) -> Iterator[tuple[Run, Outcome]]:
     """JUnit is the one output that lists each run of each command."""
     for case in suite.iter("testcase"):
         if name := re.fullmatch(r"(Test\w+)(?:\[(\d+)\])?", case.get("name", "")):
-            outcome = next((JUNIT_TAGS[each.tag] for each in case if each.tag in JUNIT_TAGS), Outcome.PASSED)
+            outcome = next((_junit_outcome(each) for each in case if each.tag in JUNIT_TAGS), Outcome.PASSED)
             yield (name[1], int(name[2] or only_seed)), outcome
+
+
+def _junit_outcome(element: Element) -> Outcome:
+    message = element.get("message", "")
+    if element.tag != "skipped" or message.startswith("not run"):
+        return JUNIT_TAGS[element.tag]
+    return Outcome.EXCUSED if message.startswith("slow places") else Outcome.NOT_APPLICABLE
+
+
+def json_runs(report: dict[str, Any]) -> Outcomes:
+    """Of ``test`` and ``gotest``."""
+    return {
+        (row["id"], row["seed"]): Outcome.EXCUSED
+        if row.get("failure", {}).get("kind") == "Inconclusive"
+        else JSON_VERDICTS[row["verdict"]]
+        for row in report["tests"]
+    }
 
 
 @dataclass(frozen=True)
@@ -47,10 +65,19 @@ class Ending:
 
     code: Exit
     outcomes: Outcomes
+    findings: int
+
+    @property
+    def word(self) -> str:
+        return (
+            "NOTHING RUN" if self.code is Exit.PASSED and not self.counts["passed"] else ON_SCREEN[self.code]
+        )
 
     @property
     def counts(self) -> dict[str, int]:
-        return {each.value: list(self.outcomes.values()).count(each) for each in Outcome}
+        counts = {each.value: list(self.outcomes.values()).count(each) for each in Outcome}
+        counts["inconclusive"] += counts.pop("excused")
+        return counts
 
     @property
     def made(self) -> Outcomes:
@@ -63,13 +90,14 @@ class Ending:
             {name.replace(" ", "_"): int(n) for n, name in re.findall(r"(\d+) ([a-z ]+)", numbers)}
         )
         if runs := shown["run"] + shown["runs"]:
-            shown["passed"] = runs - shown["failed"] - shown["inconclusive"]
-        yield "the last line's verdict", word, ON_SCREEN[self.code]
+            shown["passed"] = runs - shown["failed"] - shown["inconclusive"] - shown["not_applicable"]
+        yield "the last line's verdict", word, self.word
+        yield "the last line's findings", shown["finding"] + shown["findings"], self.findings
         yield "the last line's counts", {name: shown[name] for name in self.counts}, self.counts
 
     def compare_json(self, report: dict[str, Any]) -> Iterator[Comparison]:
         yield "JSON's verdict", report["verdict"], IN_REPORTS[self.code]
-        yield "JSON's counts", report.get("counts"), self.counts | {"not_applicable": 0}
+        yield "JSON's counts", report.get("counts"), self.counts
         yield "JSON's not_run", report["not_run"], self.counts["not_run"]
         if "tests_not_run" in report:
             never = {test for test, _ in self.outcomes} - {test for test, _ in self.made}
@@ -80,7 +108,7 @@ class Ending:
                 shown = row["runs"], row["passed"], row["failed"]
                 yield "JSON's row of a test", shown, (own.total(), own[Outcome.PASSED], own[Outcome.FAILED])
         else:
-            runs = {(row["id"], row["seed"]): JSON_VERDICTS.get(row["verdict"]) for row in report["tests"]}
+            runs = json_runs(report)
             yield "JSON's runs", dict.fromkeys(self.outcomes, Outcome.NOT_RUN) | runs, self.outcomes
 
     def compare_junit(self, suite: Element) -> Iterator[Comparison]:
@@ -88,7 +116,12 @@ class Ending:
         yield "whether JUnit is green", not (tags["failure"] or tags["error"]), self.code is Exit.PASSED
         totals = [int(suite.get(name, 0)) for name in ("tests", "failures", "errors", "skipped")]
         yield "JUnit's totals", totals, [tags[name] for name in ("testcase", *JUNIT_TAGS)]
-        cases = [case for case in suite.iter("testcase") if case.get("name") != "the whole run"]
+        cases = [case for case in suite.iter("testcase") if case.get("name", "").startswith("Test")]
+        yield (
+            "JUnit's findings",
+            len(re.findall("(?m)^ *finding: ", "".join(suite.itertext()))),
+            self.findings,
+        )
         yield "JUnit's number of cases", len(cases), len(self.outcomes)
         yield (
             "JUnit's elements without a time",
@@ -99,9 +132,14 @@ class Ending:
         right = {"verdict": IN_REPORTS[self.code]} | {name: str(n) for name, n in self.counts.items()}
         yield "JUnit's properties", {name: shown.get(name) for name in right}, right
 
+    def compare_annotations(self, stderr: str) -> Iterator[Comparison]:
+        yield "GitHub's findings", len(re.findall(r"(?m)^::\w+ [^:]*title=finding", stderr)), self.findings
+        if self.code in (Exit.PASSED, Exit.FAILED):
+            yield "whether GitHub shows an error", "::error " in stderr, self.code is Exit.FAILED
+
     def compare_listing(self, listing: str, name: str) -> Iterator[Comparison]:
         row = re.search(rf"^{re.escape(name)} .*?:\d\d +(\S.*?) +(\d+)/(\d+)", listing, re.MULTILINE)
-        right = ON_SCREEN[self.code], str(self.counts["passed"]), str(len(self.outcomes))
+        right = self.word, str(self.counts["passed"]), str(len(self.outcomes) - self.counts["not_applicable"])
         yield "the row in `raftkit runs`", row and row.groups(), right
 
 

@@ -1,5 +1,8 @@
 """A drawn user runs, stops, edits and resumes, and follows printed commands. All outputs must agree with a model.
 
+Two laws span several commands. A test with a seed has one verdict in any order, with any ``-j``, and with or without
+``--isolate``. And ``--last-failed`` knows a failure or a finding until it has passed.
+
 ``ENDINGS_SECONDS=600 ENDINGS_SEED=7 pytest tests/end_to_end/endings -rP`` goes on for ten minutes with other draws, and
 says what it has tried. To test another checkout, run the ``pytest`` of that checkout's environment here.
 
@@ -13,16 +16,18 @@ import re
 import shlex
 import time
 from collections import Counter, defaultdict
-from collections.abc import Iterable
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from subprocess import CompletedProcess
+from typing import Any
 from xml.etree import ElementTree
 
 import hypothesis
 import pytest
-from endings_lab import FOR_SECONDS, TESTS, ScriptedLab
+from endings_lab import FOR_SECONDS, TESTS, ScriptedLab, command_line
 from endings_model import (
+    HUNT_SEEDS,
     LOSSES,
     SIGNALS,
     TEST_LIMIT,
@@ -30,12 +35,14 @@ from endings_model import (
     TOTAL_LIMIT,
     Exit,
     Model,
+    OpenRuns,
     Outcome,
     Run,
     Script,
     Stop,
 )
-from endings_outputs import Advice, Comparison, Ending, advice_on, junit_runs
+from endings_options import DRAWN
+from endings_outputs import Advice, Comparison, Ending, advice_on, json_runs, junit_runs
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -49,12 +56,13 @@ from packages import needs_go
 SECONDS = float(os.environ.get("ENDINGS_SECONDS", "0"))
 SEED = int(os.environ.get("ENDINGS_SEED", "1"))
 ROUND = hypothesis.settings(
-    max_examples=10, stateful_step_count=4, suppress_health_check=list(hypothesis.HealthCheck)
+    max_examples=5, stateful_step_count=4, suppress_health_check=list(hypothesis.HealthCheck)
 )
 
-COMMANDS = ("test", "stress", "gotest", "chaos")
+IMPLS = {"test": "idle.py", "stress": "idle.py", "gotest": "raft", "chaos": "shaky.py"}
+REPORTS = "--json report.json --junit junit.xml"
 STOP_OPTIONS = {Stop.FIRST_FAILURE: " -x", Stop.NO_TIME: " --for 1ms", Stop.TIME_UP: f" --for {FOR_SECONDS}s"}
-LAST_SEED = 5
+LAST_SEED = 2 + HUNT_SEEDS
 
 
 @dataclass(frozen=True)
@@ -69,12 +77,22 @@ class Conditions:
 @dataclass(frozen=True)
 class Command:
     name: str
-    tests: tuple[str, ...]
-    first_seed: int
-    runs: int
-    test_limit: int
-    total_limit: int
-    has_own_folder: bool
+    tests: tuple[str, ...] = TESTS
+    first_seed: int = 1
+    runs: int = 1
+    test_limit: int = TEST_LIMIT
+    total_limit: int = TOTAL_LIMIT
+    has_own_folder: bool = False
+    mode: str = ""
+    is_of_app: bool = False
+
+    @property
+    def impl(self) -> str:
+        return "app" if self.is_of_app else IMPLS[self.name]
+
+    @property
+    def repeated_by(self) -> str:
+        return "gotest" if self.name == "gotest" else "test"
 
 
 @dataclass(frozen=True)
@@ -90,21 +108,39 @@ def one_of(*values):
 
 # No sum of these times is close to a limit, so the milliseconds that a test needs to begin never matter.
 # Most tests pass, because one failure decides the verdict, whatever else is counted wrongly.
-SCRIPT = st.builds(Script, one_of(110, 7, 340), one_of(*["passes"] * 5, "flaky", "flaky", "fails", "vacuous"))
+SCRIPT = st.builds(
+    Script,
+    one_of(110, 7, 340),
+    one_of(*["passes"] * 4, "flaky", "unsafe", "skipped", "late", "flaky", "fails", "vacuous"),
+)
 SCRIPTS = st.tuples(*[SCRIPT] * len(TESTS)).map(lambda scripts: dict(zip(TESTS, scripts, strict=True)))
 CONDITIONS = st.builds(
     Conditions, jobs=one_of(1, 2), stop=one_of(None, None, None, *Stop), after=one_of(1, 0, 2, 4)
 )
 RESUME = st.builds(Resume, runs=one_of(1, None, 2, 3), by_name=st.booleans(), conditions=CONDITIONS)
-COMMAND = st.builds(
-    Command,
-    name=one_of(*COMMANDS, "stress", "gotest"),
-    tests=one_of(TESTS, TESTS, TESTS[1:], TESTS[:1]),
-    first_seed=one_of(1, 2, 3),
-    runs=one_of(3, 2, 1),
-    test_limit=one_of(400, 400, TEST_LIMIT),
-    total_limit=one_of(TOTAL_LIMIT, TOTAL_LIMIT, 200, 50),
-    has_own_folder=st.booleans(),
+ORACLES = ("", "", "--oracles lab", "--oracles all")
+UNDISTURBED = Conditions(jobs=1, stop=None, after=0)
+
+
+def commands(*names: str, **own):
+    usual = {
+        "tests": one_of(TESTS, TESTS, TESTS[1:], TESTS[:1]),
+        "first_seed": one_of(1, 2, 3),
+        "runs": one_of(3, 2, 1),
+        "test_limit": one_of(400, 400, TEST_LIMIT),
+        "total_limit": one_of(TOTAL_LIMIT, TOTAL_LIMIT, 200, 50),
+        "has_own_folder": st.booleans(),
+        "mode": one_of(*ORACLES),
+    }
+    return st.builds(Command, name=one_of(*names), **usual | own)
+
+
+COMMAND = st.one_of(
+    commands("test", "stress", is_of_app=one_of(False, False, True)),
+    commands("stress", "chaos"),
+    commands("gotest", mode=one_of(*ORACLES, "--harsh", "--harsh", "--harsh --oracles all")),
+    commands("gotest", "gotest", "stress", runs=st.just(HUNT_SEEDS)),
+    commands("gotest", runs=st.just(HUNT_SEEDS), mode=one_of("--fail-on-remarks", "--harsh")),
 )
 
 
@@ -125,6 +161,8 @@ class Search:
 
     folder: Path
     unlucky: dict[str, set[Run]]
+    slow: set[Run]
+    typed: set[str] = field(default_factory=set)
     tried: Counter[str] = field(default_factory=Counter)
     differences: dict[str, list[str]] = field(default_factory=dict)
     """By its kind: the history, the end of the screen, and what differs."""
@@ -146,19 +184,81 @@ class User(RuleBasedStateMachine):
         self.stored: list[StoredRun] = []
         self.newest: StoredRun | None = None
         self.advice: list[tuple[StoredRun, Advice]] = []
+        self.open = defaultdict[str, OpenRuns](OpenRuns)
 
     @initialize(scripts=SCRIPTS, command=COMMAND, conditions=CONDITIONS, resume=RESUME)
     def begin(self, scripts, command, conditions, resume):
         """Hypothesis switches some rules off in each example, so a short search would otherwise have few resumes."""
-        self.history.append(f"the tests: {scripts}")
-        self.lab = ScriptedLab(self.search.folder, scripts)
+        self.write_lab(scripts)
         self._start(command, conditions)
         if self._batches():
             self.resume(0, resume)
 
+    def write_lab(self, scripts: dict[str, Script]) -> None:
+        self.history.append(f"the tests: {scripts}")
+        self.lab = ScriptedLab(self.search.folder, scripts)
+
     def teardown(self):
-        """For the same reason, each example ends with the oldest advice."""
+        """For the same reason, each example ends with the oldest advice, and with all that is still open."""
         self.follow_advice(0, "")
+        if self.open:
+            self.history.append("an edit: all tests pass")
+            self.lab.edit(dict.fromkeys(TESTS, Script(1, "passes")))
+        for command, impls in (("test", {"idle.py", "app"}), ("gotest", {"raft"})):
+            if impls & self.open.keys():
+                self._repeat_all(command, sorted(impls))
+        self.search.typed |= {word for line in self.history for word in line.split()}
+
+    def _repeat_all(self, command: str, impls: list[str]) -> None:
+        repeated = defaultdict[str, set[Run]](set)
+        for _ in self.history[:]:  # each earlier command may have had other options
+            done = self._type(f"{command} --last-failed -j 1 --json report.json")
+            if done.returncode != Exit.PASSED:
+                break
+            report = self._json()
+            repeated[report["implementation"]] |= json_runs(report).keys()
+        self._compare(done, [("the exit code when nothing is open", done.returncode, Exit.NOTHING)])
+        for impl in impls:
+            self.search.tried["open runs"] += len(self.open[impl].runs)
+            invented = {seed for _, seed in repeated[impl]} - self.open[impl].seeds
+            self._compare(done, [("what was forgotten", self.open[impl].runs - repeated[impl], set())])
+            self._compare(done, [("the seeds that have never failed", invented, set())])
+
+    @rule(jobs=one_of(1, 2))
+    def repeat_last_failed(self, jobs):
+        """Right after a failure, ``--last-failed`` has the options of that command."""
+        last = self.newest
+        if not (last and last.ending and last.version == self.lab.version) or last.command.name == "chaos":
+            return
+        if not (failed := {run for run, was in last.ending.outcomes.items() if was is Outcome.FAILED}):
+            return
+        self.newest = None
+        done = self._type(f"{last.command.repeated_by} --last-failed -j {jobs} {REPORTS}")
+        runs = json_runs(self._json()) if done.returncode < Exit.REFUSED else {}
+        self._compare(done, [("the failures that were not repeated", failed - runs.keys(), set())])
+        tests, seeds = sorted({test for test, _ in runs}), sorted({seed for _, seed in runs})
+        if seeds and seeds[-1] <= LAST_SEED:  # a finding can have a seed that the model does not know
+            command = replace(last.command, name=last.command.repeated_by, tests=tuple(tests))
+            self._check(StoredRun(command, self._model(command, seeds), self.lab.version, ""), done, None)
+
+    @rule(order=st.permutations(TESTS).map(tuple), jobs=one_of(2, 1), isolate=st.booleans())
+    def rearrange(self, order, jobs, isolate):
+        """Make runs of the last command in another way. That happens in another folder, which has its own records."""
+        command = replace(self.stored[-1].command, tests=order)
+        model = self._model(command, range(command.first_seed, command.first_seed + min(command.runs, 2)))
+        (folder := self.search.folder / "elsewhere").mkdir(exist_ok=True)
+        (folder / f"{command.impl}.yaml").write_text(self.lab.suite(command.impl, order))
+        line = command_line(command.name, command.impl, TESTS).replace("--impl ", "--impl ../lab/")
+        line += (
+            f" --seeds {model.seeds[0]}..{model.seeds[-1]} --test-limit {command.test_limit}s {command.mode}"
+        )
+        line += "" if command.name == "chaos" else " --total-limit 1h"
+        line += " --sequential" if command.name == "gotest" else ""  # Go decides the order within a seed
+        self.history.append(f"a suite with the order {order}")
+        done = self._type(f"{line} -j {jobs} {REPORTS}{' --isolate' * isolate}", "../elsewhere")
+        shown = dict(junit_runs(ElementTree.parse(folder / "junit.xml").getroot(), model.seeds[0]))
+        right = {(test, seed): model.alone(test, seed) for test in model.scripts for seed in model.seeds}
+        self._compare(done, [("the verdicts in another arrangement", shown, right)])
 
     @rule(command=COMMAND, conditions=CONDITIONS)
     def run(self, command, conditions):
@@ -168,6 +268,8 @@ class User(RuleBasedStateMachine):
     def edit_and_run_again(self, scripts, conditions):
         self.history.append(f"an edit: {scripts}")
         self.lab.edit(scripts)
+        for each in self.open.values():
+            each.by_mode.clear()
         self._start(self.stored[-1].command, conditions)
 
     @precondition(lambda self: self._batches())
@@ -210,7 +312,7 @@ class User(RuleBasedStateMachine):
         return [run for run in self.stored if run.command.name != "test"]
 
     def _start(self, command: Command, conditions: Conditions) -> None:
-        line, scripts = self.lab.choose(command.name, command.tests)
+        line = f"{command_line(command.name, command.impl, command.tests)} {command.mode}".strip()
         seeds, name = range(command.first_seed, command.first_seed + command.runs), ""
         if command.name == "test":
             line += f" --seeds {seeds[0]}..{seeds[-1]}"
@@ -223,23 +325,34 @@ class User(RuleBasedStateMachine):
             line += f" --test-limit {command.test_limit}s"
         if command.total_limit != TOTAL_LIMIT and command.name != "chaos":
             line += f" --total-limit {command.total_limit}s"
-        model = Model(
+        self.newest = StoredRun(command, self._model(command, seeds), self.lab.version, name)
+        self.stored.append(self.newest)
+        self._run_and_check(self.newest, line, conditions)
+
+    def _model(self, command: Command, seeds: Sequence[int]) -> Model:
+        return Model(
             command=command.name,
-            scripts=scripts,
-            unlucky=self.search.unlucky[command.name],
+            scripts=self.lab.scripts(command.impl, command.tests),
+            unlucky=self.search.unlucky[IMPLS[command.name]],
+            slow=self.search.slow,
+            mode=command.mode,
             seeds=seeds,
             test_limit=command.test_limit,
             total_limit=command.total_limit,
         )
-        self.newest = StoredRun(command, model, self.lab.version, name)
-        self.stored.append(self.newest)
-        self._run_and_check(self.newest, line, conditions)
+
+    def _json(self) -> dict[str, Any]:
+        return json.loads((self.lab.folder / "report.json").read_text())
 
     def _run_and_check(self, run: StoredRun, line: str, conditions: Conditions) -> None:
+        for name in ("report.json", "junit.xml"):
+            (self.lab.folder / name).unlink(missing_ok=True)
+        if run.command.is_of_app and conditions.stop not in (Stop.FIRST_FAILURE, Stop.NO_TIME):
+            conditions = replace(conditions, stop=None)
+        self._check(run, *self._type_and_stop(f"{line} {REPORTS}", conditions))
+
+    def _check(self, run: StoredRun, done: CompletedProcess[str], stop: Stop | None) -> None:
         report, junit = self.lab.folder / "report.json", self.lab.folder / "junit.xml"
-        for file in (report, junit):
-            file.unlink(missing_ok=True)
-        done, stop = self._type_and_stop(f"{line} --json {report.name} --junit {junit.name}", conditions)
         self.search.tried.update([run.command.name, f"stop: {stop}", f"exit code {done.returncode}"])
         if not (report.exists() and junit.exists()):
             self._note(done, "no reports", f"exit code {done.returncode}")
@@ -247,16 +360,22 @@ class User(RuleBasedStateMachine):
             return
         run.model.stops |= {stop} if stop else set()
         (suite,) = ElementTree.parse(junit).iter("testsuite")
+        run.model.findings = [(each["test"], each["seed"]) for each in self._json().get("findings", ())]
         run.ending = ending = self._legal_ending(run.model, done, suite)
+        self.open[run.command.impl].add(run.model, ending.outcomes)
+        self.search.tried.update(
+            {run.command.impl, *map(str, ending.outcomes.values()), *["finding"] * ending.findings}
+        )
+        self._compare(done, ending.compare_annotations(done.stderr))
         self._compare(done, ending.compare_last_line(done.stdout))
-        self._compare(done, ending.compare_json(json.loads(report.read_text())))
+        self._compare(done, ending.compare_json(self._json()))
         self._compare(done, ending.compare_junit(suite))
         if stop is Stop.TIME_UP:
             self._compare(done, [("whether --for waits for a run", bool(ending.made), True)])
         advice = [
             each for each in advice_on(done.stdout) if each.kind not in ("MachineFault", "HarnessFault")
         ]
-        if ending.code is Exit.FAILED:
+        if ending.code is Exit.FAILED and ending.counts["failed"]:
             self._compare(done, [("whether a failure has a command", bool(advice), True)])
         self.advice += [(run, each) for each in advice]
         self._check_listing()
@@ -272,7 +391,9 @@ class User(RuleBasedStateMachine):
         codes = model.legal_exits(outcomes)
         code = Exit(done.returncode) if done.returncode in codes else min(codes)
         self._compare(done, [(f"the exit code for {code.name}", done.returncode, code)])
-        return Ending(code, outcomes)
+        false = [test for test, _ in model.findings if not model.may_find(test, outcomes)]
+        self._compare(done, [("the false findings", false, [])])
+        return Ending(code, outcomes, len(model.findings))
 
     def _check_listing(self) -> None:
         """Every run so far must still be listed as it has ended."""
@@ -313,22 +434,62 @@ class User(RuleBasedStateMachine):
         self.search.differences[kind] = min(self.search.differences.get(kind, story), story, key=len)
 
 
-def find_unlucky_runs(folder: Path, command: str) -> set[Run]:
-    """No model knows which way a seed tosses a flaky test's coin, so one plain command finds that out."""
-    lab = ScriptedLab(folder, dict.fromkeys(TESTS, Script(1, "flaky")))
-    line, _ = lab.choose(command, TESTS)
-    done = lab.run(f"{line} --seeds 1..{LAST_SEED} -j 1 --junit junit.xml".split())
+def find_failing_runs(folder: Path, command: str, end: str, options: str) -> set[Run]:
+    """No model knows which way a seed tosses a coin, or which places it makes slow. So one command finds that out."""
+    lab = ScriptedLab(folder, dict.fromkeys(TESTS, Script(1, end)))
+    done = lab.run(f"{command_line(command, IMPLS[command], TESTS)} {options} -j 1 --junit junit.xml".split())
     assert done.returncode == Exit.FAILED, done.stdout + done.stderr
     outcomes = dict(junit_runs(ElementTree.parse(lab.folder / "junit.xml").getroot(), 1))
     assert set(outcomes.values()) == {Outcome.PASSED, Outcome.FAILED}
     return {run for run, outcome in outcomes.items() if outcome is Outcome.FAILED}
 
 
+def tell_stories(search: Search) -> None:
+    """Take the steps that a short search would seldom draw together."""
+    user = User(search)
+    user.write_lab(
+        {"TestA": Script(7, "unsafe"), "TestB": Script(110, "late"), "TestC": Script(110, "passes")}
+    )
+    user.run(Command("gotest", TESTS[:1], runs=HUNT_SEEDS, mode="--fail-on-remarks"), UNDISTURBED)
+    user.run(Command("gotest", TESTS[1:], runs=3, total_limit=200, mode="--harsh"), UNDISTURBED)
+    user.repeat_last_failed(jobs=2)
+    user.run(
+        Command("gotest", runs=3, mode="--oracles all", has_own_folder=True), Conditions(1, Stop.NO_TIME, 0)
+    )
+    user.resume(0, Resume(runs=None, by_name=False, conditions=UNDISTURBED))
+    user.rearrange(TESTS, jobs=2, isolate=False)
+    user.teardown()
+
+    user = User(search)
+    user.write_lab({"TestA": Script(7, "flaky"), "TestB": Script(7, "fails"), "TestC": Script(7, "skipped")})
+    user.run(Command("test", is_of_app=True), UNDISTURBED)
+    user.rearrange(TESTS[::-1], jobs=1, isolate=True)
+    user.run(Command("chaos", runs=2), Conditions(1, Stop.SIGTERM, 1))
+    user.run(Command("stress", runs=3), Conditions(2, Stop.SIGINT, 4))
+    user.run(Command("test", runs=2), Conditions(2, Stop.SIGINT, 1))
+    user.run(Command("test", first_seed=3), Conditions(1, Stop.FIRST_FAILURE, 0))
+    user.teardown()
+    assert {"finding", "app", Outcome.EXCUSED, Outcome.NOT_APPLICABLE} <= search.tried.keys(), search.report()
+    assert search.typed >= DRAWN
+
+
 @needs_go
 @pytest.mark.slow
-def test_all_outputs_show_the_ending_of_the_model(tmp_path):
-    deadline = time.monotonic() + SECONDS
-    search = Search(tmp_path, {command: find_unlucky_runs(tmp_path, command) for command in COMMANDS})
+def test_all_outputs_show_the_ending_of_the_model(tmp_path, monkeypatch):
+    monkeypatch.setenv("GITHUB_ACTIONS", "true")
+    deadline, seeds = time.monotonic() + SECONDS, f"--seeds 1..{LAST_SEED}"
+    unlucky = {
+        IMPLS[command]: find_failing_runs(tmp_path, command, "flaky", options)
+        for command, options in (
+            ("stress", seeds),
+            ("gotest", f"{seeds} --oracles lab"),
+            ("chaos", "--seeds 1..5"),
+        )
+    }
+    search = Search(
+        tmp_path, unlucky, find_failing_runs(tmp_path, "gotest", "unsafe", f"{seeds} --harsh --oracles lab")
+    )
+    tell_stories(search)
     seed = SEED
     while seed == SEED or time.monotonic() < deadline:
         run_state_machine_as_test(hypothesis.seed(seed)(lambda: User(search)), settings=ROUND)

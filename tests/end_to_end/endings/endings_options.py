@@ -1,0 +1,18 @@
+"""Each option of the four commands: the model draws it, or this file says why it has no effect on the ending."""
+
+DRAWN = {
+    *("--impl", "--seed", "--seeds", "-n", "-j", "-x", "--for", "--resume", "--last-failed", "--sequential"),
+    *("--test-limit", "--total-limit", "--harsh", "--oracles", "--fail-on-remarks", "--isolate"),
+    *("--json", "--junit", "-o"),
+}
+WITHOUT_EFFECT = {
+    "It only chooses tests, as the drawn names do.": "-k -run --profile --no-storm",
+    "It changes what happens within a run. The ending follows from that run's verdict, which a script stands for.": (
+        "--apart --preempt --race --calm --real --clock --clock-factor --disk --schedule --cpu-limit --memory-limit "
+        "--check-determinism"
+    ),
+    "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",
+    "It changes only what is shown or kept.": "--quiet --verbose --page --keep --archive --trace",
+    "It changes only where the runs are made.": "--dask",
+    "The command then goes on until the user ends it.": "--watch --loop -s",
+}
