@@ -115,6 +115,13 @@ def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, ver
     assert ("was interrupted" in done.stdout) is (not lines)
 
 
+def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
+    clears_vote = "                if dropped: self.voted_for = None\n"
+    (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, clears_vote + CUTS))
+    _, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all")
+    assert sorted(lines_of(report)) == [LINE, LINE + 2]
+
+
 def test_a_named_test_is_not_checked(lab):
     done, report = run(lab, "test", TEST, "--seed", "1", "--fail-on-remarks")
     assert (done.returncode, "checked" in report) == (0, False)

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.commands.gotest.deciding_run import SeedRunner
+from raftkit.commands.gotest.deciding_run import GoTestRun, SeedRunner
 from raftkit.model import WRONG_STEP, Result
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.failure_signature import FailureSignature
@@ -30,16 +30,28 @@ def check_seed(runner: SeedRunner, plan: CheckPlan, passed: Result) -> Iterator[
         mode, began = replace(runner.built_for, checks_rules=True, harsh=check.has_pauses), time.monotonic()
         with runner.starting(passed.id, check.seed) as start:
             run = runner.decide(start, mode, has_passed=True, checks_fields=check.checks_fields)
-        has_other_failure = run.failure is not None and run.failure.kind != WRONG_STEP
         yield CheckedRun(
             seed=None if check.seed == passed.seed else check.seed,
             has_pauses=check.has_pauses,
             has_oracles=bool(runner.program.tapped),
-            broke=run.ending.signature(run.ended.lab_ns) if run.ending and has_other_failure else None,
+            broke=other_finding(run),
             wrong_steps=tuple(map(FailureSignature.of, run.check.wrong_steps)) if run.check else (),
             blind_spot=run.check.blind_spot if run.check else "",
             wall_seconds=round(time.monotonic() - began, 6),
         )
+
+
+def other_finding(run: GoTestRun) -> FailureSignature | None:
+    """Return what a checked run has shown beside its wrong steps.
+
+    After a wrong step, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
+    rightly refuses the next ones. An oracle's objection stays, and joins the step's finding if it has the same line.
+    """
+    if run.ending is None or run.failure is None or run.failure.kind == WRONG_STEP:
+        return None
+    is_of_oracle = run.failure.findings.rule_broken_ns is not None
+    may_be_harm = run.check and run.check.wrong_steps and not is_of_oracle
+    return None if may_be_harm else run.ending.signature(run.ended.lab_ns)
 
 
 def estimate_events(result: Result) -> int:

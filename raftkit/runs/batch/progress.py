@@ -75,6 +75,7 @@ class RunProgress:
         self._verdicts = Counter[Verdict]()
         self._listed: list[Entry] = []
         self._earlier_cpu_seconds = 0.0
+        self._last_run_at = 0.0
         self._plain_seconds = self._check_seconds = 0.0
         """The real time of this session's runs, and of their checks."""
 
@@ -130,7 +131,7 @@ class RunProgress:
         size, done = self.planner.size, self.done
         if size is None or done <= self.before:
             return None
-        pace = self.seconds / (done - self.before)
+        pace = self._last_run_at / (done - self.before)  # a long check that is under way says nothing yet
         if not self._check_seconds or self.spec.mode.checks_rules:
             return (size - done) * pace
         # The early seeds have far more than their share of the checks, so the later ones go faster.
@@ -172,6 +173,7 @@ class RunProgress:
         if not (entry.salt or self.planner.note(entry.version, entry.test, entry.seed)):
             return False
         self._verdicts[entry.verdict] += 1
+        self._last_run_at = self.seconds
         if entry.salt:
             self.neighbours.add(entry, self.seconds)
             return True

@@ -4,12 +4,18 @@ import json
 import shlex
 import shutil
 from contextlib import closing
+from types import SimpleNamespace
 
 import pytest
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.model import Failure, Result, Verdict
+from raftkit.commands.gotest.deciding_run import GoTestRun
+from raftkit.commands.gotest.hunt import other_finding
+from raftkit.commands.gotest.tracing.rule_check import RuleCheck
+from raftkit.commands.gotest.verdict import Ending
+from raftkit.model import WRONG_STEP, Failure, Result, Verdict
+from raftkit.model.evidence import Evidence
 from raftkit.report.check_summary import ReportedFinding
 from raftkit.report.finding_text import finding_reason
 from raftkit.report.reported_result import ReportedResult
@@ -37,6 +43,30 @@ def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
     result = Result(id="TestA", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
     finding = ReportedFinding(ReportedResult(result=result, repeat=""), "", has_pauses=True, count=1)
     assert finding_reason(finding) == reason
+
+
+STEP = Failure(kind=WRONG_STEP, summary="", variant="entry_deleted", evidence=Evidence(rule_broken_ns=1))
+
+
+@pytest.mark.parametrize(
+    ("failure", "steps", "is_finding"),
+    [
+        (Failure(kind="TestFailed", summary=""), (), True),
+        (Failure(kind="TestFailed", summary=""), (STEP,), False),
+        (Failure(kind="VotedTwice", summary="", evidence=Evidence(rule_broken_ns=2)), (STEP,), True),
+        (STEP, (STEP,), False),
+    ],
+)
+def test_the_harm_of_a_wrong_step_is_no_second_finding(failure, steps, is_finding):
+    run = GoTestRun(
+        ended=SimpleNamespace(lab_ns=3),
+        output=None,
+        ending=Ending(Verdict.FAILED, failure),
+        histories={},
+        has_pauses=True,
+        check=RuleCheck(wrong_steps=steps),
+    )
+    assert bool(other_finding(run)) is is_finding
 
 
 def changed_lab(folder, name, old, new):

@@ -130,10 +130,11 @@ def test_the_time_left_does_not_take_the_early_checks_for_the_rule(
     tmp_path, monkeypatch, check_seconds, expected
 ):
     progress = RunProgress(tmp_path, batch(1000), 1)
+    monkeypatch.setattr(RunProgress, "seconds", 10 + check_seconds)
     for seed in range(10):
         made = (CheckedRun(wall_seconds=check_seconds),) if seed == 4 else ()
         progress.add(Entry(test="T0", seed=seed, verdict=Verdict.PASSED, wall_seconds=1, checks=made))
-    monkeypatch.setattr(RunProgress, "seconds", 10 + check_seconds)
+    monkeypatch.setattr(RunProgress, "seconds", 500)  # another check is under way
     assert progress.seconds_left == pytest.approx(expected)
 
 
