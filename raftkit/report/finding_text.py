@@ -5,6 +5,7 @@ from typing import Any
 
 import msgspec
 
+from raftkit.model import WRONG_STEP
 from raftkit.report.advised_commands import more_text
 from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import Defect, defect_key
@@ -21,7 +22,9 @@ LONGEST_HEADLINE = 100
 def finding_reason(finding: ReportedFinding) -> str:
     """Return ``S2 became leader with too few votes (election.go:88)``."""
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
-    if failure.findings.rule_broken_ns is None and not (failure.code and failure.code.headline):
+    # After Ctrl-C, a finding may have only its kind and its summary.
+    is_broken_rule = failure.kind == WRONG_STEP or failure.findings.rule_broken_ns is not None
+    if not is_broken_rule and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
         is_stuck = finding.has_pauses and failure.kind == "TestLimitExceeded"
         what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
@@ -65,7 +68,9 @@ def closing_findings(
 
     def last(detail: Detail, listed: int) -> list[str]:
         names = [
-            f"also found, above: {short_place(each.record.failure)} {headline(each.record)}"
+            " ".join(
+                filter(None, ["also found, above:", short_place(each.record.failure), headline(each.record)])
+            )
             for each in others
         ]
         return [

@@ -35,6 +35,7 @@ def in_go(test):
     ("kind", "summary", "reason"),
     [
         ("TestLimitExceeded", "the test took longer than 120 s", "a further run got stuck"),
+        (WRONG_STEP, "server 1 forgot its vote", "S1 forgot its vote"),
         ("TestFailed", "term 3 has two leaders", "a further run failed: term 3 has two leaders"),
     ],
 )
