@@ -8,12 +8,12 @@ from random import Random
 import pytest
 
 from raftkit.errors import NothingToRepeat
-from raftkit.model import SECOND, Limits, RunMode, Verdict
+from raftkit.model import SECOND, Limits, OracleSet, RunMode, Verdict
 from raftkit.runs.open_failures import FailedRuns, Outcomes, find_repeats, open_entries, remember
 
 FILE = Path(".raftkit/last-failed-test.json")
 EDITED = {"files": {"raft.py": "new"}}
-RACE, CHECKED = RunMode(race=True), RunMode(checks_rules=True)
+RACE, CHECKED, LAB = RunMode(race=True), RunMode(checks_rules=True), RunMode(oracles=OracleSet.LAB)
 VERDICTS = {
     "+": Verdict.PASSED,
     "-": Verdict.FAILED,
@@ -73,6 +73,9 @@ def still_open() -> str:
         pytest.param("A1- B1-", "A2+", EDITED, "B1", id="edit-and-as-many-seeds"),
         pytest.param("A1- A2+", "A3+", EDITED, "A1", id="edit-and-fewer-seeds"),
         pytest.param("A1- A2+", "A1+", EDITED | {"mode": RACE}, "", id="edit-and-more-options"),
+        pytest.param("A1-", "A1+ A2+", EDITED | {"mode": LAB}, "A1", id="edit-and-fewer-oracles"),
+        pytest.param("A1-", "A1+ A2+", EDITED | {"mode": RunMode(calm=True)}, "A1", id="edit-and-calm"),
+        pytest.param("A1-", "A1+ A2+", EDITED | {"mode": RunMode(schedule=1)}, "A1", id="edit-and-older"),
         pytest.param("A1-", "A2s", EDITED, "A1", id="edit-and-a-skip"),
         pytest.param("A1-", "A2?", EDITED, "A1 A2", id="edit-and-an-error"),
         pytest.param("A1+ B1t", "B1+", {}, "A1 B1", id="total-limit-needs-all-tests"),
@@ -117,6 +120,12 @@ def test_a_larger_command_becomes_the_whole_run(larger):
     command("A1-")
     command(larger)
     assert [each.whole for each in find_repeats("test")] == [larger]
+
+
+def test_a_failure_in_the_repeat_of_a_finding_is_a_failure():
+    command("A1f")
+    command("A1-", mode=CHECKED, **EDITED)
+    assert [each.is_finding for each in open_entries("test")] == [False]
 
 
 def test_a_finding_replaces_no_failure():

@@ -69,7 +69,7 @@ def remember(command: Command, outcomes: Outcomes, warn: Callable[[str], None]) 
                 file.unlink()
                 entries = []
             if file.parent == RUNS.parent or any(entry.spec == outcomes.command.spec for entry in entries):
-                _replace(file, entries, outcomes.applied_to(entries))
+                _replace(file, entries, outcomes.applied_to(entries, findings_fail=command == "gotest"))
 
 
 def forget_tests(command: Command, spec: str, tests: Collection[str]) -> None:

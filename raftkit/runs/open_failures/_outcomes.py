@@ -14,7 +14,7 @@ from dataclasses import astuple, replace
 
 import msgspec
 
-from raftkit.model import SCHEDULE, RunMode, Verdict
+from raftkit.model import SCHEDULE, OracleSet, RunMode, Verdict
 from raftkit.runs.open_failures._entries import FailedRuns, Run
 from raftkit.runs.options import mode_options
 
@@ -60,8 +60,11 @@ class Outcomes:
         """Take a finding, with the mode that shows it again."""
         self._findings.setdefault(mode, set()).add((test, seed))
 
-    def applied_to(self, entries: list[FailedRuns]) -> list[FailedRuns]:
-        """Return the entries that are open after the command, the newest last."""
+    def applied_to(self, entries: list[FailedRuns], *, findings_fail: bool) -> list[FailedRuns]:
+        """Return the entries that are open after the command, the newest last.
+
+        With ``findings_fail``, as in ``gotest``, a finding that is still there fails the run that repeats it.
+        """
         failures = msgspec.structs.replace(
             self.command,
             tried={test: self._tried[test] for test, _ in self._failed},
@@ -75,7 +78,9 @@ class Outcomes:
         for entry in entries:
             settled = set(self._settled_runs(entry))
             if settled & self._failed:
-                failures = _as_heir(failures, entry, is_repeat=not self._new_seeds)
+                failures = _as_heir(
+                    failures, entry, is_repeat=not self._new_seeds, findings_fail=findings_fail
+                )
             for finding in findings:
                 settled |= _found_again(entry, finding)
             left.append(entry.with_runs(entry.runs - settled))
@@ -112,7 +117,13 @@ def _is_as_strict(entry: FailedRuns, command: FailedRuns) -> bool:
 
 def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
     """A run without ``--race`` says nothing about a race. But one that adds ``--clock-factor`` may be the cure."""
-    return set(mode_options(replace(entry.mode, schedule=SCHEDULE))) <= set(mode_options(command.mode))
+    before, now = entry.mode, command.mode
+    is_milder = (
+        now.oracles not in (before.oracles, OracleSet.ALL)
+        or (now.calm and not before.calm)
+        or now.schedule not in (before.schedule, SCHEDULE)
+    )
+    return not is_milder and set(mode_options(replace(before, schedule=SCHEDULE))) <= set(mode_options(now))
 
 
 def _found_again(entry: FailedRuns, finding: FailedRuns) -> set[Run]:
@@ -122,11 +133,11 @@ def _found_again(entry: FailedRuns, finding: FailedRuns) -> set[Run]:
     return entry.among(finding.failed).runs if _is_edited(entry, finding) else finding.runs
 
 
-def _as_heir(new: FailedRuns, old: FailedRuns, *, is_repeat: bool) -> FailedRuns:
+def _as_heir(new: FailedRuns, old: FailedRuns, *, is_repeat: bool, findings_fail: bool) -> FailedRuns:
     """A run that fails again stays as rare as it was, and a repeat still leads back to the whole run."""
     tried = {test: max(count, old.tried.get(test, 0)) for test, count in new.tried.items()}
     if is_repeat and set(new.tests) <= set(old.tests):
         new = msgspec.structs.replace(
-            new, whole=old.whole_from_here, tests=old.tests, is_finding=old.is_finding
+            new, whole=old.whole_from_here, tests=old.tests, is_finding=old.is_finding and findings_fail
         )
     return msgspec.structs.replace(new, tried=tried)
