@@ -18,7 +18,8 @@ AGREES = "func (rf *Raft) CondInstallSnapshot(t int, i int, s []byte) bool {\n\t
 TESTER = "func (cfg *config) start1(i int) {}\n"
 TESTER_2020 = TESTER + "func (cfg *config) bytesTotal() int64 {}\n"
 TESTER_2021 = TESTER_2020 + "func (cfg *config) applierSnap(i int) {}\n"
-OWN_APPLIER = "func (cfg *config) serve(m ApplyMsg) {\n\tif m.SnapshotValid {\n\t}\n}\n"
+IGNORES_SNAPSHOTS = "func (cfg *config) serve(m ApplyMsg) {\n\tif m.SnapshotValid {\n\t}\n}\n"
+OWN_APPLIER = IGNORES_SNAPSHOTS + "func (cfg *config) trim(rf *Raft) {\n\trf.Snapshot(1, nil)\n}\n"
 TESTER_2022 = TESTER_2021 + "func (cfg *config) ingestSnap(i int) {}\n"
 
 
@@ -37,6 +38,7 @@ def edition(folder: Path, code: str, *tests: str, make: str = MAKE) -> Edition:
         (SNAPSHOTS + TESTER_2020, "InitialElection2A", 2020, "2A", False),
         ('import "../labrpc"\n' + MESSAGE, "Mine", 2020, "2A", False),
         (SNAPSHOTS + AGREES + TESTER_2021, "InitialElection2A", 2021, "2A", True),
+        (SNAPSHOTS + TESTER_2020 + IGNORES_SNAPSHOTS, "InitialElection2A", 2020, "2A", False),
         (SNAPSHOTS + TESTER_2020 + OWN_APPLIER, "InitialElection2A", 2021, "2A", True),
         (SNAPSHOTS + ASKS, "Mine", 2021, "2A", True),
         (SNAPSHOTS + ASKS + TESTER_2022, "InitialElection2A", 2022, "2A", True),

@@ -39,9 +39,11 @@ class Marks:
             make is None or not make.parameters or any("Persister" in each.type for each in make.parameters)
         )
         self.has_old_message = "Index" in fields and "CommandValid" not in fields
-        # The course's tester until 2024. Whatever its applier is called, it has snapshots if it looks for them.
+        # The course's tester until 2024. Whatever its applier is called, it has snapshots if it takes them.
         testers = [file for file in self._files if any(name.endswith(".start1") for name in file.declared)]
-        tests_snapshots = "applierSnap" in methods or any(".SnapshotValid" in file.code for file in testers)
+        tests_snapshots = "applierSnap" in methods or any(
+            ".SnapshotValid" in file.code and ".Snapshot(" in file.code for file in testers
+        )
         if testers:
             self.has_snapshots = tests_snapshots
         else:
