@@ -96,7 +96,7 @@ class AppFacts:
             shown = (
                 "looks for no saved file when it starts"
                 if self.saving is None
-                else "loads nothing at a restart"
+                else "comes up empty after a restart"
             )
             raise RunFailed.of(
                 NO_SAVING,

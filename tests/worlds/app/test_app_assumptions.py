@@ -106,6 +106,7 @@ class Node("""
     return NEVER_SAVES | {'[{"term": 0, "command": ""}]': "Log()", "class Node(": log, tick: compact + tick}
 
 
+BLANK = "self.log[1] = {**self.log[1], 'command': ''}"
 WRONG_HALF = once("self.log = self.log[2:]") | {"+ 1)\n                self.send_entries(peer)": "+ 1)"}
 BYTE_OFFSET = {"self.me = me": "self.me, self.log_offset = me, 0", "file.flush()": "file.flush(); self.log_offset += 99"}  # fmt: skip
 
@@ -115,6 +116,8 @@ BYTE_OFFSET = {"self.me = me": "self.me, self.log_offset = me, 0", "file.flush()
     "a follower compacts": (compacting("self.role != 'leader'"), "", NO_SNAPSHOTS),
     "a variable names the snapshot": ({"self.me = me": "self.me, self.snapshot_index = me, 0"} | once("self.snapshot_index = 2; del self.log[:2]"), "", NO_SNAPSHOTS),
     "a snapshot that leaves the log whole": ({"self.me = me": "self.me, self.snapshot_index = me, 0"} | once("self.snapshot_index = 2"), "", PASSES),
+    "a snapshot leaves blank entries": ({"self.me = me": "self.me, self.snapshot_index = me, 0"} | once(f"self.snapshot_index = 1; {BLANK}"), "", NO_SNAPSHOTS),
+    "declared, and leaves blank entries": (once(BLANK), "compacts = True", NO_SNAPSHOTS),
     "declared not to compact": (compacting(name="snapshot_index"), "compacts = False", LOST),
     "declared to compact": (WRONG_HALF, "compacts = True", NO_SNAPSHOTS),
     "the wrong half is kept": (WRONG_HALF, "", ASKS_COMPACTS),

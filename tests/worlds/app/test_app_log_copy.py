@@ -38,6 +38,15 @@ def test_the_first_damaged_position_is_found(before, committed, after, committed
     assert (found and (found.position, found.may_be_compaction)) == damage
 
 
+@pytest.mark.parametrize(
+    ("committed", "leads", "is_freed"), [(2, False, True), (1, True, True), (1, False, False)]
+)
+def test_a_no_op_in_the_place_of_a_conflict_is_no_freed_command(committed, leads, is_freed):
+    copy = LogCopy()
+    copy.update(log(".a"), committed)
+    assert (copy.update(log(".."), 2, leads=leads), copy.has_freed_commands) == (None, is_freed)
+
+
 def test_an_entry_may_get_a_result_with_another_word():
     copy, entries = LogCopy(), log("ab")
     copy.update(entries, 2)

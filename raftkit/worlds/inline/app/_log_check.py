@@ -50,13 +50,14 @@ class LogCheck:
     def check(self, now: StateReading, committed: int, *, is_first: bool = False) -> bool:
         """Report what has happened to the log, and return whether its positions still mean what they meant."""
         server, earlier = self._server, self._damage
-        damage = self._copy.update(now.entries(0, now.length), committed)
+        damage = self._copy.update(now.entries(0, now.length), committed, leads=now.is_leader)
         may_be_compaction = damage is not None and damage.may_be_compaction and self._compacts is not False
+        has_dropped_commands = may_be_compaction or self._copy.has_freed_commands
         # After a restart, and after a snapshot from the leader, entries are missing that this incarnation never had.
         may_lack_beginning = (
-            may_be_compaction or committed > now.length or (is_first and server.incarnation > 1)
+            has_dropped_commands or committed > now.length or (is_first and server.incarnation > 1)
         )
-        is_declared = may_be_compaction and self._compacts is True
+        is_declared = has_dropped_commands and self._compacts is True
         is_shown = may_lack_beginning and self._compacts is not False and _has_snapshot(now, committed)
         if is_declared or is_shown:
             server.world.emit(AppCompacted(server.number, server.incarnation))

@@ -33,12 +33,14 @@ class LogCopy:
 
     Attributes:
         words: The word of each entry; None for a no-op.
+        has_freed_commands: Whether committed entries have stayed without their commands.
     """
 
     def __init__(self) -> None:
         self.words: list[str | None] = []
         self._entries: list[Any] = []
         self._committed = 0
+        self.has_freed_commands = False
 
     def is_outdated(self, entries: list[Any]) -> bool:
         """Read all entries again, since an app may change one in its place, and say whether any has changed."""
@@ -47,12 +49,16 @@ class LogCopy:
             self._entries = []
         return has_changed
 
-    def update(self, entries: list[Any], committed: int) -> LogDamage | None:
+    def update(self, entries: list[Any], committed: int, *, leads: bool = False) -> LogDamage | None:
         """Take the present log, unless it is damaged. By the commit index, it has ``committed`` committed entries."""
         known = sum(takewhile(bool, map(is_, entries, self._entries)))
         words = [*self.words[:known], *map(find_word, entries[known:])]
         damage = self._find_damage(entries, words, known, committed)
         if damage is None:
+            # One step may commit a command and free it. But in a follower, a no-op may have replaced a conflict.
+            end = max(self._committed, committed) if leads else self._committed
+            pairs = zip(self.words[known:end], words[known:], strict=False)
+            self.has_freed_commands |= any(old and not new for old, new in pairs)
             self._entries, self.words = entries, words
             self._committed = max(self._committed, min(committed, len(words)))
         return damage
