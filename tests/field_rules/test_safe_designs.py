@@ -18,8 +18,54 @@ ONLY_COUNTED = {
 }
 """The match indexes then decide nothing but commits."""
 NEW_TERM = "self.current_term = term\n            self.voted_for = None"
+VOTE_AND_SAVE = "self.voted_for = args.candidate_id\n                self._save()"
+SAVES_ITS_ARGUMENTS = {
+    "def _save(self, snapshot: bytes | None = None) -> None:": """def _save(self, snapshot=None):
+        self._write(self.voted_for, self.log, snapshot)
+
+    def _write(self, vote, kept, snapshot=None):""",
+    "self.voted_for, self.log.base_index, self.log.base_term, self.log.encoded": "vote, kept.base_index, kept.base_term, kept.encoded",
+}
+MATCHES_AS_LENGTHS = {
+    "max(self.match_index[peer], index)": "max(self.match_index[peer], index + 1)",
+    "self.match_index[peer] + 1)": "self.match_index[peer], 1)",
+    "prev > self.match_index[peer]": "prev >= self.match_index[peer]",
+}
 
 SAFE = {
+    "the new term is saved before the old vote is cleared": (
+        "TestPersist22C",
+        {NEW_TERM: "self.current_term = term; self._save(); self.voted_for = None"},
+    ),
+    "vote and log are saved before their fields are set": (
+        SNAPSHOTS,
+        SAVES_ITS_ARGUMENTS
+        | {
+            VOTE_AND_SAVE: "self._write(args.candidate_id, self.log)\n                self.voted_for = args.candidate_id",
+            "self.log.truncate(index)": "new = Log(self.log.base_index, self.log.base_term, self.log.between(self.log.base_index + 1, index - 1))",
+            "self.log.append(entries[index - prev - 1 :])\n                self._save()": """new.append(entries[index - prev - 1 :])
+                self._write(self.voted_for, new)
+                self.log = new""",
+            "self.log = self.log.compacted(index)\n                self._save(snapshot)": """rest = self.log.compacted(index)
+                self._write(self.voted_for, rest, snapshot)
+                self.log = rest""",
+        },
+    ),
+    "match indexes are reset under the lock, just after the first heartbeats": (
+        ELECTIONS,
+        {
+            RESET: "pass",
+            "self._ticker_wakes.notify()  #": f"""for peer in self._others:
+                self._send_entries(peer)
+            time.sleep(0.0001)
+            {RESET}
+            self._ticker_wakes.notify()  #""",
+        },
+    ),
+    "match indexes are lengths, with a dummy entry": (
+        "TestRejoin2B",
+        MATCHES_AS_LENGTHS | {"*(self.match_index[peer] for": "*(self.match_index[peer] - 1 for"},
+    ),
     "a candidate that gives up clears its own vote": (
         VOTES,
         {FOLLOWS: f"if self.role == CANDIDATE:\n            self.voted_for = None\n        {FOLLOWS}"},
@@ -72,6 +118,28 @@ def test_a_sound_design_has_no_finding(name, test):
     run = run_with_fields(impls_dir() / "sound" / f"{name}.py", test)
     assert (run.result.verdict, run.mistakes()) == (Verdict.PASSED, [])
     assert [*saving.lost_at_restart(run.history())] == []
+
+
+@pytest.mark.parametrize(
+    ("mistake", "edits"),
+    [
+        (
+            "not_saved",
+            SAVES_ITS_ARGUMENTS
+            | {
+                VOTE_AND_SAVE: "self._write(self.voted_for, self.log)\n                self.voted_for = args.candidate_id"
+            },
+        ),
+        ("vote_cleared", {VOTE_AND_SAVE: f"{VOTE_AND_SAVE}; self.voted_for = None; self._save()"}),
+        (
+            "committed_without_majority",
+            MATCHES_AS_LENGTHS | {"have[(len(have) - 1) // 2]": "min(have[1], self.log.last_index)"},
+        ),
+    ],
+)
+def test_an_unsafe_twin_is_a_finding(mistake, edits, tmp_path):
+    run = run_with_fields(raft_of(edits, tmp_path), "TestBasicAgree2B", oracles=OracleSet.LAB)
+    assert run.mistakes() == [mistake]
 
 
 def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):

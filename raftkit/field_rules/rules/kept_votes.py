@@ -24,6 +24,8 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
         vote = votes.get((write.server, after.term or 0))
         if vote is None or vote.candidate != before.vote or _is_void(history, vote, write):
             continue
+        if _is_cast_after(vote, write):
+            continue  # it has cleared the last term's vote, which was for the same candidate
         shown = write.first_showing(lambda state: (state.term, state.vote))
         # Whatever else keeps the server from voting again, a restart has only what is saved.
         if shown is None or (is_guarded and not shown.shows(Persisted)):
@@ -35,6 +37,12 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
             advice = "set current_term and voted_for together, and only then save"
         step = Taken(write, flaw=Flaw.EXACT)
         yield WrongStep(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False)
+
+
+def _is_cast_after(vote: CastVote, write: Write) -> bool:
+    """Whether ``votedFor`` gets a vote between a write and the message that shows this vote."""
+    changes = write.life.changes_between(write.position, vote.place.position)
+    return any((each.after.term, each.after.vote) == (vote.term, vote.candidate) for each in changes)
 
 
 def _is_void(history: History, vote: CastVote, write: Write) -> bool:

@@ -12,6 +12,7 @@ from raftkit.field_rules.recording.variables import LEADER, Field, State
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.rules.elections import last_promotion
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.model import LATE_INDEX_NS
 
 OLD_REPLY = (
     "ignore a reply unless this server still leads, and the term of its request is still current_term; "
@@ -23,6 +24,7 @@ RESET_MATCH = Breach.MATCH_KEPT.advice
 @rule(Field.TERM, Field.LOG, Field.MATCH)
 def wrong_match(history: History) -> Iterator[WrongStep]:
     """A leader sets a match index only to an entry that the follower has."""
+    may_be_lengths = _are_one_beyond(history)
     for change in history.changes:
         if not history.leads(change.writes[-1], change.after):
             continue
@@ -33,7 +35,24 @@ def wrong_match(history: History) -> Iterator[WrongStep]:
                 is_inherited = change.after.log and change.after.log.contradicts(
                     index, change.after.term or 0
                 )
-                yield replace(wrong, may_be_safe=bool(is_inherited))
+                yield replace(wrong, may_be_safe=bool(is_inherited) or may_be_lengths)
+
+
+def _are_one_beyond(history: History) -> bool:
+    """Whether each success sets a match index to one more than its request covers, like a length with a dummy entry.
+
+    That is safe with ``match[i] > n`` in the count. With ``>=``, the rule on commits objects.
+    """
+    calls = (
+        (got.answered, index)
+        for change in history.changes
+        for write, peer, index in _new_matches(change)
+        if peer != write.server and (got := write.message_at_hand())
+    )
+    excesses = {
+        index - call.covered_index for call, index in calls if call and call.is_append and call.is_accepted
+    }
+    return excesses == {1}
 
 
 def _new_matches(change: Writes) -> Iterator[tuple[Write, int, int]]:
@@ -98,7 +117,7 @@ def kept_matches(history: History) -> Iterator[WrongStep]:
         if write is None or promotion is None or promotion.after.term != call.term:
             continue
         election = promotion.write_of(Field.ROLE)
-        if not _may_be_reset(history, election):
+        if not (_may_be_reset(history, election) or _is_reset_next(place, call.target)):
             text = (
                 f"{place.who} became the leader of term {call.term} {election.when}, and "
                 f"{history.slot_name(Field.MATCH, call.target)} was still {write.new[call.target]} from term "
@@ -115,6 +134,17 @@ def _write_of_earlier_term(place: TraceMark, peer: int) -> Write | None:
     if write is None or (write.new or {}).get(peer, 0) <= 0:
         return None
     return write if write.state.role == LEADER and write.state.term != place.state.term else None
+
+
+def _is_reset_next(request: TraceMark, peer: int) -> bool:
+    """Whether the reset follows at once. A winner may start its first heartbeats while it still holds the lock."""
+    writes = request.life.writes[Field.MATCH]
+    write = next((each for each in writes if each.position > request.position and each.concerns(peer)), None)
+    if write is None:
+        return request.life.end_ns - request.at_ns < LATE_INDEX_NS  # the record may end just before it
+    is_soon = write.at_ns - request.at_ns < LATE_INDEX_NS and write.state.term == request.state.term
+    is_lowered = (write.new or {}).get(peer, 0) < (write.old or {}).get(peer, 0)
+    return is_soon and is_lowered and not _is_no_reset(write)
 
 
 def _may_be_reset(history: History, election: Write) -> bool:

@@ -11,6 +11,7 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
 from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.recording.write_ahead import is_saved_ahead
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.logs import log_changes, snapshot_index
 from raftkit.field_rules.rules.saving import is_save
@@ -72,6 +73,8 @@ def torn_saves(history: History) -> Iterator[WrongStep]:
         cut = change.write_of(*OF_THE_LOG)
         save = _save_of_new_snapshot(history, cut, new.base) if new.base > old.base + 1 else None
         if save is None or save.state.log is None or save.state.log.base != old.base:
+            continue
+        if is_saved_ahead(history, change.write_of(Field.LOG, Field.BASE)):
             continue
         if _reads_start_from_snapshot(history):
             return

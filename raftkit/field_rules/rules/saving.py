@@ -10,6 +10,7 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import NOBODY, Field, State
+from raftkit.field_rules.recording.write_ahead import is_saved_ahead
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.votes import cannot_count
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
@@ -61,7 +62,8 @@ def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[Wro
     if call is None or place.state.term != call.term:
         return
     variable = _unsaved_variable(place, call, saved)
-    if variable and (write := place.life.last_write(variable, place.position)):
+    write = place.life.last_write(variable, place.position) if variable else None
+    if write and not is_saved_ahead(history, write):
         yield replace(
             _not_saved_finding(place, call, saved, write), may_be_safe=not _is_promise(history, place, call)
         )
