@@ -112,7 +112,13 @@ def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("name", "test"), [("restores_in_a_thread", "TestPersist12C"), ("takes_safe_shortcuts", VOTES)]
+    ("name", "test"),
+    [
+        ("restores_in_a_thread", "TestPersist12C"),
+        ("takes_safe_shortcuts", VOTES),
+        ("writes_ahead", SNAPSHOTS),
+        ("notes_the_term_of_each_match", ELECTIONS),
+    ],
 )
 def test_a_sound_design_has_no_finding(name, test):
     run = run_with_fields(impls_dir() / "sound" / f"{name}.py", test)

@@ -175,12 +175,17 @@ class History:
         program = self.program
         conditions = [number for number, site in enumerate(program.sites) if site.kind is SiteKind.CONDITION]
         users = {
-            Field.MATCH: names_behind(
-                program, setters(program, self.name(Field.COMMIT)), with_conditions=True
-            ),
+            Field.MATCH: self.read_by_commits,
             Field.VOTE: names_behind(program, conditions, with_conditions=False),
         }
         return self.layout.found - {each for each, names in users.items() if self.name(each) not in names}
+
+    @cached_property
+    def read_by_commits(self) -> set[str]:
+        """The fields and functions on which a new commit index depends."""
+        return names_behind(
+            self.program, setters(self.program, self.name(Field.COMMIT)), with_conditions=True
+        )
 
     def writes_of(self, life: Life) -> dict[str, list[FieldWrite]]:
         """Return the writes of all fields of an incarnation by path, whether they are variables of Figure 2 or not."""

@@ -45,7 +45,8 @@ def wrong_commits(history: History) -> Iterator[WrongStep]:
             yield from _by_leader(history, commit)
             continue
         for wrong in _by_follower(history, commit):
-            yield wrong if _lasts(commit) else replace(wrong, may_be_safe=True)
+            is_sure = _lasts(commit) and not _was_due_in_its_term(history, commit)
+            yield wrong if is_sure else replace(wrong, may_be_safe=True)
 
 
 def _lasts(commit: _Commit) -> bool:
@@ -53,6 +54,14 @@ def _lasts(commit: _Commit) -> bool:
     write = commit.write
     is_shown = write.first_showing(lambda state: (state.commit, state.log)) is not None
     return is_shown and request_with_snapshot(write, commit.new_index) is None
+
+
+def _was_due_in_its_term(history: History, commit: _Commit) -> bool:
+    """Whether a majority has had an entry that this server made as leader. It may learn that after it is deposed."""
+    write, term = commit.write, commit.log.term_at(commit.new_index)
+    if term is None or write.server not in history.leaders_of(term):
+        return False
+    return history.quorum.is_majority(history.holders(commit.new_index, term, write.position))
 
 
 def _commit_at_start(life: Life) -> _Commit | None:

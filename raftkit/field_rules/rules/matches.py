@@ -7,7 +7,7 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.data_flow import setters
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
-from raftkit.field_rules.recording.records import Site
+from raftkit.field_rules.recording.records import Changed, Site
 from raftkit.field_rules.recording.variables import LEADER, Field, State
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.rules.elections import last_promotion
@@ -117,6 +117,8 @@ def kept_matches(history: History) -> Iterator[WrongStep]:
         if write is None or promotion is None or promotion.after.term != call.term:
             continue
         election = promotion.write_of(Field.ROLE)
+        if _has_term_beside(history, write, call.target):
+            return
         if not (_may_be_reset(history, election) or _is_reset_next(place, call.target)):
             text = (
                 f"{place.who} became the leader of term {call.term} {election.when}, and "
@@ -134,6 +136,22 @@ def _write_of_earlier_term(place: TraceMark, peer: int) -> Write | None:
     if write is None or (write.new or {}).get(peer, 0) <= 0:
         return None
     return write if write.state.role == LEADER and write.state.term != place.state.term else None
+
+
+def _has_term_beside(history: History, match: Write, peer: int) -> bool:
+    """Whether commits also read a list that has the term of a match index. Then an old one need not count."""
+    at_write = {
+        record.path: record.value
+        for place, record in history.records_of(match.life, Changed)
+        if place.at_ns <= match.at_ns and record.path not in history.layout.paths.values()
+    }
+    return any(
+        isinstance(value, dict)
+        and type(term := value.get(peer)) is int
+        and term == match.state.term
+        and path.rpartition(".")[2] in history.read_by_commits
+        for path, value in at_write.items()
+    )
 
 
 def _is_reset_next(request: TraceMark, peer: int) -> bool:

@@ -147,7 +147,10 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
     has_given_up = (
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
     )
-    return replace(finding, only=Harm.VOTES, may_be_safe=True) if has_given_up else finding
+    is_void = first.candidate == place.server and place.server not in history.leaders_of(first.term)
+    gives_up_now = is_void and place.state.role == FOLLOWER
+    finding = replace(finding, may_be_safe=has_given_up or gives_up_now)
+    return replace(finding, only=Harm.VOTES) if has_given_up else finding
 
 
 def _forgotten(

@@ -56,7 +56,7 @@ class Findings:
             self.runs += 1
             self.slow_runs += check.has_pauses
             self.blind_runs += bool(check.blind_spot)
-            self.blind_spot = self.blind_spot or check.blind_spot
+            self.blind_spot = max(self.blind_spot, check.blind_spot)  # the same in any order of runs
             self.has_oracles |= check.has_oracles
             found = [*filter(None, [check.broke]), *check.wrong_steps]
             self._counts[frozenset(broke.key for broke in found)] += 1
