@@ -19,13 +19,21 @@ from raftkit.worlds.messages import (
 )
 
 MOST_WARNINGS = 10
+_ONLY_WRITES = (
+    "the app writes files, but comes up empty after a restart, so the tests with restarts are left out. "
+    "If it should keep its state, add `saves = True` to the adapter; if not, add `saves = False`"
+)
 
 
 class Saving(Enum):
     """Whether an app keeps its state over a restart."""
 
     YES = auto()
+    LOADS_LATE = auto()
+    """It does, but it listens and waits before it loads. A restart waits for that, or term 0 would be a false alarm."""
     NO = auto()
+    ONLY_WRITES = auto()
+    """It does not, although it writes files. They may be a log for people, or a state that it forgets to load."""
     UNCLEAR = auto()
 
 
@@ -70,7 +78,7 @@ class AppFacts:
     def saves(self) -> bool:
         """Whether it may keep its state on a disk."""
         if self.saving is not None:
-            return self.saving is not Saving.NO
+            return self.saving not in (Saving.NO, Saving.ONLY_WRITES)
         return self.first is None or self.first.seeks_saved_state
 
     @property
@@ -86,12 +94,22 @@ class AppFacts:
         looks_for_state = first.seeks_saved_state or any(each.reads_commands for each in self._restarts)
         return Saving.UNCLEAR if looks_for_state else Saving.NO
 
+    @property
+    def has_loaded_log(self) -> bool:
+        """Whether the last restart has brought a log back. A term proves nothing after a wait: elections raise it."""
+        if self.first is None or not self._restarts:
+            return False
+        again = self._restarts[-1]
+        return again.log_length > self.first.log_length and (again.reads_own_file or again.seeks_saved_state)
+
     def refuse_without_saving(self) -> None:
         """End a test that needs a disk, if the app has none.
 
         Raises:
             RunFailed: The test is not applicable.
         """
+        if self.saving is Saving.ONLY_WRITES:
+            self.warnings.append(_ONLY_WRITES)
         if not self.saves:
             shown = (
                 "looks for no saved file when it starts"

@@ -123,7 +123,7 @@ GOTEST_CHECKS_FIELDS = ScheduleChange(6)
 APP_LOGS_CHECKED = ScheduleChange(6)
 """An app's committed entries must stay in its log, and only a compaction that is confirmed ends a test."""
 APP_SAVING_TRIED = ScheduleChange(6)
-"""A side run with restarts finds out whether an app saves."""
+"""A side run with restarts finds out whether an app saves, and whether a restart must wait for its load."""
 APP_VARIABLES_CONFIRMED = ScheduleChange(6, is_in_learning=True)
 """An app's requests must confirm which list is its log, how its commit index counts, and the leader's role."""
 APP_GETTERS_IN_NO_THREAD = ScheduleChange(6)

@@ -53,7 +53,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     ``voters`` are those of the first configuration; None means all servers. ``folder`` has the files of a
     server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
     With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
-    the run's first ``AppStarted``.
+    the run's first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
     """
 
     call: int
@@ -77,6 +77,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     flushed: tuple[str, int] | None = None
     is_called_after_kill: bool = False
     commit_offset: int | None = None
+    awaits_load: bool = False
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):

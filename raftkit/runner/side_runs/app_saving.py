@@ -1,4 +1,4 @@
-"""Finds out whether an app saves its state, if its adapter does not say: its servers get a command, and restart.
+"""Finds out whether an app saves its state, and when it loads it: its servers get a command, and restart.
 
 The answer follows from the app's files alone, so it does not matter which test asks, and in which process.
 """
@@ -35,21 +35,22 @@ def find_saving(request: RunRequest, test: Test) -> Saving | None:
     if not request.location.is_app:
         return None
     edition, asked = edition_for(request.location, request.mode), request.mode
-    if edition.saves is not None:
-        return Saving.YES if edition.saves else Saving.NO
+    if edition.saves is False:
+        return Saving.NO
+    declared = Saving.YES if edition.saves else None
     mode = RunMode(
         isolate=asked.isolate, clock_factor=asked.clock_factor, schedule=test.schedule_in(asked.schedule)
     )
     will_run = not lacking(edition, test)
     if not (test.needs_persister and will_run and schedules.APP_SAVING_TRIED.is_in(mode.schedule)):
-        return None
+        return declared
     key = implementation("", request.implementation, scope_for(mode)).digest + request.implementation, mode
     if key not in _found:
         servers = edition.cluster_size or SERVERS
         plain = Test(id=SEED, part="", title="", suite="", line=0, servers=servers, steps=())
         _found[key] = _try_restarts(replace(request, mode=mode), plain)
         gc.collect()  # the run that follows is to find things as if it were the first
-    return _found[key]
+    return declared if declared and _found[key] is not Saving.LOADS_LATE else _found[key]
 
 
 def _try_restarts(request: RunRequest, test: Test) -> Saving:
@@ -57,22 +58,39 @@ def _try_restarts(request: RunRequest, test: Test) -> Saving:
         if trace.lines == MOST_EVENTS:
             raise RunFailed(too_many_events(MOST_EVENTS))
 
+    def last_write() -> int:
+        *_, folder = cluster.saved(0)
+        return folder.line if folder else 0
+
     def main() -> None:
+        nonlocal only_writes
         cluster.spawn(cluster.sleep, LONGEST_NS, name="limit")  # time must pass even if all servers hang
         cluster.boot()
+        write_at_start = last_write()
         with suppress(RunFailed):  # without a command, there is still a term to save
             group.agree(1, test.servers, retry=True)
         cluster.sleep(SECOND)  # an app may save on a timer
+        has_written = last_write() != write_at_start
         for server in range(test.servers):  # all at once: no server is to get its state from another
             cluster.crash(server)
         for server in range(test.servers):
             cluster.restart(server)
+        only_writes = has_written and app.shown_saving is Saving.NO
+        if only_writes:  # so far: one server starts again, and gets time to load
+            for server in range(test.servers):
+                cluster.crash(server)
+            app.saving = Saving.LOADS_LATE
+            cluster.restart(0)
 
+    only_writes = False
     trace = Trace()
     trace.subscribe(give_up)
     group = assemble_side_run(request, test, SEED, trace)
     cluster = group.cluster
     assert cluster.app is not None
-    cluster.app.saving, cluster.app.judges_logs = Saving.UNCLEAR, False
+    app = cluster.app
+    app.saving, app.judges_logs = Saving.UNCLEAR, False
     run_unjudged(cluster.simulation, main, LONGEST_NS)
-    return cluster.app.shown_saving
+    if only_writes:
+        return Saving.LOADS_LATE if app.has_loaded_log else Saving.ONLY_WRITES
+    return app.shown_saving

@@ -70,6 +70,34 @@ def test_restarts_are_left_out_only_if_nothing_is_saved(ending, changes, adapter
     assert ending(changes, adapter, RESTARTS) == expected
 
 
+def later(code):
+    return NEVER_LOADS | {"    node.run()": f"    time.sleep(0.3)\n    if os.path.exists(node.file): {code}\n    node.run()"}  # fmt: skip
+
+
+LOADS_LATE = later("node.current_term, node.voted_for, node.log = json.load(open(node.file))")
+
+
+@table({
+    "sound": (LOADS_LATE, "", PASSES),
+    "sound and declared": (LOADS_LATE, "saves = True", PASSES),
+    "the term is forgotten": (later("_, _, node.log = json.load(open(node.file))"), "", "TermWentBack"),
+    "output is read again after an election": (later("open(node.file).read(); node.current_term += 1"), "", NO_SAVING),
+})  # fmt: skip
+def test_a_restart_waits_for_a_late_load(ending, changes, adapter, expected):
+    assert ending(changes, adapter, [AGREE, "restart: all", "check_terms", RESTARTS[-1]]) == expected
+
+
+@table({
+    "writes": (NEVER_LOADS, "", True),
+    "writes only at its start": (NEVER_LOADS | NEVER_SAVES | {"self.me = me": "self.me = me; open('pid', 'w').close()"}, "", False),
+    "declared": (NEVER_LOADS, "saves = False", False),
+})  # fmt: skip
+def test_files_that_are_never_loaded_get_a_warning(child, tmp_path, changes, adapter, expected):
+    result = run_steps(child, changed_example(tmp_path, "with_grpc", changes, adapter), *RESTARTS)
+    assert result.failure.kind == NO_SAVING
+    assert any(ASKS_SAVES in each for each in result.warnings) == expected
+
+
 def test_a_pass_needs_no_question(ending):
     assert ending(NEVER_SAVES, "", ["restart: 0", "sleep: 10ms"]) == PASSES
 

@@ -2,7 +2,7 @@
 
 import sys
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from types import FrameType, TracebackType
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -83,7 +83,7 @@ class AppServer(Server):
         self.space.real_folder = files.real_path
         main = spawn(self, "MainThread", self._run_main, self._process)
         main.served = False
-        getters, first = self._wait_until_up(main)
+        getters, first = self._wait_until_up(main, lambda: message.awaits_load and files.may_load_later)
         offset = message.commit_offset
         if offset is None:
             if files.read and (first.term > 1 or first.length > 1):
@@ -205,7 +205,7 @@ class AppServer(Server):
         except Exception as error:
             self._on_crash("its main thread", error)
 
-    def _wait_until_up(self, main: Task) -> tuple[Getters, StateReading]:
+    def _wait_until_up(self, main: Task, awaits_load: Callable[[], bool]) -> tuple[Getters, StateReading]:
         """While a thread is in motion, it may still be loading the saved state, and term 0 would be a false alarm."""
         kernel, process = self.world.kernel, self._process
         assert process is not None
@@ -217,7 +217,7 @@ class AppServer(Server):
             if self.network.port not in self.network.listeners:
                 if is_late or not threads:
                     self._on_not_listening(process, stack_of(kernel, main))
-            elif is_late or not any(map(is_in_motion, threads)):
+            elif is_late or not (any(map(is_in_motion, threads)) or awaits_load()):
                 getters = Getters(self.adapter, variables := self._variables())
                 if not getters.missing and (first := self.state.read_within_step(getters)) is not None:
                     return getters, first

@@ -61,6 +61,11 @@ class ProjectFiles:
         """The contents of the files that an earlier incarnation has written, and this one has opened to read."""
         return [content for node, content in self._saved.items() if node in self._read_nodes]
 
+    @property
+    def may_load_later(self) -> bool:
+        """Whether an earlier incarnation has left files, and this one has neither read nor sought any."""
+        return bool(self._saved) and not self.read_back and not self.was_searched
+
     def note_read(self, node: int) -> None:
         """Note that the app opens a file to read it."""
         self._read_nodes.add(node)
