@@ -112,6 +112,8 @@ HOST_HEADER = ScheduleChange(6, is_in_learning=True)
 """An app's handler sees the address that was called, in the place of ``localhost``."""
 UNCLEAR_BALLOTS = ScheduleChange(6)
 """A result says if no vote request was surely a ballot. Grades compare that, and ``--harsh`` then proves no stall."""
+UNREADABLE_SNAPSHOTS = ScheduleChange(6)
+"""A result says if the fields of InstallSnapshot could not be read. Grades compare that."""
 UNSEEN_BY_TAPS = ScheduleChange(6)
 """If a lab has renamed what the taps of ``gotest`` look for, the trace and the checks leave it out."""
 INPUT_READS_STDIN = ScheduleChange(6, is_in_learning=True)

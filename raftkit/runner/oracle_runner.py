@@ -33,6 +33,7 @@ from raftkit.oracles import (
 )
 from raftkit.oracles.rpc_flood import RpcFlood
 from raftkit.oracles.shared.unclear_ballots import UnclearBallots
+from raftkit.oracles.shared.unreadable_snapshots import UnreadableSnapshots
 from raftkit.runner.request import GO_TEST_REMARKS
 from raftkit.suite import Test
 from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
@@ -96,6 +97,9 @@ class OracleRunner:
         self._unreadable, self._unclear = UnreadableMessages(needs), UnclearBallots(needs)
         if schedules.UNCLEAR_BALLOTS.is_in(schedule):
             self._subscribe(self._unclear)
+        self._snapshots = UnreadableSnapshots(needs)
+        if schedules.UNREADABLE_SNAPSHOTS.is_in(schedule):
+            self._subscribe(self._snapshots)
         self.facts = RequiredEvents(test.must_happen, quorum, test.voters)
         self._excuses = RequiredEvents(test.excuses, quorum, test.voters)
         for listener in (self._unreadable, self.facts, self._excuses):
@@ -219,6 +223,11 @@ class OracleRunner:
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
         """The messages that oracles could not read, and the oracles that gave up."""
+        return self.blind_spots + self._snapshots.not_judged
+
+    @property
+    def blind_spots(self) -> tuple[NotJudged, ...]:
+        """The part of ``not_judged`` that may hide an election or a commit, so that the run proves no stall."""
         unseen = self._unreadable.not_judged + self._unclear.not_judged
         known = {name for one in unseen for name in one.oracles}
         return unseen + tuple(

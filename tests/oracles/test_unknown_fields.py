@@ -28,10 +28,10 @@ def events():
     return events
 
 
-def left_out(events, method, part, change):
+def left_out(events, method, part, change, **mode):
     """Judge the run with changed messages. A broken rule raises."""
     oracles = OracleRunner(
-        WITH_SNAPSHOTS, trace := Trace(), RunMode(), Quorum.of_size(WITH_SNAPSHOTS.servers)
+        WITH_SNAPSHOTS, trace := Trace(), RunMode(**mode), Quorum.of_size(WITH_SNAPSHOTS.servers)
     )
     for event in events:
         is_changed = PARTS.get(type(event)) == part and event.method == method
@@ -53,7 +53,7 @@ def test_no_unknown_field_is_an_alarm(events):
     named = {field for method, part, field in fields if left_out(events, method, part, hiding(field))}
     assert named == {
         "term", "last_log_index", "last_log_term", "vote_granted",
-        "prev_log_index", "prev_log_term", "entries", "leader_commit", "success",
+        "prev_log_index", "prev_log_term", "entries", "leader_commit", "success", "last_included_index",
     }  # fmt: skip
 
 
@@ -67,6 +67,21 @@ def test_no_unknown_field_is_an_alarm(events):
 )
 def test_votes_that_cannot_be_judged_are_named(events, change, oracle):
     assert oracle in UncheckedSummary([left_out(events, "request_vote", "args", change)]).lines()[1]
+
+
+@pytest.mark.parametrize(
+    ("change", "oracle", "missing"),
+    [
+        (hiding("term"), "election_safety", ("term",)),
+        (hiding("last_included_index"), "compaction_frees", ("last_included_index",)),
+        (lambda args: args | {"last_included_index": "9"}, "commit_safety", ()),
+        (lambda args: [*args.values()], "commit_safety", ()),
+    ],
+)
+def test_snapshots_that_cannot_be_read_are_named(events, change, oracle, missing):
+    (skipped,) = left_out(events, "install_snapshot", "args", change)
+    assert (oracle in skipped.oracles, skipped.missing) == (True, missing)
+    assert left_out(events, "install_snapshot", "args", change, schedule=5) == ()
 
 
 def test_a_flag_that_is_false_costs_no_check(events):

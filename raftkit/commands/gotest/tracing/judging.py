@@ -94,6 +94,11 @@ class Judge:
         return self._oracles.not_judged
 
     @property
+    def blind_spots(self) -> tuple[NotJudged, ...]:
+        """The part of that which may hide an election or a commit."""
+        return self._oracles.blind_spots
+
+    @property
     def has_unreadable_messages(self) -> bool:
         """Whether some kind of Raft's messages could never be read."""
         return self._oracles.has_unreadable_messages

@@ -73,8 +73,10 @@ def _check(
     if objection := judged.objection:
         evidence = replace(objection.failure.findings, rule_broken_ns=objection.at_ns)
         return replace(check, broken_rule=replace(objection.failure, evidence=evidence))
+    reasons = [judged.blind_spot] if judged.blind_spot else [check.blind_spot, judged.left_out]
+    check = replace(check, blind_spot="; ".join(filter(None, reasons)))
     if judged.blind_spot or not seeks_stall or ended.lab_ns < STUCK_NS:
-        return replace(check, blind_spot=judged.blind_spot or check.blind_spot)
+        return check
     events = run.events()
     late_pauses_ns = events[-1].at_ns - STUCK_NS if has_late_pause(events) else None
     return replace(check, stall=find_stall(events), late_pauses_ns=late_pauses_ns)

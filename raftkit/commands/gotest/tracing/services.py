@@ -103,8 +103,8 @@ def _first_blame(written: WrittenTrace, *, has_raft: bool) -> Blame:
         return Blame(Layer.SERVICE, Basis.RULE, "this test has no Raft", is_final=True)
     if written.objection:
         text = "Raft broke a rule, but nothing links that to this failure"
-    elif written.blind_spot:
-        text = f"not all rules of Raft were checked: {written.blind_spot}"
+    elif written.left_out:
+        text = f"not all rules of Raft were checked: {written.left_out}"
     else:
         text = "raftkit saw no broken rule of Raft in this run"
     return Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)

@@ -81,6 +81,14 @@ class WrittenTrace:
     last_server: int | None
     learned: tuple[str, ...]
 
+    @property
+    def left_out(self) -> str:
+        """The blind spot, or else the checks that have skipped only some messages; mostly empty."""
+        skipped = (
+            f"{each.instead}, so these checks skip it: {', '.join(each.oracles)}" for each in self.not_judged
+        )
+        return self.blind_spot or "; ".join(skipped)
+
     def is_blind_at(self, line: int) -> bool:
         """Whether a step that looks wrong at this line may be right."""
         return self.blindness is not None and self.blindness.line <= line
@@ -264,7 +272,7 @@ class TappedRun:
 
     def _blind_spot(self, judge: Judge, writer: EventWriter, blindness: Blindness | None) -> str:
         reasons = [self.unseen.reason]
-        if unread := judge.not_judged:
+        if unread := judge.blind_spots:
             # See Judge.wrong_message: one kind of message that cannot be read silences them all.
             names = dict.fromkeys(name for each in unread for name in each.oracles)
             checks = "all checks of messages" if judge.has_unreadable_messages else ", ".join(names)
@@ -311,8 +319,8 @@ def worst_of(groups: Iterable[WrittenTrace]) -> WrittenTrace:
         key=lambda each: (
             not each.wrong_apply,
             each.objection.at_ns if each.objection else inf,
-            not each.not_judged,
             not each.blind_spot,
+            not each.not_judged,
         ),
     )
 

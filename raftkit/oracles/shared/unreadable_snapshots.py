@@ -1,0 +1,67 @@
+"""Notices an InstallSnapshot whose fields cannot be read, and names the checks that skip it.
+
+Unlike an unreadable AppendEntries, it casts no doubt on what the oracles conclude from the other messages.
+"""
+
+from collections.abc import Callable, Collection
+
+from raftkit.model import NotJudged
+from raftkit.trace import Event, RpcSent
+from raftkit.trace.messages import MessageKind, key_of, kind_of, number
+
+_OF_MEMBERS = ("one_change", "members_from_log")
+_OF_LOGS = ("commit_safety", "promises_kept", *_OF_MEMBERS)
+_OF_TERMS = (
+    "election_safety",
+    "elected",
+    "terms_never_go_back",
+    "one_vote",
+    "steps_down",
+    "terms_in_replies",
+)
+_READERS = {
+    "term": (*_OF_TERMS, *_OF_LOGS),
+    "last_included_index": ("log_matching", "saved_first", "compaction_frees", *_OF_LOGS),
+    "last_included_term": _OF_MEMBERS,
+}
+"""The oracles that conclude less without each field."""
+
+
+class UnreadableSnapshots:
+    """Follows the requests, until each field of InstallSnapshot that one of the ``oracles`` needs has been read."""
+
+    reads = (RpcSent,)
+
+    def __init__(self, oracles: Collection[str]) -> None:
+        self._oracles = oracles
+        self._unread = [
+            name for name, readers in _READERS.items() if any(each in oracles for each in readers)
+        ]
+        self._last: RpcSent | None = None
+        self.on_done: Callable[[], None] = lambda: None
+
+    def __call__(self, event: Event) -> None:
+        """Look at one request."""
+        assert type(event) is RpcSent
+        if kind_of(event.method) is not MessageKind.INSTALL_SNAPSHOT:
+            return
+        self._last = event
+        self._unread = [
+            name for name in self._unread if number(event.args, name.removeprefix("last_")) is None
+        ]
+        if not self._unread:
+            self.on_done()
+
+    @property
+    def not_judged(self) -> tuple[NotJudged, ...]:
+        """What the oracles could not judge."""
+        if self._last is None or not self._unread:
+            return ()
+        args, readers = self._last.args, {each for name in self._unread for each in _READERS[name]}
+        skipped = NotJudged(
+            what=f"an InstallSnapshot with {' and '.join(self._unread)}",
+            instead=f"InstallSnapshot has no number that is known to be {' or '.join(self._unread)}",
+            oracles=tuple(name for name in self._oracles if name in readers),
+            missing=tuple(name for name in self._unread if type(args) is dict and key_of(args, name) is None),
+        )
+        return (skipped,)
