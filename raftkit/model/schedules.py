@@ -114,6 +114,8 @@ UNCLEAR_BALLOTS = ScheduleChange(6)
 """A result says if no vote request was surely a ballot. Grades compare that, and ``--harsh`` then proves no stall."""
 UNREADABLE_SNAPSHOTS = ScheduleChange(6)
 """A result says if the fields of InstallSnapshot could not be read. Grades compare that."""
+GO_SNAPSHOT_FIELDS = ScheduleChange(6)
+"""A snapshot's field that a Go lab's ApplyMsg lacks is unknown, and not 0."""
 UNSEEN_BY_TAPS = ScheduleChange(6)
 """If a lab has renamed what the taps of ``gotest`` look for, the trace and the checks leave it out."""
 INPUT_READS_STDIN = ScheduleChange(6, is_in_learning=True)

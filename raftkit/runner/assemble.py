@@ -38,6 +38,8 @@ def assemble_test(
     if watcher is not None:
         watcher.attach(simulation, trace, request)
     schedule = test.schedule_in(request.mode.schedule)
+    edition = edition_for(request.location, request.mode)
+    has_snapshots = edition.has_snapshots and (test.takes_snapshots or test.max_raft_state > 0)
     cluster_options = ClusterOptions(
         servers=test.servers,
         unreliable=test.network == "unreliable",
@@ -49,6 +51,7 @@ def assemble_test(
         voters=test.voters,
         disk=request.mode.disk,
         repair=request.repair,
+        checks_snapshots=has_snapshots and schedules.GO_SNAPSHOT_FIELDS.is_in(schedule),
         calls_killed=may_be_slow(request, test),
         is_app=request.location.is_app,
     )
@@ -66,7 +69,7 @@ def assemble_test(
         sizes=sizes,
         staggered=test.service in ("staggered", "slow"),
         slow=test.service == "slow",
-        loose_applies=edition_for(request.location, request.mode).allows_loose_applies,
+        loose_applies=edition.allows_loose_applies,
     )
     return _group(simulation, seed, trace, test, cluster_options, service_options)
 

@@ -374,13 +374,14 @@ class Applied(Event, frozen=True, tag="applied"):
 
 
 class SnapshotApplied(Event, frozen=True, tag="snapshot_applied"):
-    """A server's service got a snapshot from its Raft. The snapshot replaces the state of the service."""
+    """A server's service got a snapshot from its Raft. The snapshot replaces the state of the service.
+    ``term`` or ``bytes`` is null if a Go lab's ApplyMsg has no field for it."""
 
     server: int
     incarnation: int
     index: int
-    term: int
-    bytes: int
+    term: int | None
+    bytes: int | None
 
 
 class AppliedAfterKill(Event, frozen=True, tag="applied_after_kill"):

@@ -13,7 +13,7 @@ else: the world stops at the same moments with the same other outputs, and they 
 """
 
 from enum import StrEnum
-from typing import Any, Protocol
+from typing import Any, Literal, Protocol
 
 import msgspec
 
@@ -54,6 +54,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
     With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
     the run's first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
+    With ``checks_snapshots``, a Go lab's world sends ``SnapshotFieldLacking``, and passes on no snapshot that it cannot use.
     """
 
     call: int
@@ -78,6 +79,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     is_called_after_kill: bool = False
     commit_offset: int | None = None
     awaits_load: bool = False
+    checks_snapshots: bool = False
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -382,6 +384,14 @@ class ApplyMessage(_Message, frozen=True, tag="ApplyMessage", gc=False):
     term: int = 0
 
 
+class SnapshotFieldLacking(_Message, frozen=True, tag="SnapshotFieldLacking", gc=False):
+    """A Go lab has sent an ApplyMsg that needs this field. Its value in later outputs means nothing."""
+
+    server: int
+    incarnation: int
+    declaration: Literal["SnapshotValid bool", "SnapshotIndex int", "SnapshotTerm int", "Snapshot []byte"]
+
+
 class StartSeen(_Message, frozen=True, tag="StartSeen", gc=False):
     """A key/value server has called ``start`` of its Raft. ``command`` is a view in MessagePack."""
 
@@ -621,6 +631,7 @@ ToHarness = (
     | RpcRequest
     | RpcReply
     | ApplyMessage
+    | SnapshotFieldLacking
     | StartSeen
     | ApplySeen
     | SnapshotSeen

@@ -112,8 +112,8 @@ class _ObservedService:
                 self._server,
                 self._incarnation,
                 seen.index,
-                seen.term,
-                seen.snapshot_size,
+                None if "SnapshotTerm int" in self._cluster.lacking_fields else seen.term,
+                None if "Snapshot []byte" in self._cluster.lacking_fields else seen.snapshot_size,
             )
         )
         check_snapshot(self._server, seen.index, self.last_applied)

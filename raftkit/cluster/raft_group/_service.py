@@ -266,8 +266,9 @@ class TesterService:
         if index == 0 and not snapshot:
             return  # some implementations hand over an empty snapshot when they start
         cluster = self._cluster
+        known_term = None if "SnapshotTerm int" in cluster.lacking_fields else term
         cluster.trace.emit(
-            SnapshotApplied(cluster.now_ns, self._server, self._incarnation, index, term, len(snapshot))
+            SnapshotApplied(cluster.now_ns, self._server, self._incarnation, index, known_term, len(snapshot))
         )
         if not self._options.snapshots:
             return

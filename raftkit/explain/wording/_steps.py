@@ -178,8 +178,9 @@ def _applied_after_kill(event: AppliedAfterKill) -> Wording:
 
 
 def _snapshot_applied(event: SnapshotApplied) -> Wording:
-    what = f"its service a snapshot up to index {event.index}, {event.bytes} bytes"
-    brief = f"installs snapshot up to {event.index}, term {event.term}, {event.bytes} B"
+    term, size = ("?" if each is None else each for each in (event.term, event.bytes))
+    what = f"its service a snapshot up to index {event.index}, {size} bytes"
+    brief = f"installs snapshot up to {event.index}, term {term}, {size} B"
     return _by_server(event, "give", what, brief)
 
 

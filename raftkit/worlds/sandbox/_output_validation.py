@@ -46,6 +46,7 @@ from raftkit.worlds.messages import (
     SaveRefused,
     ServerRaised,
     SetUpMistake,
+    SnapshotFieldLacking,
     SnapshotSeen,
     SourceLoaded,
     StartSeen,
@@ -118,6 +119,7 @@ class OutputValidator:
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
+            SnapshotFieldLacking: self._field_lacking,
             StartSeen: self._start_seen,
             ApplySeen: self._apply_seen,
             SnapshotSeen: self._snapshot_seen,
@@ -232,6 +234,9 @@ class OutputValidator:
             raise InvalidOutput("an ApplyMsg with both a command and a snapshot, or with neither")
         self._number(output.index, "a log index")
         self._number(output.term, "a term")
+
+    def _field_lacking(self, output: SnapshotFieldLacking) -> None:
+        self._from(output, output.server, output.incarnation)
 
     def _start_seen(self, output: StartSeen) -> None:
         self._from(output, output.server, output.incarnation)

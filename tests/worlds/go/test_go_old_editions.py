@@ -11,7 +11,8 @@ from variants import copy_lab, needs_go
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.model import Clock, Result, Verdict
+from raftkit.model import Clock, Result, RunMode, Verdict
+from raftkit.trace import SnapshotApplied, read_trace
 from raftkit.worlds.go import _build, build, build_progress
 
 pytestmark = [pytest.mark.slow, needs_go]
@@ -204,6 +205,26 @@ def test_an_index_of_another_type_is_not_read_as_0(tmp_path: Path, run: Run) -> 
     lab = edited(tmp_path, ("raft.go", "CommandIndex int", "CommandIndex interface{}"))
     with pytest.raises(ContractError, match="this field in ApplyMsg: CommandIndex int"):
         run(lab, "TestBasicAgree2B")
+
+
+def installed_terms(result: Result) -> set[int | None]:
+    return {each.term for each in read_trace(Path(result.trace_file)) if type(each) is SnapshotApplied}
+
+
+@pytest.mark.parametrize("field", ["SnapshotValid bool", "SnapshotIndex int", "Snapshot      []byte"])
+def test_a_snapshot_that_cannot_be_read_is_left_out(field: str, tmp_path: Path, run: Run) -> None:
+    name, kind = field.split()
+    result = run(edited(tmp_path, ("raft.go", field, f"{name} interface{{}}")), "TestSnapshotInstall2D")
+    assert (outcome(result), installed_terms(result)) == ((Verdict.VACUOUS, ["OtherInterface"]), set())
+    assert f"`{name} {kind}`" in result.reason
+
+
+def test_a_snapshot_needs_no_term(tmp_path: Path, run: Run) -> None:
+    lab = edited(tmp_path, ("raft.go", "SnapshotTerm  int", "SnapshotTerm interface{}"))
+    result = run(lab, "TestSnapshotInstall2D")
+    assert (result.verdict, installed_terms(result)) == (Verdict.PASSED, {None})
+    assert any("`SnapshotTerm int`" in each for each in result.warnings)
+    assert installed_terms(run(lab, "TestSnapshotInstall2D", mode=RunMode(schedule=5))) == {0}
 
 
 def test_an_unknown_harness_is_left_out_of_a_lab_without_a_module(tmp_path: Path, run: Run) -> None:

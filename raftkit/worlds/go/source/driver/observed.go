@@ -99,7 +99,11 @@ func (m *machine) received(message reflect.Value) {
 	if index, isCommand := commandIndex(message); isCommand {
 		m.applied = index
 		m.emit("ApplySeen", append(m.from(), field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)
-	} else if flagOf(message, "SnapshotValid") {
+		return
+	}
+	m.reportLacking(message)
+	lacksIndex := m.checksSnapshots && !hasNumber(message, "SnapshotIndex")
+	if flagOf(message, "SnapshotValid") && !lacksIndex {
 		snapshot := offeredSnapshot{
 			numberOf(message, "SnapshotIndex"), numberOf(message, "SnapshotTerm"), int64(len(bytesOf(message, "Snapshot"))),
 		}

@@ -36,6 +36,7 @@ type server struct {
 	caller      sequence      // the service of a Raft, or the client of a clerk
 	savesLeft   atomic.Int64  // until one fails; below 0 none does
 
+	checksSnapshots   bool
 	isCalledAfterKill bool
 	startPanic        string // of that call
 }
@@ -164,6 +165,7 @@ func (w *world) create(m map[string]interface{}) {
 	}
 	s.savesLeft.Store(-1)
 	s.isCalledAfterKill, _ = m["is_called_after_kill"].(bool)
+	s.checksSnapshots = m["checks_snapshots"] == true
 	watchOnlyFields(m["fields_only"] == true)
 	created = append(created, incarnation{s.number, s.incarnation})
 	w.locked(func() { w.servers[int(s.number)] = s })

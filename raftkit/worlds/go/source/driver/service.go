@@ -37,8 +37,10 @@ func (s *server) apply(message reflect.Value) {
 			field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)
 		return
 	}
-	if !flagOf(message, "SnapshotValid") {
-		s.taken <- struct{}{} // neither one nor the other: the lab's service ignores it
+	s.reportLacking(message)
+	isReadable := hasNumber(message, "SnapshotIndex") && hasBytes(message, "Snapshot")
+	if !flagOf(message, "SnapshotValid") || (s.checksSnapshots && !isReadable) {
+		s.taken <- struct{}{} // nothing that the service could use, so it ignores the message
 		return
 	}
 	data := bytesOf(message, "Snapshot")
@@ -60,6 +62,15 @@ func (s *server) apply(message reflect.Value) {
 	}
 	s.emit("ApplyMessage", append(s.from(),
 		field{"index", index}, field{"snapshot", append([]byte{}, data...)}, field{"term", term})...)
+}
+
+// reportLacking tells the harness what it cannot know of a message that has no command.
+func (s *server) reportLacking(message reflect.Value) {
+	if s.checksSnapshots {
+		for _, declaration := range lackingForSnapshot(message) {
+			s.emit("SnapshotFieldLacking", append(s.from(), field{"declaration", declaration})...)
+		}
+	}
 }
 
 func (s *server) snapshot(call int64, line int64, index int, data []byte) {

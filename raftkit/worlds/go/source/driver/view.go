@@ -163,26 +163,51 @@ func commandIndex(message reflect.Value) (index int64, isCommand bool) {
 // lackingField names a field that this message needs and does not have; mostly none. The functions below return a zero
 // for such a field, which means nothing.
 func lackingField(message reflect.Value) string {
-	isNumber := func(name string) bool { v := message.FieldByName(name); return v.CanInt() || v.CanUint() }
 	valid := message.FieldByName("CommandValid")
 	_, isCommand := commandIndex(message)
 	switch {
-	case valid.Kind() != reflect.Bool && (valid.IsValid() || !isNumber("Index")):
+	case valid.Kind() != reflect.Bool && (valid.IsValid() || !hasNumber(message, "Index")):
 		return "CommandValid bool"
-	case isCommand && valid.IsValid() && !isNumber("CommandIndex"):
+	case isCommand && valid.IsValid() && !hasNumber(message, "CommandIndex"):
 		return "CommandIndex int"
 	case isCommand && !message.FieldByName("Command").IsValid():
 		return "Command interface{}"
 	case isCommand || !flagOf(message, "SnapshotValid"):
 		return ""
-	case !isNumber("SnapshotIndex"):
-		return "SnapshotIndex int"
-	case !isNumber("SnapshotTerm"):
-		return "SnapshotTerm int"
-	case message.FieldByName("Snapshot").Kind() != reflect.Slice:
-		return "Snapshot []byte"
+	}
+	if lacking := lackingForSnapshot(message); len(lacking) > 0 {
+		return lacking[0]
 	}
 	return ""
+}
+
+// lackingForSnapshot names the fields that a message without a command needs and does not have.
+func lackingForSnapshot(message reflect.Value) (lacking []string) {
+	if valid := message.FieldByName("SnapshotValid"); valid.Kind() != reflect.Bool {
+		lacking = append(lacking, "SnapshotValid bool")
+	} else if !valid.Bool() {
+		return nil
+	}
+	if !hasNumber(message, "SnapshotIndex") {
+		lacking = append(lacking, "SnapshotIndex int")
+	}
+	if !hasNumber(message, "SnapshotTerm") {
+		lacking = append(lacking, "SnapshotTerm int")
+	}
+	if !hasBytes(message, "Snapshot") {
+		lacking = append(lacking, "Snapshot []byte")
+	}
+	return lacking
+}
+
+func hasNumber(message reflect.Value, name string) bool {
+	v := message.FieldByName(name)
+	return v.CanInt() || v.CanUint()
+}
+
+func hasBytes(message reflect.Value, name string) bool {
+	v := message.FieldByName(name)
+	return v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8
 }
 
 func fieldOf(message reflect.Value, name string) interface{} {
@@ -209,8 +234,8 @@ func numberOf(message reflect.Value, name string) int64 {
 }
 
 func bytesOf(message reflect.Value, name string) []byte {
-	if v := message.FieldByName(name); v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
-		return v.Bytes()
+	if hasBytes(message, name) {
+		return message.FieldByName(name).Bytes()
 	}
 	return nil
 }
