@@ -139,6 +139,17 @@ class AppFacts:
         if self.saving is Saving.UNCLEAR and self._restarts and self.shown_saving is not Saving.YES:
             raise _ask_whether_it_saves(failure)
 
+    def unless_delayed(self, verdict: Verdict, failure: Failure) -> tuple[Verdict, Failure]:
+        """Leave out a test that has run out of time while restarts waited: 60 loads of 2 s use up all of it."""
+        has_waited = self.saving is Saving.LOADS_LATE and self._restarts
+        if not has_waited or failure.kind != "TestLimitExceeded":
+            return verdict, failure
+        return Verdict.NOT_APPLICABLE, Failure(
+            kind=NO_SAVING,
+            summary="this test ran out of time: each restart waits for the app's late load",
+            advice="let the app load its state before it sleeps or listens",
+        )
+
     def compacted(self, server: int) -> RunFailed:
         """Note that a compaction is confirmed, and return what ends the test."""
         self.cut_logs.clear()

@@ -54,7 +54,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
     With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
     the run's first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
-    With ``checks_snapshots``, a Go lab's world sends ``SnapshotFieldLacking``, and passes on no snapshot that it cannot use.
+    With ``checks_snapshots``, a Go lab's world sends ``SnapshotFieldLacking``, and drops an unusable snapshot.
     """
 
     call: int

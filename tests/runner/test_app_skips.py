@@ -65,6 +65,21 @@ def test_the_user_is_asked_only_what_the_failure_depends_on(outputs, kind, quest
         facts.refuse_if_in_doubt(Verdict.FAILED, Failure(kind=kind, summary=""))
 
 
+@pytest.mark.parametrize(
+    ("saving", "restarts", "kind", "verdict"),
+    [
+        (Saving.LOADS_LATE, [AGAIN], "TestLimitExceeded", Verdict.NOT_APPLICABLE),
+        (Saving.LOADS_LATE, [AGAIN], "NoLeader", Verdict.FAILED),
+        (Saving.LOADS_LATE, [], "TestLimitExceeded", Verdict.FAILED),
+        (Saving.YES, [AGAIN], "TestLimitExceeded", Verdict.FAILED),
+    ],
+)
+def test_waiting_for_late_loads_excuses_only_the_time_limit(saving, restarts, kind, verdict):
+    facts = facts_of(FIRST, *restarts)
+    facts.saving = saving
+    assert facts.unless_delayed(Verdict.FAILED, Failure(kind=kind, summary=""))[0] is verdict
+
+
 def test_a_lost_entry_fails_and_leaves_no_question_about_another_log():
     facts = facts_of(FIRST, CUT)
     with pytest.raises(RunFailed) as lost:

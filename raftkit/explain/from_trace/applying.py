@@ -177,7 +177,7 @@ def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
         call.last_index: call for call in history.calls if call.is_snapshot and call.target == step.server
     }
     install = installs.get(step.index)
-    if install is None or install.request.bytes < step.bytes:
+    if install is None or step.bytes is None or install.request.bytes < step.bytes:
         return  # these bytes did not come in that request
     same_size = [each for each in history.all(SnapshotTaken) if each.bytes == step.bytes]
     if _may_have_had_bytes(step.server, same_size, installs):

@@ -116,6 +116,8 @@ def _lost_snapshot(
     if not lost:
         return
     newest = max(lost, key=lambda each: each.index)
+    if newest.bytes is None:
+        return
     saved_sizes = [each.snapshot_bytes for each in before if type(each) is Persisted]
     text = f"At {at(newest)}, it had a snapshot up to index {newest.index}"
     if newest.bytes in saved_sizes:

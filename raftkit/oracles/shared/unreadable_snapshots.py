@@ -19,9 +19,10 @@ _OF_TERMS = (
     "steps_down",
     "terms_in_replies",
 )
+_OF_HELD_ENTRIES = ("log_matching", "consistency_check", "up_to_date", "saved_first")
 _READERS = {
     "term": (*_OF_TERMS, *_OF_LOGS),
-    "last_included_index": ("log_matching", "saved_first", "compaction_frees", *_OF_LOGS),
+    "last_included_index": (*_OF_HELD_ENTRIES, "compaction_frees", *_OF_LOGS),
     "last_included_term": _OF_MEMBERS,
 }
 """The oracles that conclude less without each field."""

@@ -54,6 +54,8 @@ def find_saving(request: RunRequest, test: Test) -> Saving | None:
 
 
 def _try_restarts(request: RunRequest, test: Test) -> Saving:
+    only_writes = False
+
     def give_up(_: Event) -> None:
         if trace.lines == MOST_EVENTS:
             raise RunFailed(too_many_events(MOST_EVENTS))
@@ -82,7 +84,6 @@ def _try_restarts(request: RunRequest, test: Test) -> Saving:
             app.saving = Saving.LOADS_LATE
             cluster.restart(0)
 
-    only_writes = False
     trace = Trace()
     trace.subscribe(give_up)
     group = assemble_side_run(request, test, SEED, trace)

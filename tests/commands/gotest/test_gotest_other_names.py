@@ -2,16 +2,18 @@
 
 import re
 import shutil
+from unittest.mock import Mock
 
+import msgspec
 import pytest
 from raftkit_command import run_raftkit
 from test_tapped_trace import election, making, objection, tapped
 
-from raftkit.commands.gotest.tracing import taps
+from raftkit.commands.gotest.tracing import rule_check, taps
 from raftkit.commands.gotest.tracing.names import LabNames
 from raftkit.course.go.command import packaged_go
 from raftkit.errors import ContractError
-from raftkit.model import Limits
+from raftkit.model import SECOND, Limits
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.support.paths import impls_dir
@@ -39,6 +41,17 @@ def test_the_other_checks_go_on():
         objection(tapped(*(taps.Unseen(0, what, "") for what in MISREAD), *two_leaders))
         == "ElectionSafetyViolated"
     )
+
+
+def test_an_unreadable_snapshot_is_named_and_costs_no_proof(monkeypatch):
+    args = msgspec.Raw(msgspec.msgpack.encode({"Term": 1, "Upto": 9, "Data": b"x"}))
+    run = *election(1, 0, 1), taps.Sent(0, 2, 0, 0, 1, "Raft.InstallSnapshot", args)
+    assert objection(tapped(*run, taps.GetStateReturned(0, 2, 1, True))) == "ElectionSafetyViolated"
+    monkeypatch.setattr(rule_check, "find_stall", lambda events: "stuck")
+    check = rule_check.check_rules(
+        Mock(read=lambda *_: tapped(*run)), Mock(lab_ns=60 * SECOND), seeks_stall=True
+    )
+    assert (check.stall, "commit_safety" in check.blind_spot) == ("stuck", True)
 
 
 def test_a_snapshot_that_was_taken_by_another_method_explains_a_gap():

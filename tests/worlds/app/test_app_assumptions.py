@@ -80,11 +80,18 @@ LOADS_LATE = later("node.current_term, node.voted_for, node.log = json.load(open
 @table({
     "sound": (LOADS_LATE, "", PASSES),
     "sound and declared": (LOADS_LATE, "saves = True", PASSES),
-    "the term is forgotten": (later("_, _, node.log = json.load(open(node.file))"), "", "TermWentBack"),
+    "the term is forgotten": (later("_, _, node.log = json.load(open(node.file))"), "", "VotedTwice"),
     "output is read again after an election": (later("open(node.file).read(); node.current_term += 1"), "", NO_SAVING),
 })  # fmt: skip
 def test_a_restart_waits_for_a_late_load(ending, changes, adapter, expected):
-    assert ending(changes, adapter, [AGREE, "restart: all", "check_terms", RESTARTS[-1]]) == expected
+    assert (
+        ending(
+            changes,
+            adapter,
+            [AGREE, "restart: 0", "connect: 0", "check_one_leader", "restart: all", RESTARTS[-1]],
+        )
+        == expected
+    )
 
 
 @table({
