@@ -102,7 +102,7 @@ func (m *machine) received(message reflect.Value) {
 		return
 	}
 	m.reportLacking(message)
-	lacksIndex := m.checksSnapshots && !hasNumber(message, "SnapshotIndex")
+	lacksIndex := m.checksSnapshots && !hasNumberField(message, "SnapshotIndex")
 	if flagOf(message, "SnapshotValid") && !lacksIndex {
 		snapshot := offeredSnapshot{
 			numberOf(message, "SnapshotIndex"), numberOf(message, "SnapshotTerm"), int64(len(bytesOf(message, "Snapshot"))),

@@ -38,7 +38,7 @@ func (s *server) apply(message reflect.Value) {
 		return
 	}
 	s.reportLacking(message)
-	isReadable := hasNumber(message, "SnapshotIndex") && hasBytes(message, "Snapshot")
+	isReadable := hasNumberField(message, "SnapshotIndex") && hasBytesField(message, "Snapshot")
 	if !flagOf(message, "SnapshotValid") || (s.checksSnapshots && !isReadable) {
 		s.taken <- struct{}{} // nothing that the service could use, so it ignores the message
 		return

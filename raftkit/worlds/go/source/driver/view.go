@@ -166,9 +166,9 @@ func lackingField(message reflect.Value) string {
 	valid := message.FieldByName("CommandValid")
 	_, isCommand := commandIndex(message)
 	switch {
-	case valid.Kind() != reflect.Bool && (valid.IsValid() || !hasNumber(message, "Index")):
+	case valid.Kind() != reflect.Bool && (valid.IsValid() || !hasNumberField(message, "Index")):
 		return "CommandValid bool"
-	case isCommand && valid.IsValid() && !hasNumber(message, "CommandIndex"):
+	case isCommand && valid.IsValid() && !hasNumberField(message, "CommandIndex"):
 		return "CommandIndex int"
 	case isCommand && !message.FieldByName("Command").IsValid():
 		return "Command interface{}"
@@ -188,24 +188,24 @@ func lackingForSnapshot(message reflect.Value) (lacking []string) {
 	} else if !valid.Bool() {
 		return nil
 	}
-	if !hasNumber(message, "SnapshotIndex") {
+	if !hasNumberField(message, "SnapshotIndex") {
 		lacking = append(lacking, "SnapshotIndex int")
 	}
-	if !hasNumber(message, "SnapshotTerm") {
+	if !hasNumberField(message, "SnapshotTerm") {
 		lacking = append(lacking, "SnapshotTerm int")
 	}
-	if !hasBytes(message, "Snapshot") {
+	if !hasBytesField(message, "Snapshot") {
 		lacking = append(lacking, "Snapshot []byte")
 	}
 	return lacking
 }
 
-func hasNumber(message reflect.Value, name string) bool {
+func hasNumberField(message reflect.Value, name string) bool {
 	v := message.FieldByName(name)
 	return v.CanInt() || v.CanUint()
 }
 
-func hasBytes(message reflect.Value, name string) bool {
+func hasBytesField(message reflect.Value, name string) bool {
 	v := message.FieldByName(name)
 	return v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8
 }
@@ -234,7 +234,7 @@ func numberOf(message reflect.Value, name string) int64 {
 }
 
 func bytesOf(message reflect.Value, name string) []byte {
-	if hasBytes(message, name) {
+	if hasBytesField(message, name) {
 		return message.FieldByName(name).Bytes()
 	}
 	return nil
