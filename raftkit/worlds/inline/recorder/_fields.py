@@ -111,7 +111,6 @@ class ClassLayout:
         }
         bases = () if self._names else (*_SEQUENCES, dict, set, frozenset)
         self.container: Any = next((base for base in bases if issubclass(kind, base)), None)
-        self.has_parts = bool(self.has_fields or self.container or self.protobuf_names)
 
     def fields(self, value: Any) -> dict[Any, Any]:
         """Return an object's fields by name, without those that code which is not watched may change."""
@@ -155,7 +154,7 @@ class _Field:
         settled: The value, if it cannot change without being replaced.
         terms: If it is a log.
         outline: Of a long log: its length and last element. While they stay, most statements cannot have changed it.
-        elements: Of a short container that is a log, or whose elements have no recorded parts. Most of a scan would
+        elements: Of a short container that is a log, or whose elements are numbers or strings. Most of a scan would
             otherwise go into reading such lists again.
     """
 
@@ -243,9 +242,8 @@ class FieldScanner:
 
     def _remember_elements(self, field: _Field, container: Any) -> None:
         elements = [*_elements(container)]
-        if field.terms is not None or not any(
-            self._layout(kind).has_parts for kind in {*map(type, elements)}
-        ):
+        # Other objects must not be kept alive: asyncio reports the exception of a task only when the task is freed.
+        if field.terms is not None or {*map(type, elements)} <= {int, bool, float, str, type(None)}:
             field.container, field.elements = container, elements
 
     def _add_child(self, parent: _Field, name: Any) -> _Field | None:
