@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 
 from raftkit.model import NotJudged
 from raftkit.oracles.shared.unreadable_messages import MessageView
-from raftkit.trace import Event, RpcSent
+from raftkit.trace import Event, RpcSent, Started
 from raftkit.trace.messages import MessageKind, kind_of, number, parse_vote_request, pre_vote_mark
 
 _LOG_END = ("last_log_index", "last_log_term")
@@ -21,17 +21,20 @@ class UnclearBallots:
         needs: What each oracle has to see, by its name.
     """
 
-    reads = (RpcSent,)
+    reads = (RpcSent, Started)
 
     def __init__(self, needs: Mapping[str, tuple[MessageView, ...]]) -> None:
         self._oracles = tuple(name for name, views in needs.items() if MessageView.BALLOT in views)
         self._doubt = ""
         self._lacking: tuple[str, ...] | None = None  # in the last ballot; None before the first
-        self._has_leader = False
+        self._has_leader = self._has_entries = False
         self.on_done: Callable[[], None] = lambda: None
 
     def __call__(self, event: Event) -> None:
-        """Look at one request."""
+        """Look at one request or command."""
+        if type(event) is Started:
+            self._has_entries |= event.accepted
+            return
         assert type(event) is RpcSent
         kind = kind_of(event.method)
         self._has_leader |= kind is MessageKind.APPEND_ENTRIES
@@ -52,7 +55,8 @@ class UnclearBallots:
         if self._lacking is None and self._doubt and self._has_leader and self._oracles:
             what = "a RequestVote of its own candidate; for a PreVote, another method or a flag that is true"
             return (NotJudged(what=what, instead=self._doubt, oracles=self._oracles),)
-        if self._lacking and "up_to_date" in self._oracles:
+        # In 2A all logs are empty, so there is nothing to compare, and a lab need not have these fields yet.
+        if self._lacking and self._has_entries and "up_to_date" in self._oracles:
             what = f"a RequestVote with {' and '.join(_LOG_END)}"
             instead = f"RequestVote has no number that is known to be {' or '.join(self._lacking)}"
             return (NotJudged(what=what, instead=instead, oracles=("up_to_date",), missing=self._lacking),)
