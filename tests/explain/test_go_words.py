@@ -13,6 +13,7 @@ from raftkit.model import Explanation, Failure, Remark, Result, Verdict
 
 ROOT = Path(raftkit.__file__).parent
 ONLY_PYTHON = {
+    "cluster/_app_facts.py",  # An app is always in Python.
     "runner/debugger.py",
     "runner/failures.py",
     "runner/recipe.py",

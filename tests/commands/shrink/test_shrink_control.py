@@ -6,6 +6,7 @@ from raftkit.commands.shrink.session import sound_for
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
 from raftkit.suite import suites_dir
+from raftkit.support.paths import impls_dir
 
 
 @pytest.mark.parametrize(
@@ -18,6 +19,8 @@ from raftkit.suite import suites_dir
 )
 def test_the_correct_raft_fits_the_test(suite, test, file):
     path = str(suites_dir() / f"{suite}.yaml")
-    assert sound_for(RunRequest(suite=path, test=test, implementation="", seed=1, limits=Limits())).endswith(
-        file
-    )
+    assert sound_for(
+        RunRequest(
+            suite=path, test=test, implementation=str(impls_dir() / "complete"), seed=1, limits=Limits()
+        )
+    ).endswith(file)
