@@ -43,8 +43,9 @@ def docs(
     if not page:
         for name, file in pages().items():
             title = file.read_text("utf-8").partition("\n")[0].removeprefix("# ")
-            print_text(f"{name:<17}{title}")
-        print_text("raftkit docs PAGE shows a page. To get started: raftkit docs tutorial")
+            if name != "readme":  # the last line names it, so that the list fits on one screen
+                print_text(f"{name:<17}{title}")
+        print_text("raftkit docs PAGE shows a page, or the readme. Begin with: raftkit docs tutorial")
         return
     file, text = read_page(page)
     if size := terminal_size(sys.stdout):

@@ -78,7 +78,7 @@ class Breach(Enum):
         "refuse unless the log has an entry at prev_log_index whose term is prev_log_term, in heartbeats too")
     ENTRIES_REFUSED = WASTE, paper.LOG_MATCHING, (), "refused entries that match", (
         "accept a request of current_term if the log has an entry at prev_log_index whose term is prev_log_term")
-    ENTRIES_NOT_STORED = LOGS, paper.CONFLICT, (), "did not store what it accepted", (
+    ENTRIES_NOT_STORED = LOGS, paper.CONFLICT, (), "did not store entries correctly", (
         "cut the log only at the first entry whose term differs from the request's, append the entries that the log "
         "then lacks, and save")
     ENTRY_DELETED = LOGS, paper.KEPT_ENTRIES, (), "deleted an entry that had to stay", (

@@ -22,10 +22,8 @@ def shown(capsys: pytest.CaptureFixture[str], *arguments: str) -> str:
 
 def test_the_list_of_pages_fits_on_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
     lines = shown(capsys).splitlines()
-    assert [line.split()[0] for line in lines[:-1]] == [
-        "readme",
-        *sorted(p.stem for p in ROOT.glob("docs/*.md")),
-    ]
+    assert [line.split()[0] for line in lines[:-1]] == sorted(p.stem for p in ROOT.glob("docs/*.md"))
+    assert "readme" in lines[-1]
     assert len(lines) < 24
     assert max(map(len, lines)) <= 80
 

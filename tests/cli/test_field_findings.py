@@ -146,3 +146,9 @@ def test_replay_suggests_a_fix_only_if_the_run_came_to_the_step(lab, stress, tmp
     said = run_raftkit("replay", "batch", "--impl", str(tmp_path / "raft.py"), cwd=lab).stdout
     words = (line.partition("  ")[0] for line in said.splitlines())
     assert [word for word in words if word.isupper()] == [verdict]
+
+
+def test_the_manual_quotes_this_finding(stress):
+    page = (impls_dir().parent / "docs" / "findings.md").read_text("utf-8")
+    for part in page.split("```")[1].removeprefix("text").split("..."):
+        assert " ".join(part.split()) in " ".join(stress[0].stdout.split())

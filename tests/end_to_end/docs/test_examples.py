@@ -29,6 +29,7 @@ READ_BY = {
     "README.md": "end_to_end/docs/test_pages.py",
     "contract.md": "end_to_end/docs/test_pages.py",
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
+    "findings.md": "cli/test_field_findings.py",
     "found.md": "worlds/go/test_go_libraries.py",
     "grading.md": "commands/grade/test_grading_page.py",
     "kv.md": "cli/test_kv_in_commands.py",
