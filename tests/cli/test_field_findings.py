@@ -152,3 +152,9 @@ def test_the_manual_quotes_this_finding(stress):
     page = (impls_dir().parent / "docs" / "findings.md").read_text("utf-8")
     for part in page.split("```")[1].removeprefix("text").split("..."):
         assert " ".join(part.split()) in " ".join(stress[0].stdout.split())
+
+
+def test_its_page_does_not_say_that_the_test_has_failed(lab, stress):
+    (folder,) = (lab / "batch").glob("*+checked*")
+    assert run_raftkit("timeline", str(folder), cwd=lab).returncode == 0
+    assert f"<title>{TEST} finding" in (folder / "report.html").read_text("utf-8")

@@ -21,7 +21,7 @@ import msgspec
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
-from raftkit.model import Failure
+from raftkit.model import WRONG_STEP, Failure
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import suite_path
 from raftkit.report.field_facts import fact_lines
@@ -133,6 +133,8 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
             suite, test = (str(failure["where"].get(name, "")) for name in ("suite", "test"))
             where = failure["where"] | {"suite": suite_path(suite), "test": rename_tests(test)}
             shown["failure"] = failure | {"where": where}
+        if failure.get("kind") == WRONG_STEP:  # it is stored as a failure, but its test has passed
+            shown["verdict"] = "finding"
     return {name: _cut(value) for name, value in shown.items()}
 
 
