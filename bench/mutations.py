@@ -9,6 +9,14 @@ can choose the nearest tests. The command must first pass without a bug; MUTATED
 
 The output folder gets a row in mutations.jsonl for each bug, and its screen in NUMBER.txt. The same command continues
 an interrupted run. Without a command, the draw is only listed. line_mutations.py describes the kinds of bug.
+
+With --reports, the command is raftkit's test or gotest with a seed, and its reports are judged as planted_reports.py
+describes. Only bugs that fail a test then count. Later runs can take their bugs from that folder, each with only the
+test that it has failed: --again after a change to raftkit, and --pairs to add a second bug to each.
+
+    python bench/mutations.py LAB src/raft/raft.go --reports -n 30 -o /tmp/one -- raftkit gotest --seed 1 -n 1 -x
+    python bench/mutations.py LAB src/raft/raft.go --again /tmp/one -n 30 -o /tmp/new -- raftkit gotest --seed 1
+    python bench/mutations.py LAB src/raft/raft.go --pairs /tmp/one -n 15 -o /tmp/two -- raftkit gotest --seed 1
 """
 
 import argparse
@@ -18,23 +26,35 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Generator, Iterator, Sequence
-from contextlib import closing, contextmanager
-from dataclasses import asdict
-from itertools import islice
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass
+from functools import partial
 from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any
 
 from line_mutations import GO, Mutation, find_mutations
+from planted_reports import (
+    Result,
+    causes_text,
+    find_blamed,
+    find_failed_test,
+    judge_cause,
+    judge_screen,
+    screens_text,
+)
 
 from raftkit.support.processes.group import GroupLeader, end_group, has_ended, wait_for_end
 
 NOT_COPIED = shutil.ignore_patterns(".git", ".venv", ".raftkit", ".*_cache")
 ROWS = "mutations.jsonl"
 Row = dict[str, Any]
-"""A mutation's fields, its ``number`` in the draw, ``cpu_seconds``, and ``exit``, which is None after a timeout."""
+"""A mutation's fields, its ``number`` in the draw, ``cpu_seconds``, and ``exit``, which is None after a timeout.
+
+A judged report adds the failed ``test`` and the judgement. A pair adds the number of its ``second`` bug.
+"""
 
 
 def draw(project: Path, places: Sequence[str], seed: int) -> list[Mutation]:
@@ -90,21 +110,81 @@ def _breaks_build(copy: Path, mutation: Mutation) -> bool:
         return not _go_builds(copy / mutation.file)
 
 
-def _run(command: list[str], copy: Path, file: str, screen: Path, seconds: float) -> Row:
-    path = os.pathsep.join(filter(None, [str(copy), os.environ.get("PYTHONPATH")]))
-    environment = os.environ | {"PYTHONPATH": path, "MUTATED_FILE": file}
-    # What an earlier bug has left there may change the screen.
-    shutil.rmtree(copy / ".raftkit", ignore_errors=True)
-    with screen.open("wb") as output:
-        process = GroupLeader(
-            command, cwd=copy, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
-        )
-    try:
-        wait_for_end(process.pid, seconds)
-        is_in_time = has_ended(process.pid)
-    finally:
-        cpu_seconds = end_group(process)
-    return {"exit": process.returncode if is_in_time else None, "cpu_seconds": round(cpu_seconds, 1)}
+@dataclass(frozen=True, slots=True)
+class Experiment:
+    """A copy of the project, the command to run in it, and the folder for its screens."""
+
+    copy: Path
+    command: list[str]
+    out: Path
+    seconds: float
+
+    def run(self, name: str, file: str = "", arguments: Sequence[str] = ()) -> Row:
+        """Run the command on the copy as it is now, and keep its screen under a name."""
+        path = os.pathsep.join(filter(None, [str(self.copy), os.environ.get("PYTHONPATH")]))
+        environment = os.environ | {"PYTHONPATH": path, "MUTATED_FILE": file}
+        # What an earlier bug has left there may change the screen.
+        shutil.rmtree(self.copy / ".raftkit", ignore_errors=True)
+        with (self.out / f"{name}.txt").open("wb") as output:
+            process = GroupLeader(
+                [*self.command, *arguments],
+                cwd=self.copy,
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+            )
+        try:
+            wait_for_end(process.pid, self.seconds)
+            is_in_time = has_ended(process.pid)
+        finally:
+            cpu_seconds = end_group(process)
+        return {"exit": process.returncode if is_in_time else None, "cpu_seconds": round(cpu_seconds, 1)}
+
+    def run_raftkit(self, name: str, test: str | None) -> tuple[Row, Result | None]:
+        """The same for a command of raftkit, perhaps with only one test. Also return the test that has failed."""
+        results = (self.out / f"{name}.json").resolve()
+        results.unlink(missing_ok=True)
+        ending = self.run(name, arguments=[*filter(None, [test]), "--json", str(results)])
+        failed = find_failed_test(results) if ending["exit"] == 1 else None
+        return ending | {"test": failed and failed["id"]}, failed
+
+
+Trial = Callable[[Experiment, int, Mutation], Row | None]
+"""Runs a numbered bug, and returns what its row says of that; None if the bug does not compile."""
+
+
+def _try_command(experiment: Experiment, number: int, bug: Mutation) -> Row | None:
+    if _breaks_build(experiment.copy, bug):
+        return None
+    with planted(experiment.copy, bug):
+        return experiment.run(str(number), bug.file)
+
+
+def _try_report(tests: dict[int, str], experiment: Experiment, number: int, bug: Mutation) -> Row:
+    with planted(experiment.copy, bug):
+        row, failed = experiment.run_raftkit(str(number), tests.get(number))
+    screen = (experiment.out / f"{number}.txt").read_text(encoding="utf-8", errors="replace")
+    return row | judge_screen(screen, bug) if failed else row
+
+
+def _try_pair(
+    tests: dict[int, str], others: dict[int, Mutation], experiment: Experiment, number: int, bug: Mutation
+) -> Row | None:
+    """Plant one of the other bugs, too. It lies in another function, so that a report can point to only one."""
+    candidates = [each for each, other in others.items() if other.function != bug.function]
+    if not candidates:
+        return None
+    second = Random(number).choice(candidates)
+    with planted(experiment.copy, bug), planted(experiment.copy, others[second]):
+        row, failed = experiment.run_raftkit(str(number), tests[number])
+    row |= {"second": second, "cause": "neither"}
+    if failed is None or (blamed := find_blamed(failed, [bug, others[second]])) is None:
+        return row
+    with planted(experiment.copy, others[second] if blamed is bug else bug):
+        ending, still_failed = experiment.run_raftkit(f"{number}-without-blamed", tests[number])
+    cause = judge_cause(failed, still_failed) if ending["exit"] in (0, 1) else "doubtful"
+    return row | {"blamed": number if blamed is bug else second, "cause": cause}
 
 
 def read_rows(out: Path) -> list[Row]:
@@ -114,31 +194,25 @@ def read_rows(out: Path) -> list[Row]:
     )
 
 
-def run_each(
-    project: Path, mutations: dict[int, Mutation], command: list[str], out: Path, seconds: float
-) -> Generator[Row, None, None]:
-    """Yield the row of each numbered mutation that compiles. Only those that ``out`` lacks are run, and stored."""
-    stored = {row["number"]: row for row in read_rows(out)}
-    if any(
-        stored[number] | asdict(mutations[number]) != stored[number] for number in stored.keys() & mutations
-    ):
+def _rows_of_draw(out: Path, mutations: dict[int, Mutation]) -> dict[int, Row]:
+    """Return a folder's rows of these mutations, by their numbers."""
+    rows = {row["number"]: row for row in read_rows(out) if row["number"] in mutations}
+    if any(row | asdict(mutations[number]) != row for number, row in rows.items()):
         raise SystemExit(f"{out} has the rows of another draw; choose a new folder")
-    with TemporaryDirectory(prefix="raftkit-mutations-") as folder:
-        copy = Path(folder, project.resolve().name)
-        shutil.copytree(project, copy, ignore=_left_out)
-        out.mkdir(parents=True, exist_ok=True)
-        if _run(command, copy, "", out / "sound.txt", seconds)["exit"] != 0:
-            raise SystemExit(f"the command does not pass even without a bug; see {out / 'sound.txt'}")
-        for number, mutation in mutations.items():
-            if number in stored:
-                yield stored[number]
-            elif not _breaks_build(copy, mutation):
-                with planted(copy, mutation):
-                    ending = _run(command, copy, mutation.file, out / f"{number}.txt", seconds)
-                row = {"number": number, **asdict(mutation), **ending}
-                with (out / ROWS).open("a") as rows:
-                    print(json.dumps(row), file=rows)
-                yield row
+    return rows
+
+
+def run_each(experiment: Experiment, mutations: dict[int, Mutation], trial: Trial) -> Iterator[Row]:
+    """Yield the row of each numbered mutation. Only those that the output folder lacks are run, and stored."""
+    stored = _rows_of_draw(experiment.out, mutations)
+    for number, mutation in mutations.items():
+        if number in stored:
+            yield stored[number]
+        elif ending := trial(experiment, number, mutation):
+            row = {"number": number, **asdict(mutation), **ending}
+            with (experiment.out / ROWS).open("a") as rows:
+                print(json.dumps(row), file=rows)
+            yield row
 
 
 def _describe(number: int, mutation: Mutation) -> str:
@@ -146,8 +220,16 @@ def _describe(number: int, mutation: Mutation) -> str:
     return f"{number:3}  {mutation.file}:{mutation.line}  {mutation.old.strip()}  →  {new}"
 
 
-def main(words: list[str]) -> None:
-    """Draw, run, and count the bugs that the command has noticed."""
+def _outcome(row: Row) -> str:
+    if not row.get("test"):
+        return {0: "PASSES", None: "timeout"}.get(row["exit"], f"exit {row['exit']}")
+    if "cause" in row:
+        return str(row["cause"])
+    mark = " >" if row["is_mark_right"] else " FAR >" if row["has_mark"] else ""
+    return ("shown" if row["is_shown"] else "HIDDEN") + mark
+
+
+def _parse(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
@@ -160,27 +242,70 @@ def main(words: list[str]) -> None:
     )
     parser.add_argument("--timeout", type=float, default=300, help="seconds for each command; default 300")
     parser.add_argument("-o", "--out", type=Path, help="the folder for rows and screens")
+    judged = parser.add_mutually_exclusive_group()
+    judged.add_argument(
+        "--reports", action="store_true", help="judge raftkit's report on each bug that fails"
+    )
+    judged.add_argument("--again", type=Path, metavar="DIR", help="the same for the failing bugs in DIR")
+    judged.add_argument(
+        "--pairs", type=Path, metavar="DIR", help="add another bug of DIR, and judge the cause"
+    )
     own = words.index("--") if "--" in words else len(words)
-    options, command = parser.parse_args(words[:own]), words[own + 1 :]
-    if command and options.out is None:
+    options = parser.parse_args(words[:own])
+    options.command, options.earlier = words[own + 1 :], options.again or options.pairs
+    options.count = len(options.only) if options.only else max(0, options.count)
+    if options.command and options.out is None:
         parser.error("a command needs --out")
-    drawn = draw(options.project, options.places, options.seed)
-    mutations = {
-        number: each for number, each in enumerate(drawn, 1) if not options.only or number in options.only
-    }
-    count = len(options.only) if options.only else max(0, options.count)
+    return options
+
+
+def _choose_trial(options: argparse.Namespace, drawn: dict[int, Mutation]) -> tuple[Trial, list[int]]:
+    """Return what the options ask to do with a bug, and the numbers of the bugs for which that can be done."""
+    if options.earlier is None:
+        return partial(_try_report, {}) if options.reports else _try_command, list(drawn)
+    rows = _rows_of_draw(options.earlier, drawn)
+    tests = {number: row["test"] for number, row in rows.items() if row.get("test")}
+    if not tests:
+        raise SystemExit(f"{options.earlier} has no bug that fails a test; fill it with --reports")
+    # A bug that passes alone is a good second one: it may break a rule, and so attract the blame.
+    others = {number: drawn[number] for number, row in rows.items() if number in tests or row["exit"] == 0}
+    return partial(_try_pair, tests, others) if options.pairs else partial(_try_report, tests), list(tests)
+
+
+def _count_rows(options: argparse.Namespace, mutations: dict[int, Mutation], trial: Trial) -> list[Row]:
+    """Run and print bugs until enough of them count, and return the rows of those."""
+    counted: list[Row] = []
+    with TemporaryDirectory(prefix="raftkit-mutations-") as folder:
+        copy = Path(folder, options.project.resolve().name)
+        shutil.copytree(options.project, copy, ignore=_left_out)
+        options.out.mkdir(parents=True, exist_ok=True)
+        experiment = Experiment(copy, options.command, options.out, options.timeout)
+        if options.earlier is None and experiment.run("sound")["exit"] != 0:
+            raise SystemExit(f"the command does not pass even without a bug; see {options.out / 'sound.txt'}")
+        rows = run_each(experiment, mutations, trial)
+        while len(counted) < options.count and (row := next(rows, None)):
+            print(f"{_outcome(row):13}{_describe(row['number'], mutations[row['number']])}", flush=True)
+            if trial is _try_command or row.get("test"):
+                counted.append(row)
+    return counted
+
+
+def main(words: list[str]) -> None:
+    """Draw bugs, run the command on each, and sum up."""
+    options = _parse(words)
+    drawn = dict(enumerate(draw(options.project, options.places, options.seed), 1))
+    trial, numbers = _choose_trial(options, drawn)
+    mutations = {number: drawn[number] for number in numbers if not options.only or number in options.only}
     print(f"These places have {len(drawn)} mutations.", flush=True)
-    if not command:
-        for number in list(mutations)[:count]:
+    if not options.command:
+        for number in list(mutations)[: options.count]:
             print(_describe(number, mutations[number]))
         return
-    exits = []
-    with closing(run_each(options.project, mutations, command, options.out, options.timeout)) as rows:
-        for row in islice(rows, count):
-            exits.append(row["exit"])
-            ending = {0: "PASSES", None: "timeout"}.get(row["exit"], f"exit {row['exit']}")
-            print(f"{ending:8}{_describe(row['number'], mutations[row['number']])}", flush=True)
-    print(f"The command passes with {exits.count(0)} of {len(exits)} bugs.")
+    rows = _count_rows(options, mutations, trial)
+    if trial is _try_command:
+        print(f"The command passes with {sum(row['exit'] == 0 for row in rows)} of {len(rows)} bugs.")
+    else:
+        print(causes_text(rows) if options.pairs else screens_text(rows))
 
 
 if __name__ == "__main__":
