@@ -7,6 +7,7 @@
     DIR/import.csv                                      the roster that the system exported, with the points in it
     DIR/feedback.zip                                    the students' reports, for Canvas and Moodle to hand out
     DIR/decisions.yaml                                  what the staff decides; raftkit reads it, and never changes it
+    DIR/decided.json                                    which submission each of those lines was about
     DIR/students/KEY/junit.xml                          for one student: what the rubric lets it see
     DIR/students/KEY/results.json                       for Gradescope, which hides what is marked as hidden
     DIR/evidence/KEY/submission/                        what that student handed in, as it was run
@@ -259,6 +260,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         over_total_limit: Where its tests took too long together, whether or not that has cost points.
         apart_only: None if its failures do not depend on the rubric's ``apart``.
         late_days: By its date or by a decision; None if that is not known.
+        kept_mark: What the course system has and keeps, such as ``EX``. The import files then leave the student out.
     """
 
     student: str
@@ -288,6 +290,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     over_total_limit: tuple[OverTotalLimit, ...] = ()
     apart_only: ApartOnly | None = None
     late_days: int | None = None
+    kept_mark: str = ""
 
     @property
     def total_limit_note(self) -> str:
@@ -352,6 +355,13 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
 def refusal_line(refused: str, found: str) -> str:
     """Return the first line of a refusal, with what was found."""
     return "".join(refusal_in_words(refused).splitlines()[:1]) + (f" ({shorten(found, 60)})" if found else "")
+
+
+def scale_points(points: float | None, max_points: float, scale_to: float | None) -> float | None:
+    """Return points out of ``scale_to`` instead of ``max_points``."""
+    if points is None or scale_to is None or not max_points:
+        return points
+    return round(points * scale_to / max_points, 2)
 
 
 def sum_points(points: list[float | None]) -> float | None:
@@ -425,9 +435,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
 
     def scaled(self, points: float | None) -> float | None:
         """Return points as the course system gets them."""
-        if points is None or self.scale_to is None or not self.max_points:
-            return points
-        return round(points * self.scale_to / self.max_points, 2)
+        return scale_points(points, self.max_points, self.scale_to)
 
     def save(self, folder: Path) -> None:
         """Write it, whole.

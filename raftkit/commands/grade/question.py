@@ -13,6 +13,8 @@ class Topic(StrEnum):
     IMPORT = "import"
     ROSTER = "roster"
     OWNER = "owner"
+    MARK = "mark"
+    CHANGED = "changed"
     DEADLINE = "deadline"
     DATES = "dates"
     LATE = "late"
@@ -25,6 +27,7 @@ class Topic(StrEnum):
     RUNS = "runs"
     CHECKS = "checks"
     BONUS = "bonus"
+    UNUSED = "unused"
 
 
 TITLES = {
@@ -32,6 +35,8 @@ TITLES = {
     Topic.IMPORT: "The import",
     Topic.ROSTER: "Not in the roster",
     Topic.OWNER: "Unclear authors",
+    Topic.MARK: "Grades in the course system",
+    Topic.CHANGED: "Changed since your decision",
     Topic.DEADLINE: "The rule for late work",
     Topic.DATES: "Unknown dates",
     Topic.LATE: "Late work",
@@ -44,6 +49,7 @@ TITLES = {
     Topic.RUNS: "Runs without a result",
     Topic.CHECKS: "Skipped checks",
     Topic.BONUS: "More than all points",
+    Topic.UNUSED: "Decisions without effect",
 }
 
 

@@ -205,7 +205,6 @@ def test_a_spreadsheets_table_says_the_same(folder: Path, encoding: str, separat
         pytest.param("who,points\n,5\n", "does not name a student", 2, id="nobody"),
         pytest.param("who,points,grade?\nlate,5,x\n", "`grade?` is not a possible heading", 2, id="heading"),
         pytest.param('who,points\nlate,"1.000"\n', "expected points", 2, id="a-thousand-or-one"),
-        pytest.param("who,points\nlate,5\n\nlate,6\n", "is already in line 2", 4, id="twice"),
         pytest.param("few,5\nrar,6\n", "no row with headings", 1, id="no-headings"),
     ],
 )

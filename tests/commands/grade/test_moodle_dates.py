@@ -78,7 +78,7 @@ def test_the_days_are_open_where_moodle_and_the_rubric_disagree(day, status, due
 def test_each_day_that_has_begun_counts():
     assert list(map(days_in, ["2 days 3 hours late", "1 day late", "9 secs late", "1 year late"])) == [
         3,
-        1,
+        2,  # Moodle drops the minutes
         1,
         None,
     ]

@@ -103,7 +103,8 @@ def grade(*options):
 def paste(screen, *starts):
     """Copy the screen's lines that begin so, with their indentation and comments."""
     for start in starts:
-        found = re.search(rf"^( +in the rubric: +)?( *{re.escape(start)}.*)", screen, re.MULTILINE)
+        before_stamp = start.removesuffix("}")
+        found = re.search(rf"^( +in the rubric: +)?( *{re.escape(before_stamp)}.*)", screen, re.MULTILINE)
         assert found, start
         file = Path("rubric.yaml") if found[1] else OUT / "decisions.yaml"
         kept = (

@@ -27,8 +27,12 @@ def write_class(book: Gradebook, folder: Path, roster: Roster | None = None) -> 
         AtomicFile(folder / name).write(table(book).encode())
     if roster is not None and roster.grade_heading:
         AtomicFile(folder / IMPORT_FILE).write(
-            roster.filled({one.key: number(book.scaled(one.points)) for one in book.students})
+            roster.filled(
+                {one.key: number(book.scaled(one.points)) for one in book.students if not one.kept_mark}
+            )
         )
+    elif roster is not None and roster.path.resolve() != folder / IMPORT_FILE:
+        (folder / IMPORT_FILE).unlink(missing_ok=True)  # it would have the points of an earlier session
     write_class_page(book, folder)
 
 

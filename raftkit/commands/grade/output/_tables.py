@@ -91,7 +91,7 @@ def moodle_table(book: Gradebook) -> str:
 
 
 def _known(book: Gradebook) -> Iterable[StudentGrade]:
-    return (grade for grade in book.students if grade.points is not None)
+    return (grade for grade in book.students if grade.points is not None and not grade.kept_mark)
 
 
 def _login(grade: StudentGrade) -> str:

@@ -30,7 +30,7 @@ def question_lines(questions: Sequence[GradeQuestion], width: int | None = None)
 def _choice_lines(choice: PasteChoice, width: int | None) -> list[str]:
     """A comment that the terminal would break is no YAML any more, so then it gets a line of its own."""
     lines = [f"    {'in the rubric:  ' * (choice.file == 'rubric')}{line}" for line in choice.lines]
-    commented = f"{lines[0]:<36}  # {choice.meaning}"
+    commented = f"{lines[0]:<48}  # {choice.meaning}"
     if len(lines) == 1 and (width is None or len(commented) <= width):
         return [commented]
     return [f"    # {choice.meaning}:", *lines]

@@ -1,6 +1,6 @@
 """Reads ``decisions.yaml`` as it looks after pasting: a line may be indented, and a student may have several.
 
-YAML allows neither. So each entry in braces is read as a document of its own, and the rest of the file as another.
+YAML allows neither. So each entry is read as a document of its own, and the rest of the file as another.
 """
 
 import re
@@ -14,6 +14,8 @@ KIND = DocumentKind(
     name="decisions file", holds="students with your decisions", instead_of_alias="write it out"
 )
 _QUOTED = r'"(?:[^"\\]|\\.)*+"'
+_BLOCK = re.compile(rf"^(?:{_QUOTED}|\w[^\n:#{{]*+): *(?:#.*)?(?:\n++[ #].*)++", re.MULTILINE)
+"""An entry with its fields on indented lines below the name."""
 
 
 def entries_in(path: Path, fields: Sequence[str]) -> list[tuple[Scalar, YamlNode]]:
@@ -28,10 +30,12 @@ def entries_in(path: Path, fields: Sequence[str]) -> list[tuple[Scalar, YamlNode
         rf"(?:{_QUOTED}|[^{{}}]|\{{[^{{}}]*+\}})*+\}}(?= *(?:#.*)?$)",
         re.MULTILINE,
     )
-    # Blanks and empty lines keep each character in its place, for error messages.
-    found = _entries(entry.sub(lambda match: re.sub(".", " ", match[0]), text), path)
-    for match in entry.finditer(text):
-        found += _entries("\n" * text.count("\n", 0, match.start()) + match[0], path)
+    documents = []
+    for form in (entry, _BLOCK):
+        # Blanks and empty lines keep each character in its place, for error messages.
+        documents += ["\n" * text.count("\n", 0, match.start()) + match[0] for match in form.finditer(text)]
+        text = form.sub(lambda match: re.sub(".", " ", match[0]), text)
+    found = [each for document in (text, *documents) for each in _entries(document, path)]
     return sorted(found, key=lambda each: each[0].place.line)
 
 

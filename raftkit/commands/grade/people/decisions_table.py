@@ -18,24 +18,24 @@ MOST_HEAD = 30
 _NUMBER = re.compile(r"(\d+)[.,](\d+)(\s?%)?")
 
 
-def decisions_in(path: Path, fields: Collection[str]) -> Mapping:
-    """Read the table as the mapping that a YAML file would have; ``fields`` are those of a decision.
+def decisions_in(path: Path, fields: Collection[str]) -> list[tuple[Scalar, YamlNode]]:
+    """Read the table as the entries that a YAML file would have; ``fields`` are those of a decision.
 
     Raises:
         TableError: It is no table.
-        SuiteError: A heading is unknown, a decision names no student, or a student has two.
+        SuiteError: A heading is unknown, or a decision names no student.
     """
     rows = read_table(path).rows
     head = next((row for row in range(min(MOST_HEAD, len(rows))) if _known(rows[row], fields)), None)
     if head is None:
         if not any(cell.strip() for row in rows for cell in row):
-            return Mapping({}, SourceLocation(str(path), 1, 1))
+            return []
         raise SourceLocation(str(path), 1, 1).error(
             "there is no row with headings", advice=f"possible headings: who, {', '.join(fields)}"
         )
     headings = [_plain(cell) for cell in rows[head]]
     names = _people_columns(headings, fields)
-    entries: dict[str, tuple[Scalar, YamlNode]] = {}
+    entries: list[tuple[Scalar, YamlNode]] = []
     for number, row in enumerate(rows[head + 1 :], head + 2):
         place = SourceLocation(str(path), number, 1)
         said = _said(row, headings, names, place, fields)
@@ -46,10 +46,8 @@ def decisions_in(path: Path, fields: Collection[str]) -> Mapping:
             raise place.error(
                 "this row does not name a student", advice="write a number, login, e-mail address or name"
             )
-        if who in entries:
-            raise place.error(f"`{who}` is already in line {entries[who][0].place.line}")
-        entries[who] = Scalar(who, True, place), said
-    return Mapping(entries, SourceLocation(str(path), head + 1, 1))
+        entries.append((Scalar(who, True, place), said))
+    return entries
 
 
 def _plain(cell: str) -> str:

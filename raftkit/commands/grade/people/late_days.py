@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime, timedelta, timezone
 from fractions import Fraction
 
 from raftkit.commands.grade.submissions.submission import Attempt
@@ -12,6 +12,8 @@ DATE = "%Y-%m-%d-%H-%M-%S"
 UTC_DATE = f"{DATE}Z"
 """Of attempts whose system tells the time of Greenwich."""
 DAY = timedelta(days=1)
+_LAST_ZONE = timezone(timedelta(hours=-12))
+"""What is on time on this clock is on time on any."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,11 +39,10 @@ class LateRule:
         return max(0, -(-late // DAY))
 
     def known_days(self, attempt: Attempt) -> int | None:
-        """The same, but None if the date does not settle it: it is unknown, or the course system disagrees."""
+        """The same, but None if the date or the deadline is not known."""
         if self.deadline is None or not self.can_tell(attempt):
             return None
-        days = self.days(attempt)
-        return None if attempt.is_late and not days else days
+        return self.days(attempt)
 
     def days_at(self, moment: datetime) -> int:
         """How many days late a moment on the clock of the course's system is."""
@@ -55,6 +56,13 @@ class LateRule:
         """Whether the deadline must say its zone for these."""
         has_none = self.deadline is not None and self.deadline.tzinfo is None
         return has_none and any(attempt.at.endswith("Z") for attempt in attempts)
+
+    def assumes_zone(self, attempt: Attempt) -> bool:
+        """Whether its late days are right only if the course system's clock has the deadline's time zone."""
+        is_local = bool(attempt.at) and not attempt.at.endswith("Z")
+        if self.deadline is None or self.deadline.tzinfo is None or not is_local or attempt.has_status:
+            return False
+        return datetime.strptime(attempt.at, DATE).replace(tzinfo=_LAST_ZONE) > self.deadline
 
     def taken(self, days: int) -> Fraction:
         """The share that so many days cost."""

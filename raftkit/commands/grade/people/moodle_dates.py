@@ -7,12 +7,14 @@ Moodle writes them for people, in the language and the time zone of whoever down
 
 import re
 import unicodedata
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
+from typing import NamedTuple
 
 from raftkit.commands.grade.people.late_days import DATE, LateRule
-from raftkit.commands.grade.submissions.submission import Attempt
+from raftkit.commands.grade.submissions.submission import Attempt, Submission
 from raftkit.commands.grade.tables import letters_of
 
 _MONTH_NAMES = (
@@ -38,9 +40,15 @@ _MONTHS = {
 _CLOCK = re.compile(r"(?<![\d.:])(\d{1,2})[:.h](\d\d)(?::(\d\d))?(?![\d.:])")
 _MORNING = re.compile(r"(?<![a-z])a\.? ?m\b|오전|上午|午前|öö")
 _AFTERNOON = re.compile(r"(?<![a-z])p\.? ?m\b|오후|下午|午後|ös")
-_LATE = re.compile(
-    r"\d.*\b(?:late|zu spät|verspätet|te laat|retard|tarde|retraso|ritardo|atrasado)\b|retard.*\d", re.I
+_DAYS = re.compile(
+    r"(\d{1,3}) ?(?:day|tag|dag|jour|d[ií]a|dies|giorn|dzie|dni|gün|hari|дн|ден|日|天|일)", re.I
 )
+_LESS_THAN_A_DAY = re.compile(
+    r"\d+ ?(?:h[oe]u?r|stund|std|uu?r|or[ae]|tim|godz|saat|jam|min|dk|dakika|se[ckg]|s\b|sn"
+    r"|ч|мин|сек|[時小分秒시분초])",
+    re.I,
+)
+_YEAR = re.compile(r"\d{4}")
 YEARS = range(2000, 2200)
 """Other years are those of another calendar."""
 
@@ -88,26 +96,88 @@ def _days(text: str) -> list[tuple[int, int, int]]:
     return [(year, second, first)] + ([] if is_day_first else [(year, first, second)])
 
 
-def with_worksheet_date(attempt: Attempt, rule: LateRule, date: str, status: str, due: str) -> Attempt:
-    """Add what the cells of a worksheet's row say.
+class DateCells(NamedTuple):
+    """What a row of the worksheet says about time.
 
-    Args:
-        status: ``Submitted for grading - 2 days 3 hours late - Extension granted until: DATE``.
+    Attributes:
+        status: ``Submitted for grading - 2 days 3 hours late - Extension granted until: DATE``; empty if the
+            worksheet has no such column.
         due: The student's own due date. The worksheet has that column only if somebody has an override.
     """
-    remarks = unicodedata.normalize("NFKC", status).split(" - ")
-    extensions = [each.partition(":")[2].strip() for each in remarks if re.search(r":.*\d{4}", each)]
-    late = next(filter(_LATE.search, remarks), "")
-    moments = read_date(date)
-    own_deadline = extensions[0] if extensions else due.strip("- ")
-    is_clear = len(moments) == 1 and not _depends_on_deadline(moments[0], rule, own_deadline)
-    return replace(
+
+    date: str
+    status: str
+    due: str
+
+
+def with_worksheet_dates(
+    one: Submission, rule: LateRule, rows: Mapping[str, DateCells], *, counts: bool
+) -> Submission:
+    """Add the dates of its authors' rows. Unless a date ``counts``, a delay costs nothing until the staff decides."""
+    if not one.attempts or not rows:
+        return one
+    first, dated = next(iter(rows.values())), {}
+    for key, row in rows.items():
+        if (
+            row.date != first.date
+        ):  # Moodle does not know this group, so only an extension is the member's own
+            row = first._replace(status=" - ".join(filter(None, (_extension(row.status), first.status))))
+        attempt = with_worksheet_date(one.attempt, rule, *row)
+        dated[key] = attempt if counts or not rule.days(attempt) else replace(attempt, at="")
+    return replace(one, attempts=(*one.attempts[:-1], next(iter(dated.values()))), dated=dated)
+
+
+def with_worksheet_date(attempt: Attempt, rule: LateRule, date: str, status: str, due: str) -> Attempt:
+    """Add what the :class:`DateCells` of one row say. The date counts only if Moodle and the rubric agree."""
+    late = (
+        "" if date == "-" else _delay(status)
+    )  # without a submission, the status says how long it is overdue
+    attempt = replace(
         attempt,
-        at=moments[0].strftime(DATE) if is_clear else "",
+        at="",
         is_late=bool(late),
         written_date=date.strip("- "),
-        late_remark=late.strip("- "),
-        own_deadline=own_deadline,
+        late_remark=late,
+        own_deadline=_extension(status) or due.strip("- "),
+        has_status=bool(status),
+    )
+    moments = read_date(date)
+    if len(moments) != 1 or _depends_on_deadline(moments[0], rule, attempt.own_deadline):
+        return attempt
+    return (
+        attempt
+        if contradicts_status(moments[0], rule, attempt)
+        else replace(attempt, at=moments[0].strftime(DATE))
+    )
+
+
+# Moodle's `col_status` joins its remarks by dashes. In any language, only two have digits: the extension, which has a
+# year, and the delay.
+
+
+def _remarks(status: str) -> list[str]:
+    return [each.strip("- ") for each in re.split(r"\s[-–]\s", unicodedata.normalize("NFKC", status))]
+
+
+def _delay(status: str) -> str:
+    return next((each for each in _remarks(status) if re.search(r"\d", each) and not _YEAR.search(each)), "")
+
+
+def _extension(status: str) -> str:
+    return re.sub(r"^\D*: ?", "", next(filter(_YEAR.search, _remarks(status)), ""))
+
+
+def contradicts_status(moment: datetime, rule: LateRule, attempt: Attempt) -> bool:
+    """Whether Moodle's status does not confirm the late days by the rubric, as if the time zones differ."""
+    if rule.deadline is None or not attempt.has_status:
+        return False
+    days = rule.days_at(moment)
+    if not attempt.is_late:
+        return days > 0 and not attempt.own_deadline  # a date in the row says more than a missing remark
+    # The worksheet's date has no seconds, so Moodle may see a day begun that has only just ended here.
+    return not days or days_in(attempt.late_remark) not in (
+        days,
+        rule.days_at(moment + timedelta(seconds=59)),
     )
 
 
@@ -120,6 +190,11 @@ def _depends_on_deadline(moment: datetime, rule: LateRule, own_deadline: str) ->
 
 
 def days_in(late_remark: str) -> int | None:
-    """Return the days that have begun in ``2 days 3 hours late``; None for other words."""
-    found = re.fullmatch(r"(?:(\d{1,3}) days? )?((?:\d+ (?:hour|min|sec)s? )*)late", late_remark)
-    return int(found[1] or 0) + bool(found[2]) if found else None
+    """Return the days that have begun in ``2 days 3 hours late``; None for words that are not known here.
+
+    Moodle's ``format_time`` drops the minutes after days, so ``1 day late`` is in the first hour of the second day.
+    """
+    from_number = re.sub(r"^\D*", "", late_remark)
+    if days := _DAYS.match(from_number):
+        return int(days[1]) + 1
+    return 1 if _LESS_THAN_A_DAY.match(from_number) else None

@@ -5,9 +5,11 @@ import unicodedata
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path
 
 from raftkit.commands.grade.people.matching import RosterRow, find_rows, group_name, number_in, rows_by_number
+from raftkit.commands.grade.people.moodle_dates import DateCells
 from raftkit.commands.grade.submissions.submission import Person, Submission, key_for, text_of
 from raftkit.commands.grade.tables import (
     TableError,
@@ -81,6 +83,9 @@ STATUS = (
     "상태",
 )
 DUE_DATE = ("due date", "fälligkeitsdatum")
+NO = ("no", "nein", "non", "nee", "não", "nie", "nej", "hayır", "нет", "否", "아니오")
+NO_MARK = ("-", "needs grading", "in progress")
+"""What Moodle's and Blackboard's gradebooks have in place of an empty cell."""
 NOT_PEOPLE = ("points possible", "student, test", "test student", "manual posting")
 MOST_HEAD = 30
 """Rows in which the headings are looked for: titles and dates stand above them."""
@@ -186,7 +191,7 @@ class Roster:
         """Whether it is GitHub Classroom's, which takes no points back."""
         return any(heading.casefold() == "github_username" for heading in self._headings)
 
-    @property
+    @cached_property
     def is_worksheet(self) -> bool:
         """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
         found = [_PARTICIPANT.fullmatch(self._cell(row, self._columns["id"] or 0)) for row in self._people]
@@ -244,14 +249,26 @@ class Roster:
         """Whether a person was matched to one of its rows."""
         return person.key in self._row_of
 
-    def date_cells(self, submission: Submission) -> tuple[str, str, str] | None:
-        """Return the date, the status and the due date from Moodle's worksheet; None if it has no such row."""
-        rows = [self._row_of[person.key] for person in submission.people if self.has(person)]
-        if not rows or not self.is_worksheet:
-            return None
-        columns = self._submitted_column, self._column(STATUS), self._column(DUE_DATE)
-        date, status, due = (self._cell(rows[0], column) for column in columns)
-        return date, status, due
+    def date_cells(self, submission: Submission) -> dict[str, DateCells]:
+        """Return what Moodle's worksheet says about the time of each author who has a row, by key."""
+        columns = self._submitted_column, self._status_column, self._column(DUE_DATE)
+        return {
+            person.key: DateCells(*(self._cell(self._row_of[person.key], column) for column in columns))
+            for person in submission.people
+            if self.is_worksheet and self.has(person)
+        }
+
+    @cached_property
+    def _status_column(self) -> int | None:
+        """In a language that is not known here, it is the other column before the grade that has most remarks."""
+        if (known := self._column(STATUS)) is not None:
+            return known
+        others = [place for place in range(1, self._grade or 0) if place not in self._columns.values()]
+        return max(
+            others,
+            key=lambda place: sum(" - " in self._cell(row, place) for row in self._people),
+            default=None,
+        )
 
     @property
     def _submitted_column(self) -> int | None:
@@ -402,19 +419,39 @@ class Roster:
         return list(filter(None, map(_title, self._headings)))
 
     @property
+    def written_maximums(self) -> list[str]:
+        """The texts that stand where the system writes its maximum."""
+        column, cells = self._columns["maximum"], []
+        if self._grade is not None:
+            if (
+                column is None
+                and self.is_worksheet
+                and self._grade + 1 not in (self._submitted_column, self._modified_column)
+            ):
+                column = (
+                    self._grade + 1
+                )  # in any language, Moodle puts the maximum or the scale after the grade
+            above = range(self._head + 1, min(self._people, default=0))  # Canvas: "Points Possible"
+            cells += [self._cell(row, self._grade) for row in reversed(above)]
+            cells += re.findall(r"(?:MaxPoints:|Total Pts: )([^\s>\]]+)", self._headings[self._grade])
+        return list(filter(None, cells + [self._cell(row, column) for row in self._people]))
+
+    @property
     def max_points(self) -> float | None:
         """What the system takes at most, where the file tells."""
-        cells = [self._cell(row, self._columns["maximum"]) for row in self._people]
-        if self._grade is not None:
-            above = self._table.rows[
-                self._head + 1 : min(self._people, default=0)
-            ]  # Canvas: "Points Possible"
-            cells += [row[self._grade] for row in above if len(row) > self._grade]
-            cells += re.findall(
-                rf"(?:MaxPoints:|Total Pts: )({_AMOUNT}(?![\d.,]))", self._headings[self._grade]
-            )
-        numbers = [cell.strip().replace(",", ".") for cell in cells if re.fullmatch(_AMOUNT, cell.strip())]
-        return min(map(float, numbers), default=None)
+        return min((each for each in map(amount_in, self.written_maximums) if each is not None), default=None)
+
+    def mark_of(self, key: str) -> str:
+        """Return what the system has for this lab and the person with this key: points, a mark, or nothing."""
+        cell = self._cell(self._row_of[key], self._grade) if key in self._row_of else ""
+        return "" if cell.casefold() in NO_MARK else cell
+
+    def is_locked(self, key: str) -> bool:
+        """Whether Moodle says no under ``Grade can be changed``, the column before the submission's date."""
+        if not (self.is_worksheet and self._submitted_column and key in self._row_of):
+            return False
+        column = self._column(["grade can be changed"]) or self._submitted_column - 1
+        return self._cell(self._row_of[key], column).casefold() in NO
 
     def filled(self, points: Mapping[str, str]) -> bytes:
         """Return the file with the points of these people, by their keys.
@@ -476,6 +513,11 @@ class Roster:
         cells = [cell for row in self._people for cell in self._table.rows[row]]
         amounts = "".join(cell for cell in cells if re.fullmatch(_AMOUNT, cell))
         return "," in amounts and "." not in amounts
+
+
+def amount_in(cell: str) -> float | None:
+    """Return the points in a cell; None if it has anything else."""
+    return float(cell.replace(",", ".")) if re.fullmatch(_AMOUNT, cell) else None
 
 
 def _title(heading: str) -> str:

@@ -7,27 +7,33 @@ To ask a new question, add a topic to ``question.py``, and a function to one of 
 """
 
 from raftkit.commands.grade.question import GradeQuestion, Topic
-from raftkit.commands.grade.to_decide import _code, _lateness, _points, _upload
+from raftkit.commands.grade.to_decide import _code, _decided, _lateness, _points, _upload
 from raftkit.commands.grade.to_decide._facts import ClassFacts
 
 __all__ = ["ClassFacts", "list_questions"]
 
 _ABOUT_THE_CLASS = (
     _upload.totals,
+    _upload.unknown_total,
     _upload.import_files,
     _upload.unclear_files,
     _lateness.rule,
+    _lateness.zone,
     _lateness.dates,
 )
 _ABOUT_A_SUBMISSION = (
     _upload.strangers,
     _upload.canvas_groups,
+    _upload.marks,
     _lateness.late_work,
     _points.no_grade,
     _points.apart_only,
     _points.total_limit,
     _points.doubtful_runs,
-    _points.bonus,
+    _decided.outdated,
+    _decided.new_work_of_members,
+    _decided.unused,
+    _decided.bonus,
     _code.copies,
     _code.suspicions,
     _code.audit,

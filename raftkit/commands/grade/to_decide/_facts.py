@@ -5,7 +5,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from raftkit.commands.grade.gradebook import StudentGrade, Suspicion
-from raftkit.commands.grade.people.decisions import CHECKABLE, WHOLE_CLASS, Decision, Decisions
+from raftkit.commands.grade.people.decided_points import kept_mark
+from raftkit.commands.grade.people.decision import CHECKABLE, Decision
+from raftkit.commands.grade.people.decisions import WHOLE_CLASS, Decisions
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
 from raftkit.commands.grade.rubric import Rubric
@@ -23,6 +25,11 @@ Offer = tuple[str, str] | PasteChoice
 def in_rubric(line: str, meaning: str) -> PasteChoice:
     """Return the choice to paste a line into the rubric."""
     return PasteChoice(meaning, (line,), "rubric")
+
+
+def stamped_line(name: str, fields: str, stamp: str) -> str:
+    """Return a line for the decisions that says what it is about."""
+    return f"{name}: {{{fields}, about: {stamp}}}" if stamp else f"{name}: {{{fields}}}"
 
 
 def label(person: Person) -> str:
@@ -66,6 +73,12 @@ class ClassFacts:
         """Return the grade of its first author, if its runs have ended."""
         return self.grades.get(one.submission.key)
 
+    def kept_mark(self, person: Person) -> str:
+        """Return what the course system has for a person, if the import leaves that alone."""
+        return (
+            kept_mark(self.roster.mark_of(person.key), self.decisions.of(person.key)) if self.roster else ""
+        )
+
     def undecided(
         self, one: UnpackedSubmission, settles: Callable[[Decision], bool] = lambda _: False
     ) -> list[Person]:
@@ -81,9 +94,17 @@ class ClassFacts:
         *details: str,
         otherwise: str,
         offers: Sequence[Offer] = (),
+        about: str = "",
     ) -> Questions:
-        """Yield a question about those of the people for whom the topic is not checked, if there are any."""
-        if people := [person for person in people if not self.decisions.is_checked(topic, person.key)]:
+        """Yield a question about those of the people for whom the topic is not checked, if there are any.
+
+        A checked question comes back if the submission changes, or the text ``about``.
+        """
+        if people := [person for person in people if not self.decisions.is_checked(topic, person.key, about)]:
+            key = people[0].key
+            stamp = (
+                self.decisions.dated_stamp(key) if topic is Topic.LATE else self.decisions.stamp(key, about)
+            )
             yield GradeQuestion(
                 topic=topic,
                 students=tuple(person.key for person in people),
@@ -91,17 +112,29 @@ class ClassFacts:
                 text=sanitize_line(text),
                 details=tuple(sanitize_line(each) for each in details if each),
                 if_undecided=otherwise,
-                choices=_choices(topic, list(dict.fromkeys(map(self.decisions.name_of, people))), offers),
+                choices=_choices(
+                    topic, list(dict.fromkeys(map(self.decisions.name_of, people))), offers, stamp
+                ),
             )
 
     def ask_class(
-        self, topic: Topic, text: str, *, otherwise: str, offers: Sequence[Offer] = ()
+        self,
+        topic: Topic,
+        text: str,
+        *details: str,
+        otherwise: str,
+        offers: Sequence[Offer] = (),
+        about: str = "",
     ) -> Questions:
-        """Yield a question about the whole class, unless the topic is checked."""
-        if not self.decisions.is_checked(topic):
-            choices = _choices(topic, [WHOLE_CLASS], offers)
+        """Yield a question about the whole class, unless the topic was checked with the same ``about``."""
+        if not self.decisions.is_checked(topic, subject=about):
+            choices = _choices(topic, [WHOLE_CLASS], offers, self.decisions.stamp("", about))
             yield GradeQuestion(
-                topic=topic, text=sanitize_line(text), if_undecided=otherwise, choices=choices
+                topic=topic,
+                text=sanitize_line(text),
+                details=tuple(sanitize_line(each) for each in details if each),
+                if_undecided=otherwise,
+                choices=choices,
             )
 
     def grouping(self, person: Person, others: Sequence[Person], meaning: str) -> PasteChoice:
@@ -110,12 +143,14 @@ class ClassFacts:
         return PasteChoice(meaning, (f"{self.decisions.name_of(person)}: {{group: [{names}]}}",))
 
 
-def _choices(topic: Topic, names: Sequence[str], offers: Sequence[Offer]) -> tuple[PasteChoice, ...]:
+def _choices(
+    topic: Topic, names: Sequence[str], offers: Sequence[Offer], stamp: str
+) -> tuple[PasteChoice, ...]:
     if topic in CHECKABLE:
         offers = [*offers, (f"checked: {topic}", "leave it so")]
     return tuple(
         offer
         if isinstance(offer, PasteChoice)
-        else PasteChoice(offer[1], tuple(f"{name}: {{{offer[0]}}}" for name in names))
+        else PasteChoice(offer[1], tuple(stamped_line(name, offer[0], stamp) for name in names))
         for offer in offers
     )

@@ -1,12 +1,17 @@
 """Questions about late days that were not counted."""
 
-from raftkit.commands.grade.people.decisions import Decision
+from dataclasses import replace
+from datetime import datetime
+
+from raftkit.commands.grade.people.decision import Decision
 from raftkit.commands.grade.people.late_days import LateRule
-from raftkit.commands.grade.people.moodle_dates import days_in, read_date
+from raftkit.commands.grade.people.moodle_dates import contradicts_status, days_in, read_date
+from raftkit.commands.grade.people.stamps import NOTHING
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.same_code import some_names
-from raftkit.commands.grade.submissions.submission import Attempt, Submission, UnpackedSubmission
+from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, UnpackedSubmission
 from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, in_rubric
+from raftkit.support.text import pluralize
 
 MOST_LATE_DAYS = 999
 """A decision takes no more."""
@@ -36,7 +41,26 @@ def rule(facts: ClassFacts) -> Questions:
         offer = in_rubric("deadline: YYYY-MM-DD 23:59", "fill in the day")
     else:
         return
-    yield from facts.ask_class(Topic.DEADLINE, text, otherwise="the dates cost no points", offers=[offer])
+    yield from facts.ask_class(
+        Topic.DEADLINE, text, otherwise="the dates cost no points", offers=[offer], about=offer.meaning
+    )
+
+
+def zone(facts: ClassFacts) -> Questions:
+    """Ask if the deadline has a time zone, but the dates have none, and nothing else confirms their late days."""
+    late = facts.rubric.late
+    if late.share and any(late.assumes_zone(one.attempt) for one in _without_late_days(facts)):
+        yield from facts.ask_class(
+            Topic.DEADLINE,
+            f"the deadline has a time zone, but {facts.delivery.system} does not say that of its dates",
+            otherwise=f"the dates are taken to be in the zone {late.deadline:%z}",
+            offers=[
+                in_rubric(
+                    f"deadline: {late.deadline:%Y-%m-%d %H:%M}", "change it to the course system's time"
+                )
+            ],
+            about=str(late.deadline),
+        )
 
 
 def dates(facts: ClassFacts) -> Questions:
@@ -46,22 +70,36 @@ def dates(facts: ClassFacts) -> Questions:
     if facts.delivery.system == "Canvas" and (has_marks or late.deadline is None):
         return  # Canvas marks late work. But with a deadline in the rubric and no mark, it may know no due date.
     undated = [
-        one.student
-        for one in submissions
-        if not (one.attempt.at or one.attempt.written_date or one.attempt.is_late)
+        one for one in submissions if not (one.attempt.at or one.attempt.written_date or one.attempt.is_late)
     ]
     if late.share and undated:
-        whose = f"of {some_names(undated)}" if len(undated) < len(submissions) else "of the submissions"
+        everybody = (person.key for one in facts.prepared for person in one.submission.people)
+        whose = (
+            f"of {some_names([one.student for one in undated])}"
+            if len(undated) < len(submissions)
+            else "of the submissions"
+        )
         yield from facts.ask_class(
             Topic.DATES,
             f"the dates {whose} are unknown; for each late student, write a decision such as `NAME: {{late: 2}}`",
             otherwise="these submissions count as on time",
+            about=" ".join(sorted({facts.decisions.own_stamp(key) for key in everybody} - {NOTHING})),
         )
 
 
 def late_work(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask for the days of a submission that may be late, if its date does not settle them."""
-    late, attempt = facts.rubric.late, one.submission.attempt
+    with_same_dates: dict[Attempt, list[Person]] = {}
+    for person in facts.undecided(one, _has_late_days):
+        with_same_dates.setdefault(replace(one.submission.attempt_of(person.key), files=()), []).append(
+            person
+        )
+    for attempt, people in with_same_dates.items():
+        yield from _late_days(facts, attempt, people)
+
+
+def _late_days(facts: ClassFacts, attempt: Attempt, people: list[Person]) -> Questions:
+    late = facts.rubric.late
     if not late.share or late.known_days(attempt) is not None:
         return
     moments, days = read_date(attempt.written_date), _possible_days(attempt, late)
@@ -75,8 +113,8 @@ def late_work(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     days.setdefault(0, "on time, or excused")
     yield from facts.ask(
         Topic.LATE,
-        facts.undecided(one, _has_late_days),
-        _doubt(facts, attempt, len(moments)),
+        people,
+        _doubt(facts, attempt, moments),
         otherwise="it counts as on time",
         offers=[(f"late: {min(count, MOST_LATE_DAYS)}", meaning) for count, meaning in days.items()],
     )
@@ -95,15 +133,19 @@ def _possible_days(attempt: Attempt, late: LateRule) -> dict[int, str]:
     return dict.fromkeys(own, "by that date") | {late.days_at(moments[0]): "by the rubric's deadline"}
 
 
-def _doubt(facts: ClassFacts, attempt: Attempt, readings: int) -> str:
+def _doubt(facts: ClassFacts, attempt: Attempt, moments: list[datetime]) -> str:
     date = attempt.written_date
     marked = f"{facts.delivery.system} marks it as {attempt.late_remark or 'late'}"
     if not date or facts.rubric.late.deadline is None:
         return marked if attempt.late_remark else f"{marked}, but does not say by how many days"
-    if readings != 1:
-        return f'its date "{date}" ' + ("can be read in several ways" if readings else "cannot be read")
-    if attempt.at:
+    if len(moments) != 1:
+        return f'its date "{date}" ' + ("can be read in several ways" if moments else "cannot be read")
+    if not (days := facts.rubric.late.days_at(moments[0])):
         return f'{marked}, but its date "{date}" is within the rubric\'s deadline'
+    if contradicts_status(moments[0], facts.rubric.late, attempt) and not attempt.own_deadline:
+        theirs = marked if attempt.is_late else "Moodle does not mark it as late"
+        ours = f'its date "{date}" is {pluralize(days, "day")} late by the rubric'
+        return f"{theirs}, but {ours}; check the deadline and its time zone"
     if attempt.own_deadline:
         return f'its date is "{date}", and Moodle allows this student until "{attempt.own_deadline}"'
     return f'its date is "{date}", but this grading began with a raftkit that did not count such dates'

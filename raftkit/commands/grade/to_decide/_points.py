@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from raftkit.commands.grade.gradebook import OTHER_SEED, StudentGrade, TestGrade, refusal_line
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.people.decision_lines import yaml_text
-from raftkit.commands.grade.people.decisions import Decision
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Offer, Questions, in_rubric
@@ -19,7 +18,8 @@ BY_HAND = ("points: 0", "or other points")
 
 def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask for the points of a submission that cannot be run, or of the tests that could not be judged."""
-    grade, people = facts.grade_of(one), facts.undecided(one)
+    grade = facts.grade_of(one)
+    people = [person for person in facts.undecided(one) if not facts.kept_mark(person)]
     if all(person.doubt for person in one.submission.people):
         return  # the question about the roster says it
     otherwise = LEFT_OUT
@@ -37,8 +37,18 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         yield from facts.ask(
             Topic.NO_GRADE, people, text, *details, otherwise=otherwise, offers=[*_versions(one), BY_HAND]
         )
-    elif grade and people:
-        yield from _open_tests(facts, people, facts.grades[people[0].key])
+    elif grade:
+        for alike in _with_same_tests(facts, people):
+            yield from _open_tests(facts, alike, facts.grades[alike[0].key])
+
+
+def _with_same_tests(facts: ClassFacts, people: Sequence[Person]) -> list[list[Person]]:
+    """Split the authors of a submission by what was decided about their tests."""
+    found: dict[object, list[Person]] = {}
+    for person in people:
+        decision = facts.decisions.of(person.key)
+        found.setdefault((frozenset(decision.tests), decision.apart), []).append(person)
+    return list(found.values())
 
 
 def _versions(one: UnpackedSubmission) -> list[Offer]:
@@ -76,14 +86,15 @@ def _open_tests(facts: ClassFacts, people: list[Person], grade: StudentGrade) ->
 
 def doubtful_runs(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask about tests that have points, although some of their runs have neither passed nor failed."""
-    if grade := facts.grade_of(one):
+    for people in _with_same_tests(facts, facts.undecided(one)) if facts.grade_of(one) else ():
+        grade = facts.grades[people[0].key]
         by_hand = facts.decisions.of(grade.key).tests
         if doubts := _doubts(
             [test for test in grade.tests if test.points is not None and test.name not in by_hand]
         ):
             advice = "--resume --again repeats the runs that were not judged" if grade.unjudged else ""
             otherwise = "a run that was not judged is left out, and any other counts as not passed"
-            yield from facts.ask(Topic.RUNS, facts.undecided(one), *[*doubts, advice], otherwise=otherwise)
+            yield from facts.ask(Topic.RUNS, people, *[*doubts, advice], otherwise=otherwise)
 
 
 def _doubts(tests: Sequence[TestGrade]) -> list[str]:
@@ -148,19 +159,3 @@ def _limits_line(limits: Limits, total_seconds: float) -> str:
     if limits.memory_bytes != usual.memory_bytes:
         fields.append(f"memory: {size_text(limits.memory_bytes)}")
     return f"limits: {{{', '.join(fields)}}}"
-
-
-def bonus(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
-    """Ask whether points by hand above the maximum are a bonus or a slip."""
-    most = {test.test.name: round(test.points, 2) for test in facts.rubric.tests}
-
-    def is_above(decision: Decision) -> bool:
-        has_high_test = any(points > most[name] for name, points in decision.tests.items())
-        return has_high_test or (decision.points or 0) > facts.rubric.max_points
-
-    yield from facts.ask(
-        Topic.BONUS,
-        [person for person in one.submission.people if is_above(facts.decisions.of(person.key))],
-        "your decision gives more points than the rubric has; correct it if that is a slip",
-        otherwise="the points count as you wrote them",
-    )

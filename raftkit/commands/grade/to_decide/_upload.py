@@ -3,12 +3,14 @@
 import json
 from difflib import SequenceMatcher
 
+from raftkit.commands.grade.gradebook import scale_points
 from raftkit.commands.grade.output._tables import number
+from raftkit.commands.grade.people.roster import amount_in
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.tables import letters_of
 from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Questions, in_rubric, label
-from raftkit.support.text import sanitize_line
+from raftkit.support.text import sanitize_line, shorten
 
 MOST_OWNERS = 3
 
@@ -24,7 +26,73 @@ def totals(facts: ClassFacts) -> Questions:
             otherwise=f"a perfect lab gets {number(ours)} of {number(theirs)}"
             + ", which the import may refuse" * (ours > theirs),
             offers=[in_rubric(f"scale_to: {number(theirs)}", "scale the imported points")] if theirs else [],
+            about=f"{number(ours)} of {number(theirs)}",
         )
+
+
+def unknown_total(facts: ClassFacts) -> Questions:
+    """Ask if the column's maximum cannot be read, or if neither the roster nor the rubric says it."""
+    roster, ours = facts.roster, number(facts.rubric.scale_to or float(facts.rubric.max_points))
+    if roster is None or not roster.grade_heading or roster.max_points is not None:
+        return
+    if written := roster.written_maximums:
+        cell = shorten(" ".join(written[0].split()), 40)
+        text = f'the maximum of the column {roster.grade_heading} cannot be read: "{cell}"'
+    elif facts.rubric.scale_to is None:
+        text = f"{roster.path.name} does not say the maximum of the column {roster.grade_heading}"
+    else:
+        return
+    yield from facts.ask_class(
+        Topic.TOTAL,
+        text,
+        otherwise=f"a perfect lab gets {ours} points",
+        offers=[] if facts.rubric.scale_to else [in_rubric("scale_to: 100", "or the column's real maximum")],
+        about=f"{ours} of {written[:1]}",
+    )
+
+
+def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about an excuse, a locked grade, or a grade that somebody else has entered in the course system."""
+    if (roster := facts.roster) is None:
+        return
+    for person in one.submission.people:
+        mark, ours = roster.mark_of(person.key), _imported_points(facts, person)
+        theirs = amount_in(mark)
+        differs = ours is not None and number(theirs) != number(ours)
+        is_from_here = theirs is not None and facts.decisions.record.has_exported(person, theirs)
+        text = f'{roster.path.name} has "{shorten(mark, 40)}"'
+        if differs and roster.is_locked(person.key) and not facts.kept_mark(person):
+            text = (
+                "Moodle says that this grade cannot be changed; unlock it in the gradebook, and export again"
+            )
+            yield from facts.ask(
+                Topic.MARK, [person], text, otherwise="Moodle keeps its grade", about="locked"
+            )
+        elif facts.decisions.of(person.key).overwrite is not None:
+            continue
+        elif facts.kept_mark(person):
+            yield from facts.ask(
+                Topic.MARK,
+                [person],
+                f"{text}, so this student is excused",
+                otherwise="the import files leave the student out",
+                offers=[("overwrite: true", "import the points")],
+                about=mark,
+            )
+        elif mark and differs and not is_from_here:
+            yield from facts.ask(
+                Topic.MARK,
+                [person],
+                f"{text}, but this grading gives {number(ours)}",
+                otherwise="the import replaces that grade",
+                offers=[("overwrite: false", "keep that grade")],
+                about=number(theirs) or mark,
+            )
+
+
+def _imported_points(facts: ClassFacts, person: Person) -> float | None:
+    grade = facts.grades.get(person.key)
+    return scale_points(grade.points, grade.max_points, facts.rubric.scale_to) if grade else None
 
 
 def import_files(facts: ClassFacts) -> Questions:
@@ -36,12 +104,14 @@ def import_files(facts: ClassFacts) -> Questions:
             "Canvas has hidden the names, and imports no grades while they are hidden: enter the points from "
             "grades.csv in SpeedGrader, or turn off anonymous grading and download again",
             otherwise="canvas.csv has no rows",
+            about="hidden names",
         )
     elif roster is None and facts.delivery.system == "Moodle":
         yield from facts.ask_class(
             Topic.IMPORT,
             "only Moodle's grading worksheet says who has submitted in a group: add it with --roster",
             otherwise="moodle.csv and feedback.zip take a group for one person, and reach the wrong people",
+            about="no worksheet",
         )
     elif roster and not roster.is_github and not roster.grade_heading:
         titles = _most_alike(facts.rubric.title, roster.assignments)[:MOST_CHOICES]
@@ -49,6 +119,7 @@ def import_files(facts: ClassFacts) -> Questions:
             Topic.IMPORT,
             f"{roster.path.name} has no column for the points of {facts.rubric.title}",
             otherwise="there is no import.csv",
+            about=facts.rubric.title,
             offers=[
                 in_rubric(
                     f"title: {json.dumps(sanitize_line(title), ensure_ascii=False)}", "instead of its title"

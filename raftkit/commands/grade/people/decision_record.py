@@ -1,0 +1,105 @@
+"""What a grading remembers between its sessions, to notice that a line without a stamp is out of date.
+
+The record only causes questions. Points follow from the submissions, the rubric, the roster and the decisions alone.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from raftkit.commands.grade.execution.fingerprint import GradeError
+from raftkit.commands.grade.execution.journal import JournalEntry
+from raftkit.commands.grade.gradebook import StudentGrade, read_gradebook
+from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
+from raftkit.support.files import AtomicFile
+from raftkit.support.paths import relative_path
+
+RECORD_FILE = "decided.json"
+_EARLIER = "earlier"
+"""In place of the stamp of a submission that was replaced before there were stamps."""
+
+
+class DecisionRecord(msgspec.Struct, kw_only=True):
+    """The content of ``decided.json``.
+
+    Attributes:
+        lines: By the identity of each line, the stamps of the submissions that it was about.
+        shown: By :func:`record_keys`, the stamp of each person's submission in the last session.
+        exported: By the same keys, all points that the import files have had.
+    """
+
+    lines: dict[str, list[str]] = {}
+    shown: dict[str, str] = {}
+    exported: dict[str, list[float]] = {}
+
+    def last_shown(self, person: Person) -> str:
+        """Return the stamp of a person's submission in the last session; nothing if the person is new."""
+        return next((self.shown[key] for key in record_keys(person) if key in self.shown), "")
+
+    def has_exported(self, person: Person, points: float) -> bool:
+        """Whether these points in the course system may come from this grading."""
+        return any(points in self.exported.get(key, ()) for key in record_keys(person))
+
+    def save(self, folder: Path) -> None:
+        """Write it into a grading's folder, or raise OSError."""
+        AtomicFile(folder / RECORD_FILE).write_value(msgspec.to_builtins(self))
+
+
+def record_keys(person: Person | StudentGrade) -> list[str]:
+    """Return all that identifies a person. The key alone will not do: it changes with the first submission."""
+    names = {"key": person.key, "id": person.id, "login": person.login, "email": person.email}
+    return [f"{kind} {name}" for kind, name in names.items() if name]
+
+
+def read_record(folders: Sequence[Path], prepared: Sequence[UnpackedSubmission]) -> DecisionRecord:
+    """Return what a grading and those that it joins remember. The first folder that knows something counts.
+
+    Raises:
+        GradeError: A record is damaged.
+    """
+    record = DecisionRecord()
+    for own in (_record_in(folder, prepared) for folder in reversed(folders)):
+        record.lines |= own.lines
+        record.shown |= own.shown
+        record.exported |= own.exported
+    return record
+
+
+def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> DecisionRecord:
+    book, file = None, folder / RECORD_FILE
+    with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):
+        book = read_gradebook(folder)
+    try:
+        record = msgspec.json.decode(file.read_bytes(), type=DecisionRecord)
+    except (FileNotFoundError, NotADirectoryError):
+        replaced = _resubmitted(folder, book.students, prepared) if book else ()
+        record = DecisionRecord(shown=dict.fromkeys(replaced, _EARLIER))
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        raise GradeError(
+            f"{relative_path(str(file))} is damaged\n"
+            "  try: delete it, and check that your decisions still fit the submissions"
+        ) from None
+    if book is not None:
+        for grade in book.students:
+            if (points := book.scaled(grade.points)) is not None:
+                for key in record_keys(grade):
+                    record.exported[key] = sorted({*record.exported.get(key, ()), points})
+    return record
+
+
+def _resubmitted(
+    folder: Path, grades: Sequence[StudentGrade], prepared: Sequence[UnpackedSubmission]
+) -> Iterator[str]:
+    """Releases up to 1.3.0 kept no record, but their gradebook and journal show who has had other code before."""
+    graded = {key: grade.digest for grade in grades for key in record_keys(grade)}
+    run: dict[str, set[str]] = {}
+    for entry in JournalReader(folder / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
+        run.setdefault(entry.student, set()).add(entry.submission)
+    for one in prepared:
+        keys = record_keys(one.submission.people[0])
+        digests = {graded[key] for key in keys if key in graded} | run.get(one.submission.key, set())
+        if digests - {one.digest}:
+            yield from keys
