@@ -25,8 +25,8 @@ from raftkit.worlds.sandbox import die_with_parent, startup_progress
 
 BUILD_SECONDS = 900.0
 """How long a build may take: the first builds Go's own library as well, on a machine that may be busy."""
-FEWER_COLLECTIONS = {"GOGC": "400", "GOMEMLIMIT": "512MiB"}
-"""This saves Go's tools a twelfth of their time, and the limit keeps large packages in bounds."""
+FEWER_COLLECTIONS = {"GOGC": "1600", "GOMEMLIMIT": "512MiB"}
+"""Go's tools then first collect at 64 MB, which a lab seldom needs, and the limit keeps large packages in bounds."""
 OBJECTS = "objects"
 """The folder of Go's own cache."""
 LAST_TRIM = "trim.txt"

@@ -1,30 +1,32 @@
 """What a lab's messages mean: as its comments declare, and as the learning run of ``raftkit test`` shows."""
 
 import threading
+from typing import TYPE_CHECKING
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.errors import RaftkitError
 from raftkit.runner.go_lab import declared_names
 from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned
 from raftkit.trace.layouts import MethodLayouts
 from raftkit.worlds.go import built_edition
+
+if TYPE_CHECKING:
+    from raftkit.runner.side_runs.learn_fields import Lessons
 
 
 class LabNames:
     """Learns at the first message with unknown names, because that needs another build. Threads may share it."""
 
     def __init__(self, request: RunRequest) -> None:
-        self._lessons = Lessons(
-            request, snapshots=built_edition(request.location, isolate=request.mode.isolate).has_snapshots
-        )
+        self._request = request
+        self._lessons: Lessons | None = None
         self._declared = declared_names(request.location)
         self._lock = threading.Lock()
         self._refusal = ""
 
     def error(self) -> str:
         """Return why names that were needed could not be learned; mostly empty."""
-        return self._refusal or self._lessons.error
+        return self._refusal or (self._lessons.error if self._lessons else "")
 
     def translator(self) -> NameTranslator:
         """Return what translates the messages of one trace."""
@@ -34,7 +36,12 @@ class LabNames:
         return names
 
     def _layouts(self, method: str) -> MethodLayouts | None:
+        from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned  # it imports all worlds
+
         with self._lock:
+            if self._lessons is None:
+                edition = built_edition(self._request.location, isolate=self._request.mode.isolate)
+                self._lessons = Lessons(self._request, snapshots=edition.has_snapshots)
             while not self._refusal:
                 try:
                     return self._lessons(method)
