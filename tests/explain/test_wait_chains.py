@@ -235,3 +235,45 @@ def test_any_outline_gives_a_short_chain_within_its_file():
         for links in map(graph.chain_behind, threads):
             assert len(links) <= 5, seed
             assert all(1 <= link.line <= 30 for link in links), seed
+
+
+@pytest.mark.parametrize(
+    ("lookup", "is_same"),
+    [
+        ("ch := kv.waiters[i]", True),
+        ("ch, ok := kv.waiters[i]", True),
+        ("own := kv.waiters[i]; ch := own", True),
+        ("ch := make(chan int); kv.waiters[i] = ch", True),
+        ("ch := kv.waiter(i)", True),
+        ("var ch chan int; for _, ch = range kv.waiters {}", True),
+        ("ch := make(chan int)", False),
+        ("ch := kv.others[i]", False),
+        ("ch := kv.waiters[i]; if i > 0 { ch = kv.others[i] }", False),
+    ],
+)
+def test_a_channel_is_followed_through_local_variables(lookup, is_same):
+    text = f"""package kv; func (kv *KV) apply(i int) {{ {lookup}
+ch <- 1
+}}
+func (s *KV) Get(i int) {{ done := s.waiter(i)
+<-done
+}}
+func (s *KV) waiter(i int) chan int {{ made := make(chan int); s.waiters[i] = made; return made }}"""
+    sender = Thread(machine=0, stack=(FileLine("kv.go", 2),))
+    links = WaitGraph([sender], source_of("kv.go", text)).chain_behind(sender)
+    assert [link.line for link in links] == [5] * is_same
+
+
+@pytest.mark.parametrize("lookup", ["self.waiters[i]", "self.waiters.pop(i, None)", "self.waiters.get(i)"])
+def test_a_queue_is_followed_through_local_variables(lookup):
+    text = f"""class Service:
+    def apply(self, i):
+        answers = {lookup}
+        answers.put(1)
+    def ask(self, i):
+        own = Queue()
+        self.waiters[i] = own
+        own.get()
+"""
+    reader = Thread(machine=0, stack=(FileLine("kv.py", 8),))
+    assert [link.line for link in WaitGraph([reader], source_of("kv.py", text)).chain_behind(reader)] == [4]

@@ -66,7 +66,7 @@ class WaitGraph:
         self, thread: Thread, home: int | None, seen: set[tuple[Thread, Blocking]]
     ) -> Iterator[WaitLink]:
         for awaited in self.awaited_by(thread):
-            wakers = self._wakers(thread, awaited)
+            wakers = self.wakers(thread, awaited)
             if not wakers:
                 yield from self._absent_waker(thread, awaited)
             for waker in wakers[:MOST_WAKERS]:
@@ -79,7 +79,7 @@ class WaitGraph:
                 if is_blocked or awaited.kind in (Blocking.LOCK, Blocking.CALL):
                     yield from self._links(waker, home, seen)
 
-    def _wakers(self, thread: Thread, awaited: SyncOperation) -> list[Thread]:
+    def wakers(self, thread: Thread, awaited: SyncOperation) -> list[Thread]:
         """Return the threads that could end a wait, one for each line; or else the last one that could have."""
         source, threads = self._source, self._threads.get(thread.machine, [])
         if awaited.kind is Blocking.LOCK:

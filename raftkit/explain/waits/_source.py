@@ -3,10 +3,10 @@
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
-from pathlib import PurePath
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import FileOutline, Form, SyntaxNode
+from raftkit.explain.waits._aliases import Aliases
 from raftkit.explain.waits._statements import WOKEN_BY, Blocking, SyncOperation, operations_in
 from raftkit.field_rules.recording.outline import Outline, effective_call, passed
 from raftkit.field_rules.recording.program import LONGEST_LINE
@@ -51,6 +51,13 @@ class Source:
     def is_on_apply_channel(self, line: FileLine, operation: SyncOperation) -> bool:
         """Whether an operation at a line is on the one channel that a Raft shares with its service."""
         return self._outline.is_apply_channel(operation.subject, self.name_of(line))
+
+    def is_local(self, line: FileLine, operation: SyncOperation) -> bool:
+        """Whether an operation is on a variable that is neither a parameter nor another name of a field."""
+        function = self._outline.declaration_around(*line)
+        holder = self._aliases.holder_of(operation.subject, line.file, function.name)
+        is_parameter = any(each.key == operation.subject.container.key for each in function.parameters)
+        return bool(holder.function) and not is_parameter
 
     def awaited_at(self, line: FileLine) -> list[SyncOperation]:
         """Return what a thread waits for that stands at a line; for a ``select``, each of its cases."""
@@ -130,7 +137,7 @@ class Source:
             for operation in self._operations_at.get(line, ()):
                 lines[operation.kind, self._identity(line, operation)].append(line)
                 for call, of_caller in self._arguments(line, operation):
-                    is_new_thread = any(each.form is Form.SPAWN for each in self._statements[call])
+                    is_new_thread = any(map(_starts_thread, self._statements[call]))
                     lines[operation.kind, self._identity(call, of_caller)].append(
                         line if is_new_thread else call
                     )
@@ -140,8 +147,12 @@ class Source:
         """A field is the same in its whole package, and a variable only in its function."""
         if self.is_on_apply_channel(line, operation):
             return "applyCh"
-        function = self.name_of(line) if operation.subject.container.form is Form.VARIABLE else ""
-        return f"{PurePath(line.file).parent} {function} {operation.last_name}"
+        holder = self._aliases.holder_of(operation.subject, line.file, self.name_of(line))
+        return " ".join(holder)
+
+    @cached_property
+    def _aliases(self) -> Aliases:
+        return Aliases(self._outline)
 
     def _arguments(
         self, line: FileLine, operation: SyncOperation
@@ -163,3 +174,9 @@ class Source:
             for call in (effective_call(each) for tree in statements for each in tree.all(Form.CALL)):
                 calls[call.callee].append((line, call))
         return calls
+
+
+def _starts_thread(statement: SyntaxNode) -> bool:
+    """Whether it is ``go ask(votes)``, or has ``Thread(target=ask, args=(votes,))``."""
+    calls = statement.all(Form.CALL)
+    return statement.form is Form.SPAWN or any(effective_call(call) is not call for call in calls)

@@ -55,12 +55,6 @@ class SyncOperation(NamedTuple):
         """Its subject, as the source has it. A thread that was woken in ``cond.Wait()`` waits for an unnamed lock."""
         return str(self.subject) or "the lock"
 
-    @property
-    def last_name(self) -> str:
-        """``wake`` for ``rf.wake``, and ``wake[]`` for ``r.wake[peer]``: functions differ in the other parts."""
-        container = self.subject.container
-        return container.key + ("" if container is self.subject else "[]")
-
 
 def operations_in(statement: SyntaxNode) -> list[SyncOperation]:
     """Return the operations of a statement, without those of its body, in the order of ``Blocking``."""

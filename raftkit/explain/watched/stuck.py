@@ -1,7 +1,7 @@
 """The threads of a watched Raft that are stuck at the end of its run, each with the chain of those it waits for.
 
 A thread of a Raft counts as stuck after one second in a handler, in a call of the tester, at a lock, or in a send of
-one of the server's own loops.
+one of the server's own loops. If no wrong step is proved, so does such a loop that waits for its requests.
 """
 
 from collections import Counter
@@ -47,6 +47,10 @@ def stuck_threads(history: History, failure: Failure) -> tuple[ThreadPlace, ...]
     suspects = (failure.explanation and failure.explanation.servers) or failure.servers
     least_ns = STUCK_NS + max((each.until_ns - each.at_ns for each in history.trace.all(Held)), default=0)
     stuck = [each for each in waiters if _is_stuck(each, least_ns, failure, graph, source)]
+    if failure.code is None or failure.code.basis is CodeBasis.PATH:
+        loops = [each for each in waiters if _is_own_loop(each.place) and each.waited_ns >= least_ns]
+        loops = [each for each in loops if each.place.server in suspects or not suspects]
+        stuck += [each for each in loops if _awaits_own_threads(each, waiters, graph, source)]
     # A chain reads best from its far end: from those who only suffer, to the holder of their lock.
     stuck.sort(
         key=lambda each: (
@@ -101,6 +105,25 @@ def _is_stuck(waiter: _Waiter, least_ns: int, failure: Failure, graph: WaitGraph
     if _is_marked_wait(waiter, failure.code):  # the excerpt shows that line, so only a chain would be news
         return bool(graph.chain_behind(thread))
     return _is_own_loop(waiter.place) and graph.state_of(thread) == Blocking.SEND.state
+
+
+def _awaits_own_threads(loop: _Waiter, waiters: list[_Waiter], graph: WaitGraph, source: Source) -> bool:
+    """Whether a loop waits for the results of its own work, as a ticker that collects votes does, and not for new work.
+
+    Either a thread that it has started could end the wait, but is in an RPC. Or the channel is its own variable, and
+    all who could send on it have ended.
+    """
+    life = loop.place.life
+    started = {thread for thread, (parent, _) in life.parents.items() if parent == loop.place.thread}
+    children = {each.thread for each in waiters if each.place.life is life and each.place.thread in started}
+    for awaited in graph.awaited_by(loop.thread):
+        wakers = [each for each in graph.wakers(loop.thread, awaited) if each != loop.thread]
+        if any(each in children and graph.state_of(each) == Blocking.CALL.state for each in wakers):
+            return True
+        have_ended = bool(wakers) and all(each.ended_ns is not None for each in wakers)
+        if started and have_ended and source.is_local(loop.thread.stack[0], awaited):
+            return True
+    return False
 
 
 def _is_call_of_tester(waiter: _Waiter, source: Source) -> bool:

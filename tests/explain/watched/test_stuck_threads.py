@@ -63,3 +63,34 @@ def test_a_chain_follows_a_call_to_its_handler(tmp_path):
 def test_idle_threads_are_not_stuck(tmp_path):
     failure = watch(edited(tmp_path, (PUT, "                pass")), "TestAgree", tmp_path).blamed()
     assert failure.explanation.waits == ()
+
+
+COLLECTOR = """    def _collect(self):
+        answers = __import__("queue").Queue()
+        threading.Thread(target=self._ask, args=(answers,)).start()
+        answers.get()
+
+    def _ask(self, answers):
+        if {}:
+            answers.put(1)
+
+    def poll(self, args):
+        self._never.wait()
+
+"""
+
+
+@pytest.mark.parametrize(
+    ("asking", "doing"),
+    [("self._peers[self._others[0]].call('poll', 0)", "waits for a reply"), ("self._is_dead", "has ended")],
+)
+def test_a_loop_that_waits_for_its_own_requests_is_stuck(tmp_path, asking, doing):
+    raft = edited(
+        tmp_path,
+        (QUEUE[0], f"{QUEUE[0]}        self._never = threading.Event()\n"),
+        (HANDLER, COLLECTOR.format(asking) + HANDLER),
+        ("target=self._run_ticker", "target=self._collect"),
+    )
+    waits = watch(raft, "TestAgree", tmp_path).blamed().explanation.waits
+    (loop,) = (each for each in waits if each.function == "_collect")
+    assert loop.chain[0].text.startswith(f"sends on answers, but {doing}")
