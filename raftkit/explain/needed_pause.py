@@ -28,6 +28,7 @@ SIMILAR_PERCENTS, SHORT_PERCENTS = (105, 95, 115), (0, 1, 2)
 AT_ONCE_NS = 30 * MS
 """A wrong step mostly shows in the next message. The trace of a panic ends at the last event before it."""
 LONGEST_SITE = 80
+_WAITING_FOR_WORK = (PlaceKind.RECEIVE, PlaceKind.SELECT, PlaceKind.WAKE)
 
 Repeat = Callable[[LastPause], Failure | None]
 """Makes the run with fewer pauses. The evidence of its failure has the site of the last one."""
@@ -94,6 +95,8 @@ class _Search:
         step = self._wrong_step
         if step and (pause.server != step.server or pause.at_ns > step.at_ns + AT_ONCE_NS):
             return False
+        if step and _is_bystander(pause, step):
+            return False
         if not has_trait(self._failure.kind, Trait.SAFETY) or self._ends_with_failure(pause):
             return True
         return any(
@@ -139,6 +142,16 @@ class _Search:
 def _proved_step(failure: Failure) -> CodeMoment | None:
     code = failure.code
     return code.moment if code and code.basis in (CodeBasis.RULE, CodeBasis.STALE) else None
+
+
+def _is_bystander(pause: Held, step: CodeMoment) -> bool:
+    """Whether a thread was held while it waited for work, and has not gone on from there to the wrong step.
+
+    An applier that gets its tick late only changes when the test goes on. It has no part in a handler's cut of the log.
+    """
+    is_in_statement = step.at_ns <= pause.at_ns + MS  # a step has the time at which its statement began
+    ends_before_step = -MS <= step.at_ns - pause.until_ns <= AT_ONCE_NS
+    return pause.operation in _WAITING_FOR_WORK and not (is_in_statement or ends_before_step)
 
 
 def _sort_of(failure: Failure) -> str:

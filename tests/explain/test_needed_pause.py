@@ -13,13 +13,14 @@ def named(
     *,
     server=1,
     at_ms=1000,
+    operation="lock",
     basis=CodeBasis.RULE,
     kind="Deadlock",
     fails=lambda percent: percent > 50,
 ):
     """S1 goes wrong at t=1.2s, in a run with one pause of 200 ms."""
     story = Story().wait(at_ms)
-    story.add(Held(story.now, server, 7, "lock", story.now + 200 * MS, True))
+    story.add(Held(story.now, server, 7, operation, story.now + 200 * MS, True))
     story.wait(10_000).in_term(0, 1)
     monkeypatch.setattr(needed_pause, "read_trace", lambda _: story.events)
     monkeypatch.setattr(needed_pause, "read_states", lambda _: [])
@@ -37,6 +38,11 @@ def named(
     [
         pytest.param({}, True, id="before the wrong step"),
         pytest.param({"at_ms": 3000}, False, id="after the wrong step"),
+        pytest.param({"at_ms": 1016}, True, id="overtaken in the middle of its work"),
+        pytest.param({"at_ms": 1016, "operation": "receive"}, False, id="idle during the wrong step"),
+        pytest.param({"at_ms": 500, "operation": "receive"}, False, id="idle long before it"),
+        pytest.param({"at_ms": 990, "operation": "receive"}, True, id="it receives late, and goes wrong"),
+        pytest.param({"at_ms": 1200, "operation": "receive"}, True, id="in the wrong statement"),
         pytest.param({"server": 2}, False, id="on another server"),
         pytest.param({"server": 2, "basis": CodeBasis.PATH}, True, id="no step is proved"),
         pytest.param({"fails": lambda percent: True}, False, id="not needed"),

@@ -26,7 +26,9 @@ def with_remedy(history: History, finding: WrongStep) -> WrongStep:
         return _for_held_lock(history, finding)
     place = finding.step.place
     is_about_applying = finding.breach in _OF_ORDER or _is_about_last_applied(finding.step)
-    if not is_about_applying or (send := _send_by_handler(history, place.life)) is None:
+    if not is_about_applying or not _follows_new_snapshot(place):
+        return finding
+    if (send := _send_by_handler(history, place.life)) is None:
         return finding
     if finding.breach is Breach.SNAPSHOT_OVERTAKEN and isinstance(place, Write):
         # The write that has installed the snapshot is right. The snapshot is late because of who sends it.
@@ -36,6 +38,22 @@ def with_remedy(history: History, finding: WrongStep) -> WrongStep:
         # The message was right when it was built, so no line that has filled it is to blame.
         finding = replace(finding, step=replace(finding.step, value="", flaw=Flaw.EXACT))
     return replace(finding, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER)
+
+
+def _follows_new_snapshot(place: Place) -> bool:
+    """Whether a step can come from a race between a leader's snapshot and the entries.
+
+    It cannot if the server has got no snapshot, or if the thread installs one that was old when it came. That handler
+    lacks a check, and would still throw its log away if another thread did the sending.
+    """
+    ends = [
+        (got, call.named_index)
+        for got in place.life.received
+        if (call := got.delivered) and call.is_snapshot and got.position <= place.position
+    ]
+    parent, _ = place.life.parents.get(place.thread, (None, 0))
+    own = [(got, end) for got, end in ends if got.thread in (place.thread, parent)]
+    return any(end >= (got.state.applied or 0) for got, end in own[-1:] or ends)
 
 
 def _is_about_last_applied(step: Taken | Omitted) -> bool:

@@ -65,6 +65,21 @@ def test_a_snapshot_that_gets_old_on_its_way_from_the_handler_is_not_blamed_on_i
     assert failure.code.pattern is BugPattern.SNAPSHOT_SENT_BY_HANDLER
 
 
+def test_a_snapshot_that_was_old_when_it_came_needs_a_check_and_not_another_sender(tmp_path: Path) -> None:
+    call = "        reply = self._peers[peer].call(method, args)\n"
+    again = "threading.Timer(1, self._peers[peer].call, (method, args)).start()"
+    failure = blamed(
+        tmp_path,
+        "TestSlowFollower",
+        (call, f"{call}        if reply and method == 'install_snapshot': {again}\n"),
+        ("args.last_included_index > self.commit_index", "True"),
+        (INSTALL, "        if False:\n"),
+        (HAND_OVER, f"{COUNT}; {PUT}"),
+    )
+    assert (failure.kind, failure.code.pattern) == ("SnapshotWentBack", None)
+    assert "ignore" in failure.advice
+
+
 def test_a_snapshot_that_nobody_sends_is_not_blamed_on_a_handler_that_sends(tmp_path: Path) -> None:
     failure = blamed(tmp_path, "TestSnapshot", (HAND_OVER, COUNT))
     assert (failure.explanation.cause, failure.code.pattern) == ("snapshot_overtaken", None)
