@@ -60,9 +60,16 @@ def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Deta
 
 
 def closing_findings(
-    found: Sequence[ReportedFinding], runs: int, below: Sequence[str], width: int
+    found: Sequence[ReportedFinding],
+    runs: int,
+    below: Sequence[str],
+    width: int,
+    statistics: Sequence[str] = (),
 ) -> list[str]:
-    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``."""
+    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``.
+
+    Of these, the ``statistics`` may give way. If they do, they are among the returned lines.
+    """
     first, *others = found
     above = [line for each in reversed(others) for line in (*finding_report(each, runs, width), "")]
 
@@ -78,7 +85,7 @@ def closing_findings(
             *(shorten(name, width) for name in names[:listed]),
         ]
 
-    return [*above, *shrunk(last, width, ROWS - count_rows(below, width))]
+    return [*above, *shrunk(last, width, ROWS - count_rows(below, width), statistics)]
 
 
 def beside_defects(

@@ -14,6 +14,7 @@ above them.
 """
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 
 from raftkit.course.names import rename_tests
 from raftkit.report.defects import Defect, with_unrelated
@@ -38,22 +39,11 @@ SPARE_ROWS = 2
 LONGEST_PLACE = 32
 """Characters of a file's name and a line's number, as in ``raft_install_snapshot.go:1024``."""
 SHORTEST_HEADLINE = 24
+LONG_LIST, SHORT_LIST, SHORTEST_LIST = 12, 3, 2
+"""Rows of the list of defects. Their reports stand above it anyway."""
+SHORT_EXCERPT = 4
+"""Lines of source that a stale check needs: the check, the unlock, the lock and the use."""
 
-_STEPS = (
-    (WHOLE, 12),
-    (Detail(has_extras=False), 12),
-    (Detail(has_extras=False, fields=2), 6),
-    (Detail(has_extras=False, source=6, fields=2), 4),
-    (Detail(has_extras=False, source=5, fields=2), 4),
-    (Detail(has_extras=False, source=4, prose=4, fields=2), 4),
-    (Detail(has_extras=False, source=4, prose=4, fields=1), 3),
-    (Detail(has_extras=False, source=3, prose=3, fields=1), 3),
-    (Detail(has_extras=False, source=2, prose=3, fields=1), 3),
-    (Detail(has_extras=False, source=1, prose=3, fields=1), 3),
-    (Detail(has_extras=False, source=1, prose=2, fields=1), 3),
-    (Detail(has_extras=False, source=1, prose=1, fields=1), 2),
-)
-"""How much of the report is shown, and how many rows the list has. The marked line and the cause shrink last."""
 
 Report = Callable[[Defect, int, Detail], list[str]]
 """Returns the lines of a defect for a width."""
@@ -73,11 +63,13 @@ def closing_lines(
     report: Report = defect_report,
     *,
     are_grouped: bool = True,
+    statistics: Sequence[str] = (),
 ) -> list[str]:
     """Return all reports. The list, the first report and the lines ``below``, which the caller prints, fit a screen.
 
     Args:
         are_grouped: False if their lines were not looked for. One bug may then be several of the ``defects``.
+        statistics: Those of the lines ``below`` that may give way. If they do, they are among the returned lines.
     """
     width, noun = width or COLUMNS, "defect" if are_grouped else "symptom"
     defects = with_unrelated(defects)
@@ -91,20 +83,48 @@ def closing_lines(
     def last(detail: Detail, listed: int) -> list[str]:
         return [*_overview(defects, counts, listed, width, noun), *report(defects[0], width, detail)]
 
-    return [*lines, *shrunk(last, width, rows)]
+    return [*lines, *shrunk(last, width, rows, statistics)]
 
 
-def shrunk(lines_for: Callable[[Detail, int], list[str]], width: int, rows: int) -> list[str]:
-    """Return the fullest lines that leave the spare rows free. ``lines_for`` also gets the rows for a list."""
-    room = rows - SPARE_ROWS
-    for detail, listed in _STEPS:
+def shrunk(
+    lines_for: Callable[[Detail, int], list[str]], width: int, rows: int, statistics: Sequence[str] = ()
+) -> list[str]:
+    """Return the fullest lines that leave the spare rows free. ``lines_for`` also gets the rows for a list.
+
+    The caller has kept further rows for its ``statistics``. If those rows are needed, the result begins with them.
+    """
+    for detail, listed in _ever_shorter():
+        above = () if detail.has_statistics else statistics
+        room = rows - SPARE_ROWS + count_rows(above, width)
         if count_rows(lines := lines_for(detail, listed), width) <= room:
-            return lines
-    while (
-        len(lines) > 1 and count_rows(lines, width) > room
-    ):  # a path or a command of several hundred characters
+            break
+    # Only a path or a command of several hundred characters is still too long.
+    while len(lines) > 1 and count_rows(lines, width) > room:
         lines.pop()
-    return lines
+    return [*above, *lines]
+
+
+def _ever_shorter() -> Iterator[tuple[Detail, int]]:
+    """Yield how much of a report to show, and the rows for a list. Each step gives up what helps least."""
+    yield (detail := WHOLE), LONG_LIST
+    yield (detail := replace(detail, has_extras=False)), LONG_LIST
+    yield (detail := replace(detail, has_context=False)), LONG_LIST
+    yield (detail := replace(detail, has_statistics=False)), LONG_LIST
+    yield (detail := replace(detail, fields=2)), LONG_LIST
+    detail = replace(detail, has_idle_fields=False)
+    yield from ((detail, listed) for listed in (LONG_LIST, 6, 4, SHORT_LIST))
+    yield (detail := replace(detail, prose=3, fields=1)), SHORT_LIST
+
+    for source in reversed(range(1, WHOLE.source)):
+        if source < SHORT_EXCERPT:
+            yield (detail := replace(detail, prose=2)), SHORT_LIST
+        yield (detail := replace(detail, source=source)), SHORT_LIST
+    yield (detail := replace(detail, prose=1, fields=0)), SHORTEST_LIST
+
+    # The advice loses sentences after the cause: whoever follows half of a remedy makes the next bug.
+    for rows in (8, 6, 4, 3, 2, 1):
+        yield (detail := replace(detail, cause=rows)), SHORTEST_LIST
+        yield (detail := replace(detail, advice=rows)), SHORTEST_LIST
 
 
 def count_rows(lines: Sequence[str], width: int) -> int:

@@ -106,7 +106,7 @@ def needs_row(needs: Needs | None, drawn: str, prose: int) -> tuple[str, str, in
     """Return the label, the text and the most lines of the row. Without a search, it lists what the seed has ``drawn``.
 
     Args:
-        prose: The lines for a cause. When these get few, this row gives way first.
+        prose: The lines for a row like this one. When these get few, it gives way before the others.
     """
     label, text = ("needs", needs.text) if needs else ("setup", drawn)
     return label, text, prose if prose > 2 else 1

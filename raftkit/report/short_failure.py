@@ -1,8 +1,10 @@
 """A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it."""
 
+import re
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from raftkit.explain.server_names import short_headline, short_server_names
@@ -43,7 +45,9 @@ from raftkit.support.text import sanitize_line, shorten
 LONGEST_HEAD = 2
 """Lines of the sentence that says what broke."""
 LONGEST_TEXT = 5
-"""Lines of a cause, and of advice: few have more than two, and half a sentence helps no one."""
+"""Lines of a row such as ``pause`` or ``needs``. Few have more than two."""
+LONGEST_CAUSE = 16
+"""Lines of a cause, and of advice. Only a huge name or value from the implementation makes one that long."""
 PLAIN_WIDTH = 100
 """Characters of a line where there is no terminal."""
 NARROWEST = 40
@@ -53,6 +57,7 @@ NO_CAUSE = "no cause found"
 UNRELATED = "BrokenRule"
 """Stands for the kind of failure in the report of a wrong step that has caused none."""
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
+_SENTENCE_END = re.compile(r"\. (?=[A-Z`])")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,21 +65,26 @@ class Detail:
     """How much of a report is shown.
 
     Attributes:
-        prose: Rows for the cause, and for each other text.
+        cause: Rows for the cause.
+        advice: Rows for the advice.
+        prose: Rows for each other text.
         source: Lines of source, those nearest to the marked one.
         fields: Facts about fields.
         has_extras: Whether to show what does not change the next step: other tests, and other wrong steps.
+        has_context: Whether to show the rows ``test`` and ``assumes``.
+        has_statistics: Whether the failure rates of a batch stand below the report, and not above it.
+        has_idle_fields: Whether to show the facts about fields that add little to the code.
     """
 
+    cause: int = LONGEST_CAUSE
+    advice: int = LONGEST_CAUSE
     prose: int = LONGEST_TEXT
     source: int = MOST_LINES
     fields: int = MOST_FIELD_FACTS
     has_extras: bool = True
-
-    @property
-    def advice(self) -> int:
-        """Rows for the advice. It is cut last: whoever follows half of a remedy makes the next bug."""
-        return LONGEST_TEXT if self.prose > 1 else self.prose
+    has_context: bool = True
+    has_statistics: bool = True
+    has_idle_fields: bool = True
 
 
 WHOLE = Detail()
@@ -93,6 +103,7 @@ def short_report(
     is_unexplained = lacks_cause(failure) or (failure.explanation is None and bool(failure.watch_note))
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
+    assumes = ASSUMES if failure.learned and detail.has_context else ""
     label, needs, most = needs_row(record.needs, record.result.drawn, detail.prose)
     return [
         *in_short(record, width, detail),
@@ -103,9 +114,7 @@ def short_report(
             for line in _row("warning", with_argument(text, record.argument), room, min(detail.prose, 3))
         ),
         *_row(label, needs, room, most),
-        *_row(
-            "assumes", with_argument(ASSUMES, record.argument) if failure.learned else "", room, LONGEST_HEAD
-        ),
+        *_row("assumes", with_argument(assumes, record.argument), room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *(_whole(*row) for row in faster_rows(record.repeat, failure)),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
@@ -144,7 +153,7 @@ def rows_below_title(record: ReportedResult, width: int | None, detail: Detail =
             for line in _row(label, text, room, detail.prose)
         ),
         *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
-        *_row(*cause_of(failure), room, detail.prose),
+        *_row(*cause_of(failure), room, detail.cause),
         *_row("pause", _pause_text(failure), room, detail.prose),
         *_place(record, width, detail),
         *_output_rows(record, room, detail),
@@ -152,7 +161,7 @@ def rows_below_title(record: ReportedResult, width: int | None, detail: Detail =
         *_row("blame", blame_text(record) if has_telling_blame(failure) else "", room, detail.prose),
         *_row("note", with_argument(_note(failure), record.argument), room, LONGEST_HEAD),
         *_row("try", with_argument(failure.advice, record.argument), room, detail.advice),
-        *_row("test", _line_of_test(failure), room),
+        *_row("test", _test_text(failure, detail), room),
     ]
 
 
@@ -169,13 +178,28 @@ def _output_rows(record: ReportedResult, room: int, detail: Detail) -> list[str]
 
 
 def _call_rows(failure: Failure, detail: Detail) -> list[tuple[str, str]]:
-    """Before a cause is cut, the row ``values`` goes: the cause names the write by which the values differ."""
+    """On a full screen, the row ``values`` goes: the cause names the write by which the values differ."""
     is_needless = detail.prose < LONGEST_TEXT and cause_of(failure)[0] == "cause"
     return [(label, text) for label, text in call_rows(failure) if not (is_needless and label == "values")]
 
 
 def _facts(failure: Failure, detail: Detail) -> list[FieldFact]:
-    return [each for each in failure.fields if not each.is_background][: detail.fields]
+    facts = [each for each in failure.fields if not each.is_background]
+    return [each for each in facts if detail.has_idle_fields or not _is_idle(each, failure)][: detail.fields]
+
+
+def _is_idle(fact: FieldFact, failure: Failure) -> bool:
+    """Whether a fact is an ordinary change, beside code that shows the step with its values.
+
+    After a stale check or a crash, the change is the other half of the bug. A field that has never changed is the sign
+    of a missing statement.
+    """
+    shows_step = failure.code is not None and failure.code.basis not in (CodeBasis.STALE, CodeBasis.CRASH)
+    return shows_step and fact.at_ns is not None
+
+
+def _test_text(failure: Failure, detail: Detail) -> str:
+    return _line_of_test(failure) if detail.has_context else ""
 
 
 def _note(failure: Failure) -> str:
@@ -266,16 +290,16 @@ def cause_and_code(
     if not (is_watched or failure.blame or note or _line_of_test(failure)):
         return []
     rows = [
-        *_call_rows(failure, detail),
-        cause_of(failure),
-        ("pause", _pause_text(failure)),
-        ("blame", failure.blame.text if failure.blame and has_telling_blame(failure) else ""),
-        ("note", note),
+        *((label, text, detail.prose) for label, text in _call_rows(failure, detail)),
+        (*cause_of(failure), detail.cause),
+        ("pause", _pause_text(failure), detail.prose),
+        ("blame", failure.blame.text if failure.blame and has_telling_blame(failure) else "", detail.prose),
+        ("note", note, detail.prose),
     ]
     cause = [
         line
-        for label, text in rows
-        for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), detail.prose)
+        for label, text, most in rows
+        for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), most)
     ]
     code = failure.code and around_marked(failure.code, detail.source)
     advice = _cut(
@@ -284,7 +308,7 @@ def cause_and_code(
         _room(width),
         detail.advice,
     )
-    test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_line_of_test(failure)), _room(width), 1)
+    test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_test_text(failure, detail)), _room(width), 1)
     fields = fact_lines(_facts(failure, detail), f"{'':{margin}}{'fields':<9}", _room(width))
     return [
         *cause,
@@ -396,12 +420,11 @@ def _whole(label: str, text: str) -> str:
 
 
 def _cut(start: str, text: str, room: int, most: int) -> list[str]:
-    """Return a text in lines, behind ``start``; what is too much is left out at a word's end."""
-    return wrap_words(
-        shorten(text, room * most),  # a single word can be of any length
-        room,
-        initial_indent=start,
-        subsequent_indent=" " * len(start) or "  ",
-        max_lines=most,
-        placeholder=" …",
-    )
+    """Return as many whole sentences as fit in ``most`` lines, behind ``start``; if none does, the first words."""
+    text = shorten(text, room * (most + 1))  # a single word can be of any length
+    wrap = partial(wrap_words, width=room, initial_indent=start, subsequent_indent=" " * len(start) or "  ")
+    ends = [*(found.start() for found in _SENTENCE_END.finditer(text)), len(text)]
+    for end in reversed(ends):
+        if end <= room * most and len(lines := wrap(text[:end])) <= most:
+            return lines
+    return wrap(shorten(text, room * most), max_lines=most, placeholder=" …")

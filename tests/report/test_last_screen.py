@@ -12,6 +12,8 @@ from raftkit.model import (
     CodeBasis,
     Explanation,
     Failure,
+    FailureLocation,
+    FieldFact,
     NotJudged,
     Result,
     SourceLine,
@@ -23,9 +25,10 @@ from raftkit.report.defects import find_defects
 from raftkit.report.ending import CommandEnding
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.folding import fit
+from raftkit.report.last_screen import shrunk
 from raftkit.report.log_view import cells
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
+from raftkit.report.short_failure import Detail, short_report
 
 UNKNOWN = Explanation(source="", rule="")
 
@@ -234,6 +237,46 @@ def test_the_last_screen_always_fits(seed: int) -> None:
     assert any(row.lstrip().startswith("> 10") for row in screen)
     assert {"  cause ", "  try   ", "  repeat"} <= {row[:8] for row in screen}
     assert screen[-1].startswith("FAIL ")
+
+
+SENTENCE = "S0 took a step that needs more than one row of the screen to be told in full"
+
+
+def crowded(basis: CodeBasis = CodeBasis.RULE) -> ReportedResult:
+    return failed(
+        "A2B",
+        code=code(20, basis),
+        explanation=replace(UNKNOWN, broken_by=". ".join([SENTENCE] * 6)),
+        advice="think " * 30,
+        learned=("a is b",),
+        where=FailureLocation(suite="test_test.go", line=1, test="A2B", step="cfg.one()", at_ns=0),
+        fields=(FieldFact(server=0, name="term", text="1 → 2", at_ns=1),),
+    )
+
+
+@pytest.mark.parametrize("basis", [CodeBasis.RULE, CodeBasis.STALE])
+def test_the_cause_the_code_and_the_advice_give_way_last(basis: CodeBasis) -> None:
+    record, lost = crowded(basis), []
+    for rows in range(30, 16, -1):
+        lines = shrunk(lambda detail, _: short_report(record, 80, detail), 80, rows, ["a rate"])
+        text = " ".join(" ".join(lines).split())
+        assert (text.count(SENTENCE), text.count("think"), "> 20" in text) == (6, 30, True)
+        shown = {
+            "test": "cfg.one()" in text,
+            "assumes": "assumes" in text,
+            "statistics": lines[0] != "a rate",
+            "fields": "1 → 2" in text,
+            "source": text.count("│") == 7,
+        }
+        lost += [name for name, is_shown in shown.items() if not is_shown and name not in lost]
+    assert lost == ["test", "assumes", "statistics", *["fields"] * (basis is CodeBasis.RULE), "source"]
+
+
+@pytest.mark.parametrize("rows", range(2, 7))
+def test_a_text_that_has_no_room_ends_with_a_whole_sentence(rows: int) -> None:
+    text = " ".join(" ".join(short_report(crowded(), 80, Detail(cause=rows))).split())
+    assert f"{SENTENCE} code raft.go" in text
+    assert text.count(SENTENCE) == rows - 1
 
 
 def test_a_taller_terminal_gets_the_whole_excerpt() -> None:

@@ -89,39 +89,47 @@ class RunCount:
         return self.cpu_seconds / self.made if self.made else 0.0
 
 
+def has_rates(tests: Iterable[RunCount]) -> bool:
+    """Whether some test was judged more than once. Of a single run, "below 95 %" would say nothing."""
+    return any(count.passed + count.failed > 1 for count in tests)
+
+
 def counts_table(found: Iterable[tuple[str, RunCount]], width: int | None = None) -> list[Line]:
     """Return a table of tests: how often each ran and failed, how long it took; a last row for all of them.
 
     The times are left out if a screen of this width has no room for them.
     """
     counts = list(found)
+    with_rates = has_rates(count for _, count in counts)
     if len(counts) > 1:
         counts.append(("all", RunCount.sum(count for _, count in counts)))
-    table = list(_rows(counts, with_times=True))
+    table = list(_rows(counts, with_times=True, with_rates=with_rates))
     if width is None or all(len(text) <= width for text, _ in table):
         return table
-    return list(_rows(counts, with_times=False))
+    return list(_rows(counts, with_times=False, with_rates=with_rates))
 
 
-def _rows(counts: list[tuple[str, RunCount]], *, with_times: bool) -> Iterator[Line]:
+def _rows(counts: list[tuple[str, RunCount]], *, with_times: bool, with_rates: bool) -> Iterator[Line]:
     width = max(4, *(len(sanitize_line(name)) for name, _ in counts))
     has_open = any(count.vacuous or count.errors for _, count in counts)
     open_heading = f"{'vacuous':>9}{'errors':>8}" if has_open else ""
     times_heading = f"{'mean virtual s':>16}{'slowest':>9}" if with_times else ""
-    yield f"{'test':<{width}}{'runs':>9}{'failed':>8}{open_heading}{times_heading}   failure rate", "dim"
+    rate_heading = "   failure rate" if with_rates else ""
+    yield f"{'test':<{width}}{'runs':>9}{'failed':>8}{open_heading}{times_heading}{rate_heading}", "dim"
     for name, count in counts:
         open_cells = f"{format_count(count.vacuous):>9}{format_count(count.errors):>8}" if has_open else ""
         times = f"{count.mean_lab_seconds:>16.1f}{count.slowest_ns / 1e9:>9.1f}" if with_times else ""
+        rate = f"   {rate_text(count.rate, gap='  ')}" if with_rates else ""
         text = (
             f"{sanitize_line(name):<{width}}{format_count(count.made):>9}{format_count(count.failed):>8}{open_cells}"
-            f"{times}   {rate_text(count.rate, gap='  ')}"
+            f"{times}{rate}"
         )
         yield text, "red" if count.failed else ""
 
 
 def rate_text(found: Interval, gap: str = " ") -> str:
     """A rate: ``below 0.3 %``, ``1.2 % (0.6 % to 2.1 %)``; ``gap`` is what stands before the interval."""
-    if not found.of:
+    if found.of < 2:
         return "unknown"
     if not found.failed:
         return f"below {percent(found.high)}"

@@ -27,7 +27,7 @@ from raftkit.report.needs import needs_row
 from raftkit.report.reported_result import faster_rows
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
-from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
+from raftkit.runs.batch.counts import Line, RunCount, counts_table, has_rates, rate_text
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
@@ -133,12 +133,13 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         return
     yield from [*notes, ("", "")] if notes else ()
     below = [*rate, *lines, (in_one_row(last[0], width), ending.style)]
+    statistics = [text for text, _ in (*rate, *_folder_lines(progress))]
     if not found.defects:
-        yield from map(
-            with_style,
-            closing_findings(checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS),
+        closing = closing_findings(
+            checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS, statistics
         )
-        yield from below
+        yield from map(with_style, closing)
+        yield from _still_below(below, statistics, closing)
         return
     reports, reminder = beside_defects(checks, found.defects, width or COLUMNS)
     yield from map(with_style, reports)
@@ -146,16 +147,24 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     caveat = _without_causes(found.defects) if progress.lacks_causes else []
     below[:0] = ((text, "yellow") for text in caveat)
     report = partial(_defect_lines, progress, found)
-    for text in closing_lines(
+    closing = closing_lines(
         found.defects,
         ending.counts,
         [text for text, _ in below],
         width,
         report=report,
         are_grouped=not caveat,
-    ):
+        statistics=statistics,
+    )
+    for text in closing:
         yield text, "red" if text[5:8] == " × " else line_style(text)
-    yield from below
+    yield from _still_below(below, statistics, closing)
+
+
+def _still_below(below: list[Line], statistics: list[str], closing: list[str]) -> list[Line]:
+    """Leave out the statistics that have given way to the report, and stand above it."""
+    moved = set(statistics).intersection(closing)
+    return [(text, style) for text, style in below if text not in moved]
 
 
 def _without_causes(defects: list[Defect]) -> list[str]:
@@ -195,10 +204,13 @@ def _rates(tests: Mapping[str, RunCount], whole: RunCount, width: int) -> list[s
     rates = sorted(
         ((name, count.rate) for name, count in tests.items() if count.rate.of), key=lambda each: -each[1].rate
     )
+    if rates and not has_rates(tests.values()):
+        return []  # the last line has the counts
     if len(rates) < 2 or not whole.failed:
         return [sentence(whole.rate)]
     told = [
-        f"{sanitize_line(name)} in {rate.failed} of {rate.of}, {rate_text(rate)}"
+        f"{sanitize_line(name)} in {rate.failed} of {rate.of}"
+        + (f", {rate_text(rate)}" if rate.of > 1 else "")
         for name, rate in rates[:RATES_AT_END]
     ]
     told += (
@@ -225,14 +237,17 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
     if progress.app_variables and progress.ending.has_passed:
         yield from ((line, "") for line in (*variable_lines(progress.app_variables), *COVERED))
     yield from left_lines(progress)
-    if progress.is_kept:
-        yield f"results are in {relative_path(str(progress.folder))}", ""
+    yield from _folder_lines(progress)
     cpu = progress.session_cpu_seconds
     runs, wall = _runs_text(progress), format_duration(command_seconds())
     yield (
         f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",
         style,
     )
+
+
+def _folder_lines(progress: RunProgress) -> list[Line]:
+    return [(f"results are in {relative_path(str(progress.folder))}", "")] if progress.is_kept else []
 
 
 def _runs_text(progress: RunProgress) -> str:

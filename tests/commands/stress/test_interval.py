@@ -4,6 +4,7 @@ from math import comb
 
 import pytest
 
+from raftkit.runs.batch.counts import RunCount, counts_table
 from raftkit.runs.batch.statistics import at_most, binomial_interval, percent, sentence
 
 
@@ -65,3 +66,9 @@ def test_the_number_at_the_end():
         == "20 of 20 failed: the failure rate is above 86 % at 95 % confidence"
     )
     assert sentence(binomial_interval(0, 0)) == "no run could be judged, so the failure rate is unknown"
+
+
+def test_a_test_that_ran_once_has_no_rate() -> None:
+    once, twice = RunCount(passed=1), RunCount(passed=2)
+    assert not any("%" in text or "rate" in text for text, _ in counts_table([("A", once), ("B", once)]))
+    assert ["%" in text for text, _ in counts_table([("A", twice), ("B", once)])[1:]] == [True, False, True]
