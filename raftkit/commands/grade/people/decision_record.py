@@ -18,7 +18,16 @@ from raftkit.support.files import AtomicFile
 from raftkit.support.paths import relative_path
 
 RECORD_FILE = "decided.json"
-_EARLIER = "earlier"
+
+
+class ShownWork(msgspec.Struct, frozen=True, kw_only=True):
+    """The stamps of a person's own submission, and of the graded one with its dates, which may be a partner's."""
+
+    own: str
+    graded: str
+
+
+_EARLIER = ShownWork(own="earlier", graded="earlier")
 """In place of the stamp of a submission that was replaced before there were stamps."""
 
 
@@ -27,17 +36,17 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
 
     Attributes:
         lines: By the identity of each line, the stamps of the submissions that it was about.
-        shown: By :func:`record_keys`, the stamp of each person's submission in the last session.
+        shown: By :func:`record_keys`, each person's work in the last session.
         exported: By the same keys, all points that the import files have had.
     """
 
     lines: dict[str, list[str]] = {}
-    shown: dict[str, str] = {}
+    shown: dict[str, ShownWork] = {}
     exported: dict[str, list[float]] = {}
 
-    def last_shown(self, person: Person) -> str:
-        """Return the stamp of a person's submission in the last session; nothing if the person is new."""
-        return next((self.shown[key] for key in record_keys(person) if key in self.shown), "")
+    def last_shown(self, person: Person) -> ShownWork | None:
+        """Return a person's work in the last session; None if the person is new."""
+        return next((self.shown[key] for key in record_keys(person) if key in self.shown), None)
 
     def has_exported(self, person: Person, points: float) -> bool:
         """Whether these points in the course system may come from this grading."""
@@ -102,4 +111,4 @@ def _resubmitted(
         keys = record_keys(one.submission.people[0])
         digests = {graded[key] for key in keys if key in graded} | run.get(one.submission.key, set())
         if digests - {one.digest}:
-            yield from keys
+            yield from (key for person in one.submission.people for key in record_keys(person))

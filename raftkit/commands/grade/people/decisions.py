@@ -4,7 +4,7 @@ A pasted line has a stamp, and counts only for that submission. A line without o
 grading's record says which one it was written for. Either way, a line is *outdated* once the submission has changed.
 """
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
@@ -13,7 +13,7 @@ from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.commands.grade.people.decided_points import decided_grade
 from raftkit.commands.grade.people.decision import FIELDS, UNDECIDED, Decision, add_up, read_decision
 from raftkit.commands.grade.people.decision_lines import entries_in, yaml_text
-from raftkit.commands.grade.people.decision_record import DecisionRecord, record_keys
+from raftkit.commands.grade.people.decision_record import DecisionRecord, ShownWork, record_keys
 from raftkit.commands.grade.people.decisions_table import decisions_in
 from raftkit.commands.grade.people.groups import join_groups, people_called, submission_of
 from raftkit.commands.grade.people.late_days import LateRule
@@ -161,22 +161,20 @@ class Decisions:
         self.record = DecisionRecord(exported=earlier.exported)
         seen = {}
         for person in self._people:
-            own = self._own_work[person.key]
-            stamp = self.dated_stamp(person.key) if self._is_own_work_graded(person.key) else own.stamp
-            self.record.shown |= dict.fromkeys(record_keys(person), stamp)
-            seen[person.key] = earlier.last_shown(person) or stamp
-        new: dict[str, set[str]] = {}
-        for key, work in self._graded_work.items():
-            for line in self._lines_of[key]:
-                new.setdefault(line.identity, set()).add(seen[work.key])
-                if line.group:
-                    new[line.identity].add(_personal(key, seen[key]))
-            for line in self._class_lines:
-                new.setdefault(line.identity, set()).add(_personal(work.key, seen[work.key]))
-        self.record.lines = {line: earlier.lines.get(line, sorted(stamps)) for line, stamps in new.items()}
+            today = ShownWork(own=self.own_stamp(person.key), graded=self.dated_stamp(person.key))
+            self.record.shown |= dict.fromkeys(record_keys(person), today)
+            seen[person.key] = earlier.last_shown(person) or today
+        for line in (*self._lines, *self._class_lines):
+            self.record.lines[line.identity] = earlier.lines.get(line.identity) or self._subjects(line, seen)
 
-    def _is_own_work_graded(self, key: str) -> bool:
-        return self._own_work[key].key == self._graded_work[key].key
+    def _subjects(self, line: Decision, seen: Mapping[str, ShownWork]) -> list[str]:
+        """Return the stamps that a new line is about. One about several people also gets each one's own."""
+        if line in self._class_lines:
+            return [_personal(key, work.own) for key, work in seen.items()]
+        named = people_called(self._people, line.who.text)
+        members = self._graded_work[named[0].key].people if line.group else ()
+        graded = [seen[person.key].graded for person in named]
+        return graded + [_personal(person.key, seen[person.key].own) for person in members]
 
     def _is_current(self, line: Decision, key: str) -> bool:
         if line.about or line.identity not in self.record.lines:
@@ -250,7 +248,7 @@ def _by_person(submissions: Sequence[Submission]) -> dict[str, Submission]:
 
 def _personal(key: str, stamp: str) -> str:
     """A copy has the stamp of its original, so the record of a line about several people also says whose it is."""
-    return f"{files_part(stamp)} of {key}"
+    return f"{stamp} of {key}"
 
 
 def _with_rubric_names(line: Decision, tests: Collection[str]) -> Decision:

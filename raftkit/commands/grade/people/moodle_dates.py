@@ -10,7 +10,7 @@ import unicodedata
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import NamedTuple
 
 from raftkit.commands.grade.people.late_days import DATE, LateRule
@@ -174,11 +174,7 @@ def contradicts_status(moment: datetime, rule: LateRule, attempt: Attempt) -> bo
     days = rule.days_at(moment)
     if not attempt.is_late:
         return days > 0 and not attempt.own_deadline  # a date in the row says more than a missing remark
-    # The worksheet's date has no seconds, so Moodle may see a day begun that has only just ended here.
-    return not days or days_in(attempt.late_remark) not in (
-        days,
-        rule.days_at(moment + timedelta(seconds=59)),
-    )
+    return days_in(attempt.late_remark) != days
 
 
 def _depends_on_deadline(moment: datetime, rule: LateRule, own_deadline: str) -> bool:

@@ -356,7 +356,8 @@ class Roster:
                 if person.id
                 else "",
             )
-            for person in map(self._person, rows)
+            # The runs are stored under the first member, who must not change if the worksheet is sorted anew.
+            for person in sorted(map(self._person, rows), key=lambda person: person.key)
         ]
         return replace(submission, people=tuple(people), notes=(*submission.notes, f"group {group.name}"))
 

@@ -1,0 +1,82 @@
+"""Grades the files of a `CourseModel` in the current folder, with fake runs and without pages."""
+
+import csv
+from functools import cache
+from pathlib import Path
+
+from course_model import SECOND_TEST
+from grade_fakes import FakePool
+
+from raftkit.commands.grade import grading, read_gradebook, session
+from raftkit.commands.grade.execution.worker import GradingOutcome
+from raftkit.commands.grade.rubric.reader import load_rubric
+
+OUT = Path("grades")
+_fingerprint = grading.resume_fingerprint
+_fingerprints = {}
+
+
+class WordPool(FakePool):
+    """The first word of a submission says how its runs end."""
+
+    def end_of(self, task):
+        kind = Path(task.implementation).read_text().split()[0] if task.test.id == SECOND_TEST else "good"
+        return {"flaky": "fails" if task.seed == 1 else "passes", "vacuous": "does nothing"}.get(
+            kind, "passes"
+        )
+
+    def outcome(self, task):
+        if Path(task.implementation).read_text().startswith("broken"):
+            return GradingOutcome(task=task, refused="it does not compile")
+        return super().outcome(task)
+
+
+@cache
+def _rubric(text):
+    return load_rubric(Path("rubric.yaml"))
+
+
+def _cached_fingerprint(rubric, terms, schedule):
+    key = tuple(test.test.id for test in rubric.tests), schedule
+    if key not in _fingerprints:
+        _fingerprints[key] = _fingerprint(rubric, terms, schedule)
+    return _fingerprints[key]
+
+
+class Desk:
+    def __init__(self, monkeypatch):
+        self.pool = WordPool()
+        monkeypatch.setattr(session, "open_pool", lambda *_: self.pool)
+        # Reading the suites and making the pages would take most of the time.
+        monkeypatch.setattr(session, "load_rubric", lambda path: _rubric(path.read_text()))
+        monkeypatch.setattr(grading, "resume_fingerprint", _cached_fingerprint)
+        for name in ("session.write_student", "session.write_feedback", "output.write_class_page"):
+            monkeypatch.setattr(f"raftkit.commands.grade.{name}", lambda *_, **__: None)
+        monkeypatch.setattr(grading.Grading, "watch", lambda *_: None)
+        monkeypatch.setattr(grading, "same_code", lambda *_, **__: ())
+
+    def grade(self, out=OUT, pool=None, **more):
+        self.pool = pool or WordPool()
+        options = session.GradeOptions(
+            submissions=Path("download.zip"),
+            rubric=Path("rubric.yaml"),
+            out=out,
+            jobs=1,
+            dask="",
+            resume=(out / "asked.json").exists(),
+            again=False,
+            trust=True,
+            fail_on_remarks=False,
+            quiet=True,
+            **more,
+        )
+        session.run_grade(options)
+        return read_gradebook(out)
+
+
+def upload(file=OUT / "import.csv"):
+    """Return the points in an import file, by the students' numbers."""
+    head, *rows = csv.reader(file.read_text(encoding="utf-8").splitlines())
+    who = 1 if head[0] == "Student" else 0
+    points = next((head.index(name) for name in ("Grade", "Note") if name in head), -1)
+    return {row[who].split()[-1]: float(row[points]) for row in rows if row[who]}
