@@ -3,6 +3,7 @@
 import ast
 import re
 import warnings
+from functools import lru_cache
 from pathlib import Path
 
 LARGEST_BYTES = 1 << 20
@@ -46,7 +47,12 @@ def is_generated(file: Path) -> bool:
 
 def modules_imported_by(file: Path) -> set[str]:
     """The first names of all modules that a file imports: ``log`` for ``import log.entries``."""
-    tree = parse_python(file)
+    return set(_imported_modules(_read(file)))
+
+
+@lru_cache(maxsize=16)  # a grading asks several times for each file of a class
+def _imported_modules(text: bytes) -> set[str]:
+    tree = _parse(text)
     names = set()
     for node in ast.walk(tree) if tree else ():
         if isinstance(node, ast.Import):

@@ -51,18 +51,13 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     """
     room = _room(width)
     result, failure = record.result, record.failure
-    blamed = failure.explanation.broken_by + noticed_elsewhere(failure) if failure.explanation else ""
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
         ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
         ("where", _places(where_text(failure.where), width)),
         ("needs", _prose(record.needs.text_with_evidence if record.needs else "", room)),
         ("setup", _prose(result.drawn, room)),
-        ("expected", _prose(short_server_names(failure.expected), room)),
-        ("observed", _prose(short_server_names(failure.observed), room)),
-        *(("also seen", _prose(text, room)) for text in other_steps(failure)),
-        *(("warning", _prose(with_argument(text, record.argument), room)) for text in result.warnings),
-        ("assumes", _prose(assumptions(failure), room)),
+        *((label, _prose(text, room)) for label, text in evidence_rows(record)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         *faster_rows(record.repeat, failure),
         ("course", record.course_command and f"{NOT_IN_COURSE}\n{record.gotest}"),
@@ -73,10 +68,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     )
     head = f"{sanitize_line(failure.title)}: {sanitize_line(cut_lines(short_headline(failure.summary)))}"
     lines = _hanging(head, width, "    ")
-    lines += [_row(label, _prose(text, room)) for label, text in call_rows(failure)]
-    lines += [_row("blame", _prose(blame_text(record), room))] if failure.blame else []
-    lines += [_row("seen" if is_symptom(failure) else "cause", _prose(blamed, room))] if blamed else []
-    lines += [_row("pause", _prose(failure.pause.text, room))] if failure.pause else []
+    lines += [_row(label, _prose(text, room)) for label, text in cause_rows(record)]
     lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     lines += wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ")
     lines += fact_lines(failure.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room)
@@ -87,6 +79,31 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     lines += _story(failure, room, width)
     lines += _unrelated_step(record, room, width)
     return "\n".join(lines)
+
+
+def cause_rows(record: ReportedResult) -> list[tuple[str, str]]:
+    """Return the labels and texts above the code. A student's page in a grading has the same rows."""
+    failure = record.failure
+    cause = failure.explanation.broken_by + noticed_elsewhere(failure) if failure.explanation else ""
+    rows = (
+        *call_rows(failure),
+        ("blame", blame_text(record)),
+        ("seen" if is_symptom(failure) else "cause", cause),
+        ("pause", failure.pause.text if failure.pause else ""),
+    )
+    return [(label, text) for label, text in rows if text]
+
+
+def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
+    """Return what the check has seen, and what limits the report, likewise. A text may be empty."""
+    failure = record.failure
+    return [
+        ("expected", short_server_names(failure.expected)),
+        ("observed", short_server_names(failure.observed)),
+        *(("also seen", text) for text in other_steps(failure)),
+        *(("warning", with_argument(text, record.argument)) for text in record.result.warnings),
+        ("assumes", assumptions(failure)),
+    ]
 
 
 def other_steps(failure: Failure) -> list[str]:

@@ -13,6 +13,7 @@
     DIR/evidence/KEY/submission/                        what that student handed in, as it was run
     DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
     DIR/evidence/KEY/message_check.json                 whether its servers got their commands by messages
+    DIR/trials.json                                     how correct Rafts have done in the teacher's own tests
     DIR/asked.json  journal.jsonl                       by which a grading goes on after a kill
 
 Whatever an implementation or a student has chosen (names, reasons, evidence) is untrusted text here: it
@@ -26,7 +27,17 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.grade.question import GradeQuestion
-from raftkit.model import MACHINE_FAULT, MISSING_PARTS, TOTAL_LIMIT, Failure, NotJudged, Verdict, schedules
+from raftkit.model import (
+    MACHINE_FAULT,
+    MISSING_PARTS,
+    TOTAL_LIMIT,
+    Failure,
+    NotJudged,
+    Result,
+    Verdict,
+    schedules,
+)
+from raftkit.report.reported_result import ReportedResult
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import found_in_refusal, refusal_in_words
@@ -62,6 +73,8 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         tries: How many times it was run: twice where the host may have been at fault.
         instead_of: The rubric's seed in whose place it counts, since what the test is about never happened there.
         not_judged: What checks could not see in this run, since they did not understand the messages.
+        not_read: The same for the second run that explains the failure of a course's test. It changes no verdict.
+        warnings: Those of the kept failure, such as why it has no cause.
         is_claim: Whether it passed only by the submission's own claim, which the audit did not repeat.
     """
 
@@ -77,6 +90,8 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     tries: int = 1
     instead_of: int | None = None
     not_judged: tuple[NotJudged, ...] = ()
+    not_read: tuple[NotJudged, ...] = ()
+    warnings: tuple[str, ...] = ()
     is_claim: bool = False
 
     @property
@@ -148,6 +163,19 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
     def doubtful(self) -> int:
         """How many runs the staff should check: those that were not judged, or vacuous."""
         return sum(bool(run.doubt) for run in self.runs)
+
+    def reported(self, run: RunGrade) -> ReportedResult:
+        """Return one of its runs as the reports of ``raftkit test`` and ``gotest`` take it."""
+        result = Result(
+            id=self.name,
+            part=self.part,
+            title=self.title,
+            verdict=run.verdict,
+            seed=run.seed,
+            failure=run.failure,
+            warnings=run.warnings,
+        )
+        return ReportedResult(result=result, repeat=run.repeat)
 
     @property
     def first_failure(self) -> RunGrade | None:

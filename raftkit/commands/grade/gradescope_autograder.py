@@ -29,6 +29,7 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import submission_at
 from raftkit.report.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
+from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.suite import suites_dir
 from raftkit.support.files import AtomicFile
 from raftkit.support.machine_faults import container_memory_bytes
@@ -113,6 +114,8 @@ def grade_one(
     try:
         grading.run(pool, lambda _: None)
         grading.check_messages(pool, lambda _: None)
+        with after_verdict(SEARCH_FOR_CAUSES, print_error):
+            grading.watch(pool, lambda _: None)
     finally:
         pool.close()
         write()

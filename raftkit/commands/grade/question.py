@@ -10,6 +10,8 @@ class Topic(StrEnum):
     """What a question is about, in the order of the list. A decision names it after ``checked:``."""
 
     TOTAL = "total"
+    UNFAIR_TEST = "unfair-test"
+    FAILED_TEST = "failed-test"
     IMPORT = "import"
     ROSTER = "roster"
     OWNER = "owner"
@@ -32,6 +34,8 @@ class Topic(StrEnum):
 
 TITLES = {
     Topic.TOTAL: "The totals differ",
+    Topic.UNFAIR_TEST: "Tests that may be unfair",
+    Topic.FAILED_TEST: "Tests that everybody fails",
     Topic.IMPORT: "The import",
     Topic.ROSTER: "Not in the roster",
     Topic.OWNER: "Unclear authors",

@@ -14,10 +14,11 @@ from raftkit.commands.grade.course_tests.runs import course_mode
 from raftkit.commands.grade.execution.apart_comparison import ApartComparison, compare_apart, has_passed
 from raftkit.commands.grade.execution.counted_runs import CountedRuns, counted_runs
 from raftkit.commands.grade.execution.evidence import (
+    KeptRun,
     clock_of,
     evidence_folder,
-    failure_of,
     go_version_of,
+    kept_run,
     localize_signature,
     own_failure,
     own_paths,
@@ -264,7 +265,8 @@ class Grader:
 
     def _run(self, prepared: UnpackedSubmission, test: GradedTest, line: JournalEntry) -> RunGrade:
         folder = trace_folder(evidence_folder(self._folder, prepared.submission.key), test, line.seed)
-        failure = None if line.verdict is Verdict.PASSED or line.unjudged else failure_of(folder)
+        kept = KeptRun() if line.verdict is Verdict.PASSED or line.unjudged else kept_run(folder)
+        failure = kept.failure
         return RunGrade(
             seed=line.seed,
             verdict=line.verdict,
@@ -277,6 +279,8 @@ class Grader:
             cpu_seconds=line.cpu_seconds,
             tries=line.tries,
             not_judged=line.not_judged,
+            not_read=kept.not_judged if test.test.lab else (),
+            warnings=tuple(own_paths(text, prepared.folder) for text in kept.warnings),
             is_claim=line.claim is not None,
         )
 

@@ -10,7 +10,9 @@ from collections.abc import Collection, Iterator
 
 from raftkit.course.go.syntax import Edit, GoDeclaration, GoField, GoFile
 
-_OF_PERSISTER = ("Persister", "MakePersister")
+OWN_MAKER, RESET = "makeSubmittedPersister", "resetAddedFields"
+"""In a graded copy: the submission's ``MakePersister``, and the function that gives its values to the added fields."""
+_OF_PERSISTER = ("Persister", "MakePersister", OWN_MAKER, RESET)
 
 
 def parts_of_persister(file: GoFile) -> list[GoDeclaration]:
@@ -29,7 +31,7 @@ def set_persister_aside(
     """
     edits: list[Edit] = []
     for part in parts_of_persister(file):
-        if part.name in added:
+        if part.name in added and part.name != OWN_MAKER:
             edits += _with_course_fields(file, part, struct)
             continue
         used = (name for name in file.names_in(part.start, part.end) if name.name in _OF_PERSISTER)
@@ -43,7 +45,7 @@ def set_persister_aside(
 
 def is_initialized(field: GoField, file: GoFile) -> bool:
     """Whether the file's ``MakePersister`` names a field, as it must to make a map or a channel."""
-    maker = file.declared.get("MakePersister")
+    maker = file.declared.get(RESET) or file.declared.get("MakePersister")
     return maker is not None and field.selector in re.findall(r"\w+", file.code[maker.body : maker.end])
 
 

@@ -46,14 +46,14 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     )
 
 
-def replace_failure(folder: Path, failure: Failure, **fields: str) -> None:
+def replace_failure(folder: Path, failure: Failure, **fields: object) -> None:
     """Put another failure, and other fields, into a folder's ``result.json``.
 
     Raises:
         OSError: It cannot be read or written.
     """
     stored = msgspec.json.decode((folder / RESULT_FILE).read_bytes())
-    AtomicFile(folder / RESULT_FILE).write_value(stored | fields | {"failure": msgspec.to_builtins(failure)})
+    AtomicFile(folder / RESULT_FILE).write_value(stored | msgspec.to_builtins(fields | {"failure": failure}))
 
 
 def _needed_files(folder: Path, recipe: Recipe) -> list[Path]:

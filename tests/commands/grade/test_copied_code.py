@@ -2,13 +2,19 @@
 
 import ast
 import keyword
+import random
 import re
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from grade_fakes import FakePool, graded, hand_in_texts
+from small_course import make_course, write
 
+from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.commands.grade.submissions import similar_structures
+from raftkit.commands.grade.submissions.code_structure import structure_of
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.commands.grade.submissions.same_code import same_code
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission, prepare
@@ -185,3 +191,114 @@ def test_a_syntax_error_is_found_in_what_would_run(tmp_path: Path, files: Files,
     found = first_syntax_error(one, with_service=False)
     assert found.startswith(error)
     assert bool(found) == bool(error)
+
+
+# -- Students among themselves
+
+
+def functions(seed: int, count: int = 12, names: str = "a") -> list[str]:
+    """Go functions whose structure depends only on the seed."""
+    draw = random.Random(seed)
+    terms = ["X", "X.X", "X(X)", "X[X]", "(X - 1)"]
+
+    def value() -> str:
+        return "".join(draw.choice(terms) + draw.choice("+-*/%") for _ in range(20)).replace("X", names)
+
+    return [f"func {names}{seed}_{n}() interface{{}} {{\n\treturn {value()}1\n}}\n" for n in range(count)]
+
+
+def lab(code: list[str], name: str = "raft/more.go") -> Files:
+    return GO | {name: f"package {Path(name).parent.name}\n" + "".join(code)}
+
+
+def named(folder: Path, rubric=None, **students: Files) -> list[str]:
+    found = same_code(laid_out(folder, **students), rubric)
+    return [" ".join(one.key for one in each.submissions) for each in found]
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_names_comments_layout_and_order_change_no_structure(tmp_path: Path, seed: int) -> None:
+    draw = random.Random(seed)
+    others = [
+        "// func x() {\n",
+        'var s = "}"\n',
+        "type T struct{ f func() }\n",
+        "var f func(int)\n",
+        "/* { */",
+    ]
+    pieces = draw.sample([*functions(seed, names="größe"), *others], 12 + len(others))
+    files = {
+        "a.go": functions(seed),
+        "b.go": pieces[:5],
+        "c.go": [each.replace("\n\t", " ") for each in pieces[5:]],
+    }
+    write(tmp_path, {name: "".join(code) for name, code in files.items()})
+    assert structure_of([tmp_path / "a.go"]) == structure_of([tmp_path / "b.go", tmp_path / "c.go"]) != set()
+
+
+@pytest.mark.parametrize("name", ["a.go", "a.py"])
+def test_any_bytes_have_a_structure(tmp_path: Path, name: str) -> None:
+    pieces = [b"func", b"def f():", b"{", b"}", b"(", b"]", b'"', b"/*", b"\xff", b"\0", b"\n", b" x "]
+    for seed in range(50):
+        (tmp_path / name).write_bytes(data := b"".join(random.Random(seed).choices(pieces, k=seed * 4)))
+        assert len(structure_of([tmp_path / name])) <= len(data)
+
+
+def test_a_disguised_python_copy_is_a_question_and_costs_no_points(tmp_path: Path) -> None:
+    own = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
+    hand_in_texts(tmp_path, {"a": own, "b": disguised(own), "c": RAFT})
+    book = graded(tmp_path, FakePool())
+    assert [(each.topic, each.students) for each in book.to_decide] == [("copy", ("a",)), ("copy", ("b",))]
+    assert [each.points for each in book.students] == [40] * 3
+
+
+@pytest.mark.parametrize(
+    ("code", "is_named"),
+    [
+        pytest.param(functions(1, 24) + functions(2, 100), True, id="padded"),
+        pytest.param(functions(1, 12) + functions(2, 12), True, id="half"),
+        pytest.param(functions(1, 8) + functions(2, 16), False, id="a-third"),
+        pytest.param(functions(1, 3), False, id="a-few-lines"),
+    ],
+)
+def test_a_large_shared_part_is_named(tmp_path: Path, code: list[str], is_named: bool) -> None:
+    assert named(tmp_path, a=lab(functions(1, 24)), b=lab(code)) == ["a b"] * is_named
+
+
+def test_the_handout_is_left_out_unless_it_is_the_solution(tmp_path: Path) -> None:
+    file = make_course(tmp_path)
+    write(tmp_path / "handout/src", {"raft/given.go": "package raft\n" + "".join(functions(0, 20))})
+    rubric = load_rubric(file)
+    students = {name: lab(functions(0, 20) + functions(seed)) for name, seed in (("a", 1), ("b", 2))}
+    assert named(tmp_path, rubric, **students) == []
+    assert named(tmp_path, replace(rubric, solution=tmp_path / "handout"), **students) == ["a b"]
+
+
+def test_the_testers_files_are_left_out_without_a_handout(tmp_path: Path) -> None:
+    given = {"go.mod": GO["go.mod"], "raft1/server.go": "package raft\n" + "".join(functions(0, 30))}
+    a, b = (given | {"raft1/raft.go": GO["raft/raft.go"] + "".join(functions(seed))} for seed in (1, 2))
+    assert named(tmp_path, a=a, b=b) == []
+
+
+@pytest.mark.parametrize(("part", "found"), [("kvraft", ["a b"]), ("2A", [])])
+def test_an_own_raft_hides_no_copy_of_a_graded_service(tmp_path: Path, part: str, found: list[str]) -> None:
+    rubric = load_rubric(
+        make_course(tmp_path, rubric=f"tests_from: handout\nseeds: 1\nparts: {{{part}: 1}}\n")
+    )
+    a, b = (lab(functions(seed, 60)) | lab(functions(0), "kvraft/server.go") for seed in (1, 2))
+    assert named(tmp_path, rubric, a=a, b=b) == found
+
+
+def test_a_large_ring_is_named_whole_and_starter_code_is_not() -> None:
+    """The number of pairs stays in proportion to the ring."""
+    draw, index = random.Random(1), similar_structures.StructureIndex()
+
+    def code(size: int) -> frozenset[int]:
+        return frozenset(draw.getrandbits(32) for _ in range(size))
+
+    starter, published = code(1000), code(500)
+    for number in range(150):
+        index.add(str(number), starter | code(100) | (code(500) if number % 3 else published))
+    pairs = list(index.alike())
+    assert {int(key) for pair in pairs for key in pair.keys} == set(range(0, 150, 3))
+    assert len(pairs) <= 50 * similar_structures.CANDIDATES

@@ -4,6 +4,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from raftkit_command import run_raftkit
 from small_course import make_course, raft, write
 
 from raftkit.cli.commands import run
@@ -66,6 +67,12 @@ def test_added_fields_work_and_do_not_survive_a_crash(tmp_path, monkeypatch):
     ]
     assert "ContractBroken" not in [test.runs[0].broke.kind for test in grades[0].tests]
     assert grades[0].notes[-1].endswith("added fields of the Persister: kept, saved, clock")
+    # The run that learns the names in messages builds the graded copy with raftkit's own Persister.
+    graded = "out/evidence/honest/graded/raft"
+    done = run_raftkit(
+        "test", "TestInitialElection2A", "--impl", graded, "--seed", "1", "-j", "1", cwd=tmp_path, timeout=600
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize(("fields", "is_kept"), [("state, more []byte", True), ("more []byte", False)])

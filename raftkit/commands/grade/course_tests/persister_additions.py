@@ -11,11 +11,8 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 
 from raftkit.commands.grade.course_tests.additions import added_fields
-from raftkit.course.go.persister import is_initialized
+from raftkit.course.go.persister import OWN_MAKER, RESET, is_initialized
 from raftkit.course.go.syntax import Edit, GoField, GoFile, GoName
-
-OWN_MAKER = "makeSubmittedPersister"
-"""The submission's ``MakePersister``, which gives the added fields their first values."""
 
 
 def persister_fields(own: GoFile, teachers: GoFile) -> list[GoField]:
@@ -40,7 +37,7 @@ def with_fields_reset(teachers: GoFile, fields: Iterable[GoField], needed: Colle
             (
                 function.body,
                 function.body,
-                f" return resetAddedFields(func() ({function.results[0].name} *Persister) {{",
+                f" return {RESET}(func() ({function.results[0].name} *Persister) {{",
             ),
             (function.end, function.end, "()) }"),
         ]
@@ -48,7 +45,7 @@ def with_fields_reset(teachers: GoFile, fields: Iterable[GoField], needed: Colle
     resets = "".join(f"\tps.{field.selector} = first.{field.selector}\n" for field in fields)
     return (
         f"{teachers.edited(edits)}\n"
-        f"func resetAddedFields(ps *Persister) *Persister {{\n\tfirst := {first}\n{resets}\treturn ps\n}}\n"
+        f"func {RESET}(ps *Persister) *Persister {{\n\tfirst := {first}\n{resets}\treturn ps\n}}\n"
     )
 
 

@@ -16,7 +16,7 @@ from raftkit.commands.grade.rubric import GradedTest
 from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.errors import ContractError, NoSuchRun
-from raftkit.model import SECOND, Clock, Failure, Limits, Result, RunMode, Verdict
+from raftkit.model import SECOND, Clock, Failure, Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.report.source_listing import with_paths
 from raftkit.runner.recipe import Recipe, load_failure, recipe
 from raftkit.runner.subject import scope_for
@@ -37,12 +37,14 @@ MESSAGE_CHECK_FILE = "message_check.json"
 UNJUDGED = "unjudged"
 
 
-class _Kept(msgspec.Struct):
-    """What ``result.json`` holds of it."""
+class KeptRun(msgspec.Struct):
+    """What a grade needs of a run's ``result.json``."""
 
     failure: Failure | None = None
     verdict: Verdict = Verdict.FAILED
     recipe: Recipe | None = None
+    warnings: tuple[str, ...] = ()
+    not_judged: tuple[NotJudged, ...] = ()
 
 
 def evidence_folder(grading: Path, key: str) -> Path:
@@ -73,7 +75,7 @@ class EvidenceKeeper:
         for place, seed in enumerate(order):
             other = trace_folder(folder, test, seed)
             if seed != result.seed and is_whole(other):
-                if (_kept(other).verdict is Verdict.VACUOUS, place) < rank:
+                if (kept_run(other).verdict is Verdict.VACUOUS, place) < rank:
                     return remove_run_folder(own)
                 remove_run_folder(other)
         self._leave(own, test, prepared, result)
@@ -115,42 +117,50 @@ class EvidenceKeeper:
         )
 
 
-def failure_of(folder: Path) -> Failure | None:
-    """The evidence that was left in a folder; None when there is none that is whole."""
-    return _kept(folder).failure
-
-
 def unexplained_failure(folder: Path) -> GradedFailure | None:
     """The failure of a course's test in a folder; None if it has been explained, or its files cannot be read."""
+    result = stored_result(folder)
+    if result is None or result.failure is None or result.trace_digest:
+        return None
+    # An earlier session may have noted why it found no cause.
+    result = replace(result, warnings=(), failure=replace(result.failure, watch_note=""))
+    try:
+        return GradedFailure(result, saved_outline(folder))
+    except OSError:
+        return None
+
+
+def stored_result(folder: Path) -> Result | None:
+    """The result of a course's test in a folder; None if it cannot be read."""
     try:
         stored = msgspec.json.decode((folder / RESULT_FILE).read_bytes())
-        result = replace(
+        return replace(
             msgspec.convert(stored, Result),
             lab_ns=round(load_failure(folder).lab_seconds * SECOND),
             failure=read_failure(stored.get("failure")),
         )
-        return None if result.trace_digest else GradedFailure(result, saved_outline(folder))
     except (OSError, NoSuchRun, msgspec.DecodeError, UnicodeDecodeError):
         return None
 
 
 def go_version_of(folder: Path) -> str:
     """The version of Go that built the run in a folder; empty if that is not known."""
-    run = _kept(folder).recipe
+    run = kept_run(folder).recipe
     return run.implementation.go if run else ""
 
 
 def clock_of(folder: Path) -> Clock:
     """The clock of the run in a folder."""
-    run = _kept(folder).recipe
+    run = kept_run(folder).recipe
     return run.mode.clock if run else Clock.VIRTUAL
 
 
-def _kept(folder: Path) -> _Kept:
+def kept_run(folder: Path) -> KeptRun:
+    """The evidence that was left in a folder; it is empty if there is none that is whole."""
     try:
-        return msgspec.json.decode((folder / RESULT_FILE).read_bytes(), type=_Kept)
+        return msgspec.json.decode((folder / RESULT_FILE).read_bytes(), type=KeptRun)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
-        return _Kept()
+        return KeptRun()
 
 
 def is_whole(folder: Path) -> bool:
@@ -176,8 +186,12 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
     where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
     if exception := failure.findings.exception:
         exception = replace(exception, message=own_paths(exception.message, folder))
+    told = failure.explanation
+    if told and (step := told.unrelated):
+        told = replace(told, unrelated=replace(step, code=with_paths(step.code, spec, root=folder)))
     return replace(
         failure,
+        explanation=told,
         evidence=failure.evidence and replace(failure.evidence, exception=exception),
         where=where,
         code=failure.code and with_paths(failure.code, spec, root=folder),

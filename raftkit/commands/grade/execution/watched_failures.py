@@ -1,17 +1,19 @@
 """Which failures of a grading are watched, and how what was found joins their evidence. No verdict or point changes."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
-from raftkit.commands.gotest.traceable import TRACE_FACTOR, TRACED_KINDS
-from raftkit.commands.grade.execution.evidence import clock_of
+from raftkit.commands.gotest.explaining import failure_to_explain
+from raftkit.commands.gotest.traceable import can_be_traced
+from raftkit.commands.grade.execution.evidence import stored_result
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, Visibility
 from raftkit.commands.grade.rubric import Rubric
+from raftkit.course.editions import shared_name
 from raftkit.errors import NoSuchRun
-from raftkit.model import Clock, Result
+from raftkit.model import Result
 from raftkit.runner.recipe import load_failure
 from raftkit.runner.watch_limits import (
-    LONG_WATCH_SECONDS,
     WATCH_SECONDS,
     expected_seconds,
     has_open_blame,
@@ -43,7 +45,7 @@ def runs_to_watch(grade: StudentGrade, rubric: Rubric, grading: Path) -> Iterato
     seen.sort(key=lambda each: each[1].lab_seconds)  # the same on every machine
     of_course = [each for each in seen if rubric.tests[each[0]].test.lab]
     failures = [
-        *_complaints(of_course, grading),
+        *_complaints(of_course, rubric, grading),
         *(_of_suite(*each) for each in seen if each not in of_course),
     ]
     for chosen, _ in choose_explained(failures, most_long=None):
@@ -69,52 +71,57 @@ def _of_suite(position: int, run: RunGrade) -> FailureToExplain[tuple[int, RunGr
 
 
 def _complaints(
-    runs: list[tuple[int, RunGrade]], grading: Path
+    runs: list[tuple[int, RunGrade]], rubric: Rubric, grading: Path
 ) -> Iterator[FailureToExplain[tuple[int, RunGrade]]]:
     """One complaint of a tester can have another cause in each test. Its quickest failure may take longer."""
     known = set()
     for position, run in runs:
         assert run.broke is not None
-        if (
-            run.failure
-            and run.failure.kind in TRACED_KINDS
-            and clock_of(grading / run.trace) is Clock.VIRTUAL
-        ):
-            yield FailureToExplain(
-                run=(position, run),
-                symptom=position,
-                seconds=TRACE_FACTOR * run.cpu_seconds,
-                most_seconds=WATCH_SECONDS if run.broke.key in known else LONG_WATCH_SECONDS,
-            )
+        if (result := stored_result(grading / run.trace)) and can_be_traced(result):
+            is_above_raft = shared_name(rubric.tests[position].test.lab) != "raft"
+            failure = failure_to_explain((position, run), result, position, is_above_raft=is_above_raft)
+            yield replace(failure, most_seconds=WATCH_SECONDS) if run.broke.key in known else failure
             known.add(run.broke.key)
 
 
-def keep_watched(scratch: Path, result: Result | None) -> bool:
+def keep_watched(scratch: Path, result: Result | None, *, is_course_test: bool = False) -> bool:
     """Add what a watched run has found to the evidence, if it is the same run; return whether it is.
 
-    A failure of the course's tests gets its trace only now, and only if the tracer has found it to be the same.
+    A failure of the course's tests gets its trace only now. The tracer has compared the runs itself, and its
+    warnings say what is missing, and why.
     """
     folder, trace = scratch.parent, scratch / TRACE_FILE
     files = [file for file in (states_file(trace), trace) if file.exists()]
     try:
-        if not (
-            result
-            and result.failure
-            and (result.failure.blame or result.failure.watch_note or states_file(trace) in files)
-        ):
+        if result is None or (failure := result.failure) is None:
             return False
-        kept = load_failure(folder)
-        if kept.trace_digest:
-            is_same = result.trace_digest == kept.trace_digest or are_same_run(trace, folder / TRACE_FILE)
-            files = [each for each in files if each != trace]
+        if is_course_test:
+            if (
+                not result.verdict.is_failure
+            ):  # the machine has failed, and that says nothing about the first run
+                return False
+            replace_failure(
+                folder,
+                failure,
+                trace_digest=result.trace_digest,
+                warnings=result.warnings,
+                not_judged=result.not_judged,
+            )
         else:
-            is_same = trace in files
-        if is_same:
-            replace_failure(folder, result.failure, trace_digest=kept.trace_digest or result.trace_digest)
-            for file in files:
-                file.replace(folder / file.name)
-        return is_same
+            has_news = failure.blame or failure.watch_note or states_file(trace) in files
+            if not (has_news and _is_same_run(result, trace, folder)):
+                return False
+            replace_failure(folder, failure)
+            files = [each for each in files if each != trace]
+        for file in files:
+            file.replace(folder / file.name)
+        return True
     except NoSuchRun:
         return False
     finally:
         remove_run_folder(scratch)
+
+
+def _is_same_run(result: Result, trace: Path, folder: Path) -> bool:
+    digest = load_failure(folder).trace_digest
+    return bool(digest) and (result.trace_digest == digest or are_same_run(trace, folder / TRACE_FILE))

@@ -51,6 +51,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
         mode: Submissions are isolated by default.
         is_watched: Whether the run repeats a failure to find its line; then it counts for nothing.
         failed: For such a run of a course's test, the failure that it explains.
+        is_trial: Whether it tries a teacher's test on one of raftkit's own designs, which ``student`` names.
         may_claim: Whether the submission's claim that the run passes is enough, until the audit.
         graded: For a test of the course, the digest of the graded copy. ``implementation`` is the lab's folder there.
         is_first_lab: Whether that is the rubric's first lab: if it does not compile, the submission is refused.
@@ -65,6 +66,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
     is_watched: bool = False
     failed: GradedFailure | None = None
+    is_trial: bool = False
     may_claim: bool = False
     graded: str = ""
     is_first_lab: bool = False
@@ -190,7 +192,7 @@ class GradingWorker:
                 return run_course_test(
                     task, self._builds, task.graded, task.hidden, self._should_stop, calm=task.calm
                 )
-            spec = spec_for(task.implementation, test)
+            spec = task.implementation if task.is_trial else spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft
                 self._child.check(spec, isolate=task.mode.isolate)
         except (MachineFault, OSError) as error:

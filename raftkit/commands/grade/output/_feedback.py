@@ -2,9 +2,8 @@
 
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
 from raftkit.course.names import rename_tests
-from raftkit.model import Result
 from raftkit.report.failure_layout import failure_text
-from raftkit.report.reported_result import ReportedResult
+from raftkit.report.unchecked import UncheckedSummary
 from raftkit.support.text import sanitize_line, sanitize_lines
 
 LONGEST = 4000
@@ -21,7 +20,7 @@ def test_feedback(test: TestGrade) -> str:
     elif test.unjudged:
         lines.append(f"{test.unjudged} more runs could not be judged, and do not count")
     if failed := test.first_failure:
-        lines.append(failure(test, failed))
+        lines += [failure(test, failed), *UncheckedSummary([failed.not_judged + failed.not_read]).lines()]
     return rename_tests("\n".join(lines))
 
 
@@ -30,8 +29,7 @@ def failure(test: TestGrade, run: RunGrade) -> str:
     if run.failure is None:
         reason = sanitize_lines(run.broke.summary) if run.broke else run.verdict.value
         return f"seed {run.seed}: {reason}\n  repeat     {run.repeat}"
-    record = ReportedResult(result=_result(test, run), repeat=run.repeat)
-    text = failure_text(record)
+    text = failure_text(test.reported(run))
     return text if len(text) <= LONGEST else text[:LONGEST] + "\n…"
 
 
@@ -44,14 +42,3 @@ def refusal(grade: StudentGrade) -> str:
 def decision(grade: StudentGrade) -> str:
     """What the staff has decided; empty where nothing was."""
     return f"Decided by the course staff: {sanitize_line(grade.decision)}" if grade.decision else ""
-
-
-def _result(test: TestGrade, run: RunGrade) -> Result:
-    return Result(
-        id=test.name,
-        part=test.part,
-        title=test.title,
-        verdict=run.verdict,
-        seed=run.seed,
-        failure=run.failure,
-    )

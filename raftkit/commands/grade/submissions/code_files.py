@@ -9,9 +9,9 @@ from pathlib import Path
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import Location, app_files, has_own_service, locate, modules_imported_by, parse_python
 from raftkit.course.editions import is_package
-from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, with_imported
+from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_harness, with_imported
 from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.course.go.text import built_files
+from raftkit.course.go.text import built_files, head_of, outlines, read_text, source_files
 from raftkit.errors import ContractError
 
 MOST_BYTES = 2 << 20
@@ -24,7 +24,7 @@ def code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
     main = folder / one.implementation
     # Go files that were handed in without their module are no lab for `locate`, but the course's tests run them.
     beside = built_files(main.parent) if main.suffix == ".go" else []
-    files = [main, *(file for file in beside if not is_course_file(f"raft/{file.name}"))]
+    files = [main, *(file for file in beside if not _is_testers(file))]
     with suppress(ContractError):
         locations = [locate(str(main))]
         with suppress(ContractError):
@@ -34,24 +34,50 @@ def code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
     return _within_limit(files)
 
 
-def reachable_files(one: UnpackedSubmission) -> list[Path]:
-    """Return the code files, and those that they name in other ways: by ``sys.path``, or as another Go module."""
-    folder, files = one.folder.resolve(), code_files(one, with_service=True)
+def _is_testers(file: Path) -> bool:
+    """Whether a file beside a Raft is the course's, whatever the student calls the folder."""
+    folder = file.parent.name if is_package(file.parent, "raft") else "raft"
+    return is_course_file(f"{folder}/{file.name}") or is_harness(WITHOUT_GO.file(file))
+
+
+def lab_files(one: UnpackedSubmission, lab: str) -> list[Path]:
+    """Return the Go files in and below a lab's folder, such as ``shardkv1``; not those of the course."""
+    folder = one.folder.resolve()
+    root = (folder / one.implementation).parent.parent
+    if not root.is_relative_to(folder):  # the Raft was handed in alone
+        return []
+    packages = dict.fromkeys(file.parent for file in source_files(root / lab, "**/*.go"))
+    files = [file for package in packages for file in built_files(package)]
+    own = [file for file in files if not is_course_file(file.relative_to(root).as_posix())]
+    return own and _within_limit(own)
+
+
+def reachable_files(one: UnpackedSubmission, files: list[Path]) -> list[Path]:
+    """Return its code files, and those that they name in other ways: by ``sys.path``, or as another Go module."""
+    folder = one.folder.resolve()
     is_go = files[0].suffix == ".go"
     others = sorted(file for file in folder.rglob("*.go" if is_go else "*.py") if file.is_file())
-    if is_go:
-        packages = dict.fromkeys(file.parent for file in others)
-        others = [
-            file for each in packages if not is_package(each, *TESTER_PACKAGES) for file in built_files(each)
-        ]
+    beside: dict[Path, list[Path]] = {}
+    for file in others:
+        beside.setdefault(file.parent, []).append(file)
     names: set[str] = set()
-    new = files
+    new = [] if set(others) <= set(files) else files
     while new:
         names.update(name for file in new for name in _named_in(file))
         folders = {file.parent for file in files}
         further = names - {each.name for each in folders}
-        near = (file for file in others if file.parent in folders or file.parent.name in further)
-        named = [file for file in near if is_go or file.stem in names or file.stem == "__init__"]
+        near = [each for each in beside if each in folders or each.name in further]
+        if is_go:
+            named = [
+                file for each in near if not is_package(each, *TESTER_PACKAGES) for file in built_files(each)
+            ]
+        else:
+            named = [
+                file
+                for each in near
+                for file in beside[each]
+                if file.stem in names or file.stem == "__init__"
+            ]
         new = [file for file in _within_limit(files + named) if file not in files]
         files = files + new
     return files
@@ -60,7 +86,8 @@ def reachable_files(one: UnpackedSubmission) -> list[Path]:
 def _named_in(file: Path) -> Iterator[str]:
     """Yield the names of files and folders in its imports, and for Python in strings that may be paths."""
     if file.suffix == ".go":
-        yield from (path.rpartition("/")[2] for path in WITHOUT_GO.file(file).imported_paths)
+        (head,) = outlines({file: head_of(read_text(file))})
+        yield from (path.rpartition("/")[2] for path in head.imported_paths)
         return
     for node in ast.walk(tree) if (tree := parse_python(file)) else ():
         match node:

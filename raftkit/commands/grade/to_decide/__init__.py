@@ -7,7 +7,7 @@ To ask a new question, add a topic to ``question.py``, and a function to one of 
 """
 
 from raftkit.commands.grade.question import GradeQuestion, Topic
-from raftkit.commands.grade.to_decide import _code, _decided, _lateness, _points, _upload
+from raftkit.commands.grade.to_decide import _code, _decided, _lateness, _points, _tests, _upload
 from raftkit.commands.grade.to_decide._facts import ClassFacts
 
 __all__ = ["ClassFacts", "list_questions"]
@@ -15,6 +15,8 @@ __all__ = ["ClassFacts", "list_questions"]
 _ABOUT_THE_CLASS = (
     _upload.totals,
     _upload.unknown_total,
+    _tests.unfair_tests,
+    _tests.failed_by_all,
     _upload.import_files,
     _upload.unclear_files,
     _lateness.rule,

@@ -3,7 +3,7 @@
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.same_code import some_names
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Offer, Questions
+from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Offer, Questions
 
 POINTS_STAY = "no points are deducted"
 NO_POINTS = ("points: 0", "give no points")
@@ -14,10 +14,9 @@ def copies(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask about code that comes with raftkit, or that others have submitted, too."""
     texts: list[str] = []
     offers: list[Offer] = [NO_POINTS]
-    for copy in facts.copies:
+    found = facts.copies_of.get(one.submission.key, [])
+    for copy in found:
         others = [each for each in copy.submissions if each.key != one.submission.key]
-        if len(others) == len(copy.submissions):
-            continue
         if copy.is_shipped:
             texts.append(f"it has {copy.what.removesuffix(',')}")
             continue
@@ -26,7 +25,16 @@ def copies(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             first, *partners = (each.people[0] for each in copy.submissions)
             offers.append(facts.grouping(first, partners, "they are a group"))
     if texts:
-        yield from facts.ask(Topic.COPY, facts.undecided(one), *texts, otherwise=POINTS_STAY, offers=offers)
+        # A new partner is a new question. A share that has changed with the rest of the class is none.
+        keys = {each.key for copy in found if not copy.is_shipped for each in copy.submissions}
+        yield from facts.ask(
+            Topic.COPY,
+            facts.undecided(one),
+            *texts,
+            otherwise=POINTS_STAY,
+            offers=list(dict.fromkeys(offers))[:MOST_CHOICES],
+            about=" ".join(sorted(keys)),
+        )
 
 
 def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:

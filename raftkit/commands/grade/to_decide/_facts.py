@@ -14,6 +14,7 @@ from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.delivery import Delivery
 from raftkit.commands.grade.submissions.same_code import SameCode
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.suite_trial import SuiteTrials
 from raftkit.support.text import sanitize_line
 
 MOST_CHOICES = 5
@@ -45,6 +46,7 @@ class ClassFacts:
         suspicions: What the search of the code has found, by the keys of the submissions.
         grades: Those whose runs have ended, by the keys of the people. A preview has none.
         is_complete: Whether all runs have ended.
+        trials: Those of the teacher's own tests. A preview has none.
     """
 
     rubric: Rubric
@@ -56,6 +58,7 @@ class ClassFacts:
     suspicions: Mapping[str, Sequence[Suspicion]]
     grades: Mapping[str, StudentGrade] = field(default_factory=dict)
     is_complete: bool = False
+    trials: SuiteTrials | None = None
 
     @cached_property
     def strangers(self) -> set[Person]:
@@ -67,6 +70,15 @@ class ClassFacts:
                 self.decisions.of(person.key).group for person in people
             ):
                 found.update(unknown)
+        return found
+
+    @cached_property
+    def copies_of(self) -> dict[str, list[SameCode]]:
+        """The copies by the keys of their submissions."""
+        found: dict[str, list[SameCode]] = {}
+        for copy in self.copies:
+            for submission in copy.submissions:
+                found.setdefault(submission.key, []).append(copy)
         return found
 
     def grade_of(self, one: UnpackedSubmission) -> StudentGrade | None:

@@ -8,6 +8,6 @@ escape what they are given, after it was cleaned, and each page's policy allows 
 """
 
 from raftkit.commands.grade.output.pages._class import CLASS_PAGE, write_class_page
-from raftkit.commands.grade.output.pages._student import STUDENT_PAGE, write_student_page
+from raftkit.commands.grade.output.pages._student import STUDENT_PAGE, TIMELINE, write_student_page
 
-__all__ = ["CLASS_PAGE", "STUDENT_PAGE", "write_class_page", "write_student_page"]
+__all__ = ["CLASS_PAGE", "STUDENT_PAGE", "TIMELINE", "write_class_page", "write_student_page"]

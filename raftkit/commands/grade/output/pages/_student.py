@@ -46,7 +46,9 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         drawn=_draw(found, folder, page.with_name(TIMELINE)),
         timeline=TIMELINE,
         fails_only_apart=_fails_only_apart(grade, seen),
-        unchecked=UncheckedSummary(run.not_judged for test in seen.tests for run in test.runs).lines(),
+        unchecked=UncheckedSummary(
+            run.not_judged + run.not_read for test in seen.tests for run in test.runs
+        ).lines(),
         handed_in=_main_files(seen),
         sure_points=sum(test.points or 0 for test in seen.tests),
     )
@@ -81,8 +83,8 @@ def _complaint(problem: Problem) -> tuple[str, str]:
 
 
 def _draw(found: list[Problem], folder: Path, out: Path) -> Problem | None:
-    """Draw the first failure whose trace can be shown, if possible one with its line; return what broke in it."""
-    for problem in sorted(found, key=lambda problem: -problem.told.run.detail):
+    """Draw the first defect whose trace can be shown, and return it."""
+    for problem in found:
         case = problem.told
         if case.run.trace and not is_too_long(folder / case.run.trace / TRACE_FILE):
             try:
@@ -105,5 +107,6 @@ def _result(case: Case) -> dict[str, Any]:
         "reason": case.broke.summary,
         "seed": run.seed,
         "repeat": run.repeat,
+        "warnings": [*run.warnings, *UncheckedSummary([run.not_read]).lines()[:1]],
         "failure": msgspec.to_builtins(run.failure),
     }

@@ -14,11 +14,13 @@ from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.course.names import rename_tests
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure, seconds
-from raftkit.report.failure_layout import noticed_elsewhere
+from raftkit.report.failure_layout import cause_rows, evidence_rows
 from raftkit.report.field_facts import fact_lines
+from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import short_place
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline import palette, policy_hash
+from raftkit.report.wait_rows import wait_lines
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import refusal_in_words
 from raftkit.support.text import cut_lines, format_duration, pluralize, sanitize_lines
@@ -31,34 +33,31 @@ def points(value: float | None) -> str:
     return "–" if value is None else f"{value:.2f}".rstrip("0").rstrip(".")
 
 
-def first_rows(failure: Failure) -> Sequence[tuple[str, str]]:
+def first_rows(record: ReportedResult) -> Sequence[tuple[str, str]]:
     """Return the rows with which a report begins: what went wrong, where, and what to do."""
+    failure = record.failure
+    has_cause = failure.explanation and failure.explanation.broken_by
     return _filled(
-        ("cause", _cause(failure)) if _cause(failure) else ("observed", short_server_names(failure.observed)),
+        *cause_rows(record),
+        ("observed", "" if has_cause else short_server_names(failure.observed)),
         ("where", _line_of_code(failure) or str(failure.where or "")),
         ("try", failure.advice),
     )
 
 
-def further_rows(failure: Failure) -> Sequence[tuple[str, str]]:
+def further_rows(record: ReportedResult) -> Sequence[tuple[str, str]]:
     """Return the rest of the evidence."""
-    told = failure.explanation
-    return _filled(
+    failure, told, first = record.failure, record.failure.explanation, first_rows(record)
+    rows = _filled(
         ("check", f"{failure.title}: {short_headline(failure.summary)}"),
-        ("blame", failure.blame.text if failure.blame else ""),
+        ("waits", "\n".join(wait_lines(failure, ""))),
         *(("field", line) for line in fact_lines(failure.fields)),
         ("note", failure.watch_note),
         ("test", str(failure.where or "") if _line_of_code(failure) else ""),
-        ("expected", short_server_names(failure.expected)),
-        ("observed", short_server_names(failure.observed) if _cause(failure) else ""),
-        *(("also seen", text) for text in (told.also_seen if told else ())),
+        *evidence_rows(record),
         ("rule", f"{told.source}: {told.rule}" if told else ""),
     )
-
-
-def _cause(failure: Failure) -> str:
-    told = failure.explanation
-    return told.broken_by + noticed_elsewhere(failure) if told and told.broken_by else ""
+    return [row for row in rows if row not in first]
 
 
 def _line_of_code(failure: Failure) -> str:
@@ -114,6 +113,7 @@ def _environment() -> Environment:
     }
     environment.filters |= {
         "clock": format_duration,
+        "code_place": code_place,
         "counted": pluralize,
         "cut_lines": cut_lines,
         "failed_tests": failed_tests,
