@@ -13,6 +13,7 @@ Readers see only the rows that their terminal has. So these lines shrink until t
 above them.
 """
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
@@ -93,15 +94,20 @@ def shrunk(
 
     The caller has kept further rows for its ``statistics``. If those rows are needed, the result begins with them.
     """
-    for detail, listed in _ever_shorter():
-        above = () if detail.has_statistics else statistics
-        room = rows - SPARE_ROWS + count_rows(above, width)
-        if count_rows(lines := lines_for(detail, listed), width) <= room:
-            break
+
+    def room(detail: Detail) -> int:
+        return rows - SPARE_ROWS + (0 if detail.has_statistics else count_rows(statistics, width))
+
+    def fits(step: tuple[Detail, int]) -> bool:
+        return count_rows(lines_for(*step), width) <= room(step[0])
+
+    steps = [*_ever_shorter()]
+    detail, listed = steps[bisect_left(steps, True, hi=len(steps) - 1, key=fits)]
+    lines = lines_for(detail, listed)
     # Only a path or a command of several hundred characters is still too long.
-    while len(lines) > 1 and count_rows(lines, width) > room:
+    while len(lines) > 1 and count_rows(lines, width) > room(detail):
         lines.pop()
-    return [*above, *lines]
+    return lines if detail.has_statistics else [*statistics, *lines]
 
 
 def _ever_shorter() -> Iterator[tuple[Detail, int]]:

@@ -17,7 +17,7 @@ LONGEST_TEXT = 400
 """Characters that are shown of a line, of its values, or of a name."""
 WIDEST = 120
 PIPE_WIDTH = 100
-MOST_ROWS = 3
+MOST_ROWS = 4
 """Terminal rows for the source of one line, or for its values."""
 LEAST_ROOM = 24
 GAP = "⋮"
@@ -155,6 +155,8 @@ def _row_texts(row: ListingRow, column: int, room: int) -> list[str]:
     body = row.text.lstrip()
     indent = len(row.text) - len(body)
     indent = min(indent, room // 2) if size > room or row.values else indent
+    if max(cells.width(body), cells.width(row.values)) > 2 * (room - indent):
+        indent = 0  # the end of a long condition matters more than its depth
     texts = _wrapped(body, room - indent)
     texts += _wrapped(f"└ {row.values}", room - indent) if row.values else []
     return [" " * indent + text for text in texts]

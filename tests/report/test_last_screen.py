@@ -279,6 +279,13 @@ def test_a_text_that_has_no_room_ends_with_a_whole_sentence(rows: int) -> None:
     assert text.count(SENTENCE) == rows - 1
 
 
+def test_a_long_condition_deep_in_a_function_is_whole() -> None:
+    place = code(20)
+    deep = replace(place.lines[5], text=" " * 32 + "if " + "rf.term > 0 && " * 13 + "isLast {")
+    rows = printed([failed("A2B", code=replace(place, lines=(place.lines[4], deep)))])
+    assert any("isLast" in row for row in rows)
+
+
 def test_a_taller_terminal_gets_the_whole_excerpt() -> None:
     records = [failed("A2B", code=code(20, text="x = 1; " * 20))]
     assert not any(row.startswith("      15  ") for row in printed(records))
