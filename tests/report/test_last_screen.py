@@ -28,7 +28,7 @@ from raftkit.report.folding import fit
 from raftkit.report.last_screen import shrunk
 from raftkit.report.log_view import cells
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import Detail, short_report
+from raftkit.report.short_failure import Detail, cause_and_code, short_report
 
 UNKNOWN = Explanation(source="", rule="")
 
@@ -284,6 +284,12 @@ def test_a_long_condition_deep_in_a_function_is_whole() -> None:
     deep = replace(place.lines[5], text=" " * 32 + "if " + "rf.term > 0 && " * 13 + "isLast {")
     rows = printed([failed("A2B", code=replace(place, lines=(place.lines[4], deep)))])
     assert any("isLast" in row for row in rows)
+
+
+def test_a_report_with_room_has_all_rows() -> None:
+    for lines in (short_report(crowded(), 80)[1:], cause_and_code(crowded().failure, "", 2, 80)):
+        labels = [line.split()[0] for line in lines if line[2] != " "]
+        assert labels[:5] == ["cause", "code", "fields", "try", "test"]
 
 
 def test_a_taller_terminal_gets_the_whole_excerpt() -> None:
