@@ -9,9 +9,12 @@ import pytest
 from course_desk import OUT, Desk, upload
 from course_model import DAY, DUE, CourseModel, Work
 from older_grading import STORED, write_older_class
+from small_course import write
 
 from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.execution.fingerprint import GradeError
+from raftkit.commands.grade.people.stamps import files_stamp
+from raftkit.commands.grade.submissions.submission import submission_at
 from raftkit.errors import SuiteError
 from raftkit.suite import suites_dir
 
@@ -64,6 +67,16 @@ def test_a_line_without_a_stamp_still_counts_but_is_asked_about_after_each_chang
         )
         teacher.paste(-1)
         assert (teacher.topics(), upload()["11"]) == ([], 30)
+
+
+def test_what_tools_leave_in_a_submission_changes_no_stamp(tmp_path):
+    def stamp(*names):
+        write(tmp_path, dict.fromkeys(names, "text"))
+        return files_stamp(submission_at(tmp_path, "ada"))
+
+    first = stamp("raft.py")
+    assert stamp(".git/FETCH_HEAD", "__pycache__/raft.pyc", ".raftkit/runs", "env/pyvenv.cfg") == first
+    assert stamp("report.txt") != first
 
 
 def test_a_join_remembers_what_the_others_have_decided_about(teacher):

@@ -11,7 +11,7 @@ from datetime import datetime
 from raftkit.commands.grade.people.moodle_dates import read_date
 from raftkit.commands.grade.submissions.archives import PackedFile, SubmissionError, archive_errors
 from raftkit.commands.grade.submissions.submission import Submission
-from raftkit.commands.grade.submissions.unpack import CODE, MOST_BYTES
+from raftkit.commands.grade.submissions.unpack import CODE, MOST_BYTES, without_junk
 
 NOTHING = "nothing"
 """The stamp of somebody who has not submitted anything."""
@@ -27,9 +27,12 @@ def files_stamp(submission: Submission) -> str:
 
 
 def _contents(files: tuple[PackedFile, ...]) -> list[tuple[str, int, str]]:
-    """Code is read first. Of what is beyond a submission's limit, or unreadable, only names and sizes count."""
-    found, left = [], MOST_BYTES
-    for file in sorted(files, key=lambda file: (not file.name.lower().endswith(CODE), file.size, file.name)):
+    """Code is read first. Of what is beyond a submission's limit, or unreadable, only names and sizes count.
+
+    Folders such as ``.git`` and ``__pycache__`` do not count: they change when the staff fetches or tries the code.
+    """
+    found, left, own = [], MOST_BYTES, without_junk(files)
+    for file in sorted(own, key=lambda file: (not file.name.lower().endswith(CODE), file.size, file.name)):
         data = b""
         if left and not file.is_link:
             with suppress(OSError, SubmissionError), archive_errors(file.name), file.open() as opened:

@@ -101,18 +101,28 @@ def unpack(handed_in: Sequence[PackedFile], folder: Path) -> Unpacked:
 # -- Which files count
 
 
-def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile]:
-    """Those that are not left behind by tools, under names that any system takes."""
-    environments = {
-        str(PurePosixPath(file.name).parent) for file in files if PurePosixPath(file.name).name == ENVIRONMENT
-    } - {"."}  # of a submission that lies in its own environment, JUNK names the rest
-    names: set[str] = set()
+def without_junk(files: Sequence[PackedFile]) -> Iterator[PackedFile]:
+    """Yield the files that no tool has left behind."""
+    environments = _environments(files)
     for file in files:
         path = PurePosixPath(file.name)
         if any(part in JUNK or part.startswith("._") for part in path.parts):
             continue
-        if environments and environments & {str(parent) for parent in path.parents}:
-            continue
+        if not (environments and environments & {str(parent) for parent in path.parents}):
+            yield file
+
+
+def _environments(files: Sequence[PackedFile]) -> set[str]:
+    return {
+        str(PurePosixPath(file.name).parent) for file in files if PurePosixPath(file.name).name == ENVIRONMENT
+    } - {"."}  # of a submission that lies in its own environment, JUNK names the rest
+
+
+def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile]:
+    """Those that are not left behind by tools, under names that any system takes."""
+    names: set[str] = set()
+    for file in without_junk(files):
+        path = PurePosixPath(file.name)
         parts = _parts(path)
         if (
             path.is_absolute() or ".." in parts
@@ -130,7 +140,7 @@ def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile
         elif name:
             names.add(name)
             yield file if name == file.name else replace(file, name=name)
-    found.left_out += [f"{environment}/: a virtual environment" for environment in sorted(environments)]
+    found.left_out += [f"{folder}/: a virtual environment" for folder in sorted(_environments(files))]
 
 
 def _parts(path: PurePosixPath) -> list[str]:
