@@ -265,6 +265,19 @@ def test_a_large_shared_part_is_named(tmp_path: Path, code: list[str], is_named:
     assert named(tmp_path, a=lab(functions(1, 24)), b=lab(code)) == ["a b"] * is_named
 
 
+def test_a_copy_cannot_hide_in_a_file_of_the_course(tmp_path: Path) -> None:
+    code = [each.replace("func ", "func (rf *Raft) ") for each in functions(1)]
+    assert named(tmp_path, a=lab(code), b=lab(code, "raft/persister.go")) == ["a b"]
+
+
+@pytest.mark.parametrize("size", [1 << 20, 2 << 20])
+def test_a_copy_behind_a_huge_comment_is_a_question(tmp_path: Path, size: int) -> None:
+    prepared = laid_out(tmp_path, a=lab(functions(1)), b=lab([f"// {'x' * size}\n", *functions(1)]))
+    assert list(map(str, same_code(prepared))) == [
+        "more than 1 MiB of code, which is too much to compare with that of others, was submitted by: b"
+    ]
+
+
 def test_the_handout_is_left_out_unless_it_is_the_solution(tmp_path: Path) -> None:
     file = make_course(tmp_path)
     write(tmp_path / "handout/src", {"raft/given.go": "package raft\n" + "".join(functions(0, 20))})

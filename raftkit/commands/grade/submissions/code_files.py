@@ -16,9 +16,15 @@ from raftkit.errors import ContractError
 
 MOST_BYTES = 2 << 20
 """Files beyond this much code are not looked at, since parsing is slow. A Raft with a service has about 60 KB."""
+_METHOD_OF_RAFT = re.compile(r"func\s*+\([\w\s*]{0,100}?\bRaft\s*+\)\s*+\w++\s*+\(")
 
 
 def code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
+    """Return as many of :func:`all_code_files` as may be parsed."""
+    return within_limit(all_code_files(one, with_service=with_service))
+
+
+def all_code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
     """Return the implementation's file, and those that it imports or is built with; not those of the course."""
     folder = one.folder.resolve()
     main = folder / one.implementation
@@ -31,13 +37,15 @@ def code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
             served = locate(str(main), service=True) if with_service else locations[0]
             locations += [served.service.code] if served.service and has_own_service(served) else []
         files += [file for location in locations for file in _files(location) if file.is_relative_to(folder)]
-    return _within_limit(files)
+    return list(dict.fromkeys(files))
 
 
 def _is_testers(file: Path) -> bool:
     """Whether a file beside a Raft is the course's, whatever the student calls the folder."""
     folder = file.parent.name if is_package(file.parent, "raft") else "raft"
-    return is_course_file(f"{folder}/{file.name}") or is_harness(WITHOUT_GO.file(file))
+    if is_course_file(f"{folder}/{file.name}"):
+        return not _METHOD_OF_RAFT.search(read_text(file))  # a Raft also runs from persister.go
+    return is_harness(WITHOUT_GO.file(file))
 
 
 def lab_files(one: UnpackedSubmission, lab: str) -> list[Path]:
@@ -48,8 +56,7 @@ def lab_files(one: UnpackedSubmission, lab: str) -> list[Path]:
         return []
     packages = dict.fromkeys(file.parent for file in source_files(root / lab, "**/*.go"))
     files = [file for package in packages for file in built_files(package)]
-    own = [file for file in files if not is_course_file(file.relative_to(root).as_posix())]
-    return own and _within_limit(own)
+    return [file for file in files if not is_course_file(file.relative_to(root).as_posix())]
 
 
 def reachable_files(one: UnpackedSubmission, files: list[Path]) -> list[Path]:
@@ -78,7 +85,7 @@ def reachable_files(one: UnpackedSubmission, files: list[Path]) -> list[Path]:
                 for file in beside[each]
                 if file.stem in names or file.stem == "__init__"
             ]
-        new = [file for file in _within_limit(files + named) if file not in files]
+        new = [file for file in within_limit(files + named) if file not in files]
         files = files + new
     return files
 
@@ -95,10 +102,10 @@ def _named_in(file: Path) -> Iterator[str]:
                 yield from () if " " in text else re.split(r"[./]", text)
 
 
-def _within_limit(files: list[Path]) -> list[Path]:
-    main, *others = dict.fromkeys(files)
-    kept, left = [main], MOST_BYTES
-    for file in others:
+def within_limit(files: list[Path]) -> list[Path]:
+    """Return the first file, and those of the others that fit into the limit."""
+    kept, left = files[:1], MOST_BYTES
+    for file in list(dict.fromkeys(files))[1:]:
         if (size := file.stat().st_size) <= left:
             kept.append(file)
             left -= size
