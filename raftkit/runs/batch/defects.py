@@ -78,12 +78,12 @@ class BatchDefects:
     def __init__(self, folder: Path, spec: BatchSpec, groups: list[Group], is_kept: bool) -> None:
         shown = [(group, _shown_failure(folder, spec, group, is_kept)) for group in groups]
         watched = {  # of gotest, whose tests with one seed are each a group
-            group.broke.symptom: record.folder
+            group.broke.key: record.folder
             for group, record in sorted(shown, key=lambda pair: bool(pair[1].failure.code))
             if not record.failure.is_watch_deferred
         }
         shown = [
-            (group, replace(record, like=watched.get(group.broke.symptom, "")))
+            (group, replace(record, like=watched.get(group.broke.key, "")))
             if record.failure.is_watch_deferred
             else (group, record)
             for group, record in shown

@@ -24,7 +24,6 @@ from raftkit.support.stored_texts import place_without_lines, variant_in_shape
 from raftkit.support.text import without_numbers
 
 VERSION = 2
-_NO_AGREEMENT = "failed to reach agreement"
 
 
 class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -68,13 +67,6 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
         """Equal for failures that belong together."""
         is_old = self.version < VERSION
         return self.kind, self.place, variant_in_shape(self.kind, self.shape) if is_old else self.shape
-
-    @property
-    def symptom(self) -> tuple[str, ...]:
-        """Equal for failures that look alike. The course's ``one`` gives up at two lines, with the same words."""
-        # Other complaints may quote values, and so differ in more than numbers although they come from one line.
-        is_of_one = self.kind == "TestFailed" and self.summary.endswith(_NO_AGREEMENT)
-        return (self.kind, _NO_AGREEMENT) if is_of_one else self.key
 
     @property
     def key_without_lines(self) -> tuple[str, str, str]:
