@@ -23,52 +23,63 @@ help:
 	@echo "make zoo     which suites convict which wrong Raft (impls/mutants/zoo.md); takes an hour or two"
 	@echo "make schema  write what is made from the code: schemas, docs/steps.md, docs/commands.md, docs/events.md, docs/findings.md"
 
-# The environment is complete when this file is newer than pyproject.toml.
-$(VENV)/.ready: pyproject.toml
+PIP     := $(BIN)/python -m pip install --disable-pip-version-check
+INSTALL := $(if $(shell command -v uv),uv pip install --python $(BIN)/python,$(PIP)) --quiet --editable
+
+$(BIN)/pip:
 	$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "raftkit needs Python 3.11 or newer: make PYTHON=python3.12 lab")'
 	$(PYTHON) -m venv $(VENV)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable '.[dev]'
+
+# Each target installs only what it needs. An empty file records that, and is out of date when pyproject.toml changes.
+$(VENV)/.raftkit: pyproject.toml | $(BIN)/pip
+	$(INSTALL) .
 	touch $@
 
-lab: $(VENV)/.ready
+$(VENV)/.with-%: pyproject.toml | $(BIN)/pip
+	$(INSTALL) '.[$*]'
+	touch $@ $(VENV)/.raftkit
+
+HAS_GO := $(shell find $(IMPL) -name '*.go' 2>/dev/null | head -1)
+
+lab: $(VENV)/$(if $(HAS_GO),.with-go,.raftkit)
 	$(BIN)/raftkit test 2A 2B 2C 2D --impl $(IMPL)
 
-test: $(VENV)/.ready
+test: $(VENV)/.with-test
 	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow"
 
 # Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
-test-slow: $(VENV)/.ready
+test-slow: $(VENV)/.with-dev
 	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 -m slow
 
 test-all: test test-slow
 
-check: $(VENV)/.ready
+check: $(VENV)/.with-dev
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 	$(BIN)/python tests/lint/lint_new_files.py
 	$(BIN)/python -m pytest -q tests/architecture
 
-bench: $(VENV)/.ready
+bench: $(VENV)/.with-dev
 	$(BIN)/python bench/bench.py
 
-bench-go: $(VENV)/.ready
+bench-go: $(VENV)/.with-dev
 	$(BIN)/python bench/bench.py go
 
-isolation: $(VENV)/.ready
+isolation: $(VENV)/.with-dev
 	$(BIN)/python bench/isolation.py --impl $(IMPL) --seeds $(SEEDS)
 
-repeats: $(VENV)/.ready
+repeats: $(VENV)/.with-dev
 	$(BIN)/python bench/repeats.py --impl $(IMPL) --seeds $(SEEDS)
 
-stress: $(VENV)/.ready
+stress: $(VENV)/.with-dev
 	$(BIN)/raftkit stress --impl $(IMPL) --seeds $(SEEDS)
 	$(BIN)/python bench/replays.py
 
-zoo: $(VENV)/.ready
+zoo: $(VENV)/.with-dev
 	$(BIN)/raftkit zoo --resume --headers --update impls/mutants/zoo.json --out impls/mutants/zoo.md
 
-schema: $(VENV)/.ready
+schema: $(VENV)/.with-dev
 	$(BIN)/python -m raftkit.suite
 	$(BIN)/python -m raftkit.commands.grade.rubric._editor_schema
 	$(BIN)/python -m raftkit.cli.commands_page

@@ -8,7 +8,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-from deno import find_deno_bin
 from go_builds import ROOT, vet
 
 from raftkit.worlds.go import find_toolchain
@@ -42,6 +41,8 @@ def gofmt(files: list[Path]) -> list[str]:
 
 
 def deno_lint(files: list[Path]) -> list[str]:
+    from deno import find_deno_bin  # `make test` imports this file, and does not install Deno
+
     if not files:
         return []
     done = _run(find_deno_bin(), "lint", "--no-config", f"--rules-exclude={','.join(ONLY_FOR_DENO)}", *files)

@@ -23,6 +23,7 @@ def test_a_file_is_new_unless_it_is_listed():
     assert ("outline.go" in names, "msgpack.go" in names) == (True, False)
 
 
+@pytest.mark.slow
 def test_javascript_is_linted(tmp_path):
     assert deno_lint(written(tmp_path / "a.js", "export const width = window.innerWidth;\n")) == []
     assert "no-unused-vars" in deno_lint(written(tmp_path / "b.js", "const width = 1;\n"))[0]
