@@ -11,7 +11,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.options import duration_ns, parse_option
-from raftkit.cli.tracing import trace_if_needed
+from raftkit.cli.tracing import traced_source
 from raftkit.support.workflow_commands import escape_commands
 
 if TYPE_CHECKING:
@@ -55,8 +55,7 @@ def export(
     if shiviz == chrome:
         raise typer.BadParameter("use either --shiviz or --chrome-trace", param_hint="--shiviz")
     first, last = parse_option("--from", duration_ns, start) or 0, parse_option("--to", duration_ns, end)
-    trace_if_needed(source)
-    path = resolve(source)
+    path = resolve(traced_source(source))
     events = _between(read_trace(path), first, last)
     _write(shiviz_log(events) if shiviz else chrome_trace(events, name_of(path)), output)
     return 0

@@ -7,7 +7,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import duration_ns, parse_option, pattern, servers, terms, topics
-from raftkit.cli.tracing import trace_if_needed
+from raftkit.cli.tracing import traced_source
 
 
 def logs(
@@ -123,10 +123,9 @@ def logs(
             "this option does not work with --follow: the file still grows", param_hint="--around-failure"
         )
     answer_about_run(source or "last")
-    trace_if_needed(source)
     return show_logs(
         LogsOptions(
-            source=source,
+            source=traced_source(source),
             wanted=wanted,
             columns=columns,
             follow=follow,

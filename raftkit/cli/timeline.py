@@ -7,7 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.tracing import trace_if_needed
+from raftkit.cli.tracing import traced_source
 from raftkit.errors import RaftkitError
 from raftkit.report.terminal import print_text
 
@@ -44,8 +44,7 @@ def timeline(
     from raftkit.support.paths import RESULT_FILE, relative_path
 
     answer_about_run(run)
-    trace_if_needed(run)
-    trace = find_trace(run)
+    trace = find_trace(traced_source(run) or run)
     # Traces that --trace keeps lie in one folder, under names of their own, without results.
     is_in_run = trace.name == TRACE_FILE
     result = trace.with_name(RESULT_FILE)

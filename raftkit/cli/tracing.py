@@ -27,6 +27,29 @@ def trace_if_needed(name: str | None) -> None:
                 trace_saved(run.path / run.case)
 
 
+def traced_source(name: str | None) -> str | None:
+    """Return what to read for this name. A test that has left no trace is run again, and its new trace is returned."""
+    from raftkit.runs.past.lookup import fitting_cases, split_name
+
+    trace_if_needed(name)
+    if name is None:
+        return None
+    try:
+        run, test = split_name(name)
+    except NoSuchRun:  # it may be a file, and otherwise the command itself says so
+        return name
+    if not test or "/" in test or fitting_cases(run, test):
+        return name
+
+    from raftkit.commands.trace_again import trace_again
+    from raftkit.report.terminal import print_error
+    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.support.text import sanitize_line
+
+    with interrupt_on_signals():
+        return str(trace_again(run, test, lambda text: print_error(sanitize_line(f"note: {text}"))) or name)
+
+
 def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
     from raftkit.report.terminal import open_screen

@@ -138,5 +138,7 @@ APP_SILENT_LEADERS = ScheduleChange(6)
 """An app that makes itself the leader without any request counts as a leader."""
 UNSET_POSITIONS = ScheduleChange(6)
 """The trace leaves out the previous index or term of a gRPC request if it is ``optional`` and was not set."""
+STRUCTLOG_FIELDS = ScheduleChange(6)
+"""The trace has a line of ``structlog.get_logger()`` with its topic and fields, and not as printed text."""
 OTHER_SIZES = ScheduleChange(6)
 """An app with a fixed number of servers gets the tests that ``other_sizes`` of their suite lists."""

@@ -164,7 +164,7 @@ def test_failures_leave_trace_and_result_and_passes_are_swept_away(lab, raftkit)
     raftkit("test", "2A.yaml", "--seed", "7")
     last = folder / ".raftkit" / "runs" / "last"
 
-    assert sorted(path.name for path in last.iterdir()) == ["TestSecond2A-7", "run.json"]
+    assert sorted(path.name for path in last.iterdir()) == ["TestSecond2A-7", "run.json", "untraced.json"]
     assert sorted(path.name for path in (last / "TestSecond2A-7").iterdir()) == [
         "repeat.sh",
         "result.json",

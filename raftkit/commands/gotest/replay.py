@@ -168,16 +168,21 @@ def trace_saved(folder: Path) -> None:
     if changes := changes_since(recipe.implementation) or use_recorded_go(recipe.implementation):
         print_error(sanitize_line(f"note: {kept.id} is not run again for its trace: {changes[0]}"))
         return
-    package = find_package(recipe.implementation.spec, impls=impls_dir())
     with closing(ScratchFolder()) as scratch:
-        result, tracer = _run_again(package, kept, recipe, scratch.path)
-        with closing(open_screen()) as screen:
-            screen.live(lambda: f"running {sanitize_line(kept.id)} again, for its trace")
-            result = tracer.explain(result, trace.parent, never_cancel)
+        result = run_traced(kept, recipe, scratch.path, trace.parent)
     if (result.verdict.value, result.reason) == (kept.verdict, kept.reason):
         with suppress(OSError):
             write_run_folder(folder, result, recipe, kept.repeat)
             write_timeline(folder)
+
+
+def run_traced(kept: SavedFailure, recipe: Recipe, scratch: Path, folder: Path | None = None) -> Result:
+    """Make a run again, and then trace it: into the folder that has its first output, or else below ``scratch``."""
+    package = find_package(recipe.implementation.spec, impls=impls_dir())
+    result, tracer = _run_again(package, kept, recipe, scratch)
+    with closing(open_screen()) as screen:
+        screen.live(lambda: f"running {sanitize_line(kept.id)} again, for its trace")
+        return tracer.explain(result, folder or scratch / AGAIN, never_cancel)
 
 
 def _run_again(

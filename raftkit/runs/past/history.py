@@ -233,14 +233,9 @@ class SavedRun:
             return cases[0]
         verdict = self.report.verdict if self.report else ""
         why = f"it {verdict}" if verdict == "passed" else "no trace of its tests was saved"
-        keeping = (
-            "to keep the runs that pass too, repeat that command with `--keep all`"
-            if (self.path / STRESS_FILE).exists()
-            else "`raftkit test --trace DIR` also keeps traces of tests that pass"
-        )
         raise NoSuchRun(
             f"run {self.id} has no failure to show: {why}",
-            advice=f"`raftkit runs` lists other runs; {keeping}",
+            advice="`raftkit runs` lists other runs; `raftkit logs TEST` shows a test that has passed",
         )
 
 

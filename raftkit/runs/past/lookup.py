@@ -29,11 +29,21 @@ def find_run(name: str = LAST) -> SavedRun:
     Raises:
         NoSuchRun: There is none, or the beginning fits several.
     """
+    run, test = split_name(name)
+    return SavedRun(run.path, _find_case(run, test)) if test else run
+
+
+def split_name(name: str) -> tuple[SavedRun, str]:
+    """Return the run of a name that :func:`find_run` takes, and the part of the name that is still to be found in it.
+
+    Raises:
+        NoSuchRun: There is no such run.
+    """
     path = find_path(name)
     if path.is_dir() and (path / RUN_FILE).is_file():
-        return SavedRun(path.resolve())
+        return SavedRun(path.resolve()), ""
     if path.is_dir() and any((path / file).is_file() for file in (RESULT_FILE, TRACE_FILE)):
-        return SavedRun(path.resolve().parent, path.resolve().name)
+        return SavedRun(path.resolve().parent, path.resolve().name), ""
     if path.suffix and path.is_file():  # no run's name has a dot
         advice = f"use its folder: {path.parent}"
         if path.suffix in (".yaml", ".yml"):
@@ -42,14 +52,12 @@ def find_run(name: str = LAST) -> SavedRun:
             advice = advice_on_code(name)
         raise NoSuchRun(f"{name} is a file, not a run", advice=advice)
     if (path.parent / RUN_FILE).is_file() and path.name.startswith("Test"):  # by the name in another edition
-        run = SavedRun(path.resolve().parent)
-        return SavedRun(run.path, _find_case(run, path.name))
+        return SavedRun(path.resolve().parent), path.name
     if FAILURE_ID.fullmatch(name):
-        return _find_by_id(name)
+        return _find_by_id(name), ""
     is_test = name.startswith("Test") and "/" not in name
     run_name, _, case = (f"{LAST}/{name}" if is_test else name).strip("/").partition("/")
-    run = _find(run_name)
-    return SavedRun(run.path, _find_case(run, case)) if case else run
+    return _find(run_name), case
 
 
 def find_failure(name: str = LAST) -> SavedRun:
@@ -123,12 +131,17 @@ def _find(name: str) -> SavedRun:
     return SavedRun(fitting[0].path.resolve())
 
 
-def _find_case(run: SavedRun, name: str) -> str:
+def fitting_cases(run: SavedRun, name: str) -> list[str]:
+    """Return the folders in a run that fit the name of a test, with or without its seed."""
     cases = run.cases
     test, dash, seed = name.partition("-")
     wanted = name_among(test, {case.rpartition("-")[0] for case in cases}) + dash + seed
     fitting = [case for case in cases if case == wanted]
-    fitting = fitting or [case for case in cases if case.rpartition("-")[0] == wanted]
+    return fitting or [case for case in cases if case.rpartition("-")[0] == wanted]
+
+
+def _find_case(run: SavedRun, name: str) -> str:
+    cases, fitting = run.cases, fitting_cases(run, name)
     if len(fitting) == 1:
         return fitting[0]
     if fitting:

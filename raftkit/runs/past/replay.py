@@ -124,8 +124,8 @@ def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
     return kept.recipe
 
 
-def changes_since(tested: Implementation) -> list[str]:
-    """Say which files have changed since a failure.
+def changes_since(tested: Implementation, since: str = "the failure") -> list[str]:
+    """Say which files have changed since a run.
 
     Raises:
         NoSuchRun: The implementation is gone.
@@ -141,7 +141,7 @@ def changes_since(tested: Implementation) -> list[str]:
         return []
     others = f" and {len(changed) - 3} more files" if len(changed) > 3 else ""
     return [
-        f"{', '.join(changed[:3])}{others} {'has' if len(changed) == 1 else 'have'} changed since the failure"
+        f"{', '.join(changed[:3])}{others} {'has' if len(changed) == 1 else 'have'} changed since {since}"
     ]
 
 
@@ -269,9 +269,9 @@ def _run(request: RunRequest, about: RunInfo) -> Result:
         return child.watch(request, child.run(request, about))
 
 
-def replay_file(folder: Path) -> Path:
+def replay_file(folder: Path, name: str = REPLAY_FILE) -> Path:
     """Return where the trace of a replay is written."""
-    path = folder / REPLAY_FILE
+    path = folder / name
     try:
         path.touch()
     except OSError:  # another user's folder, or a full disk

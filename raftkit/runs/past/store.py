@@ -2,7 +2,7 @@
 
 ::
 
-    .raftkit/runs/20260301T101500Z-7-4711/run.json
+    .raftkit/runs/20260301T101500Z-7-4711/{run.json,untraced.json}
     .raftkit/runs/20260301T101500Z-7-4711/TestReElection2A-7/{trace.jsonl,result.json}
     .raftkit/runs/20260301T101200Z-1-4690 -> ../../hunt      after -o hunt
     .raftkit/runs/last -> 20260301T101500Z-7-4711

@@ -92,13 +92,9 @@ def test_a_name_that_means_nothing_is_refused(name: str, says: str) -> None:
         find_trace(name)
 
 
-def test_after_a_pass_the_advice_is_an_option_of_the_command_that_has_passed() -> None:
-    with pytest.raises(RaftkitError, match="raftkit test --trace DIR"):
+def test_after_a_pass_the_advice_is_to_name_a_test() -> None:
+    with pytest.raises(RaftkitError, match="`raftkit logs TEST` shows a test that has passed"):
         find_trace("last")
-    Path(f".raftkit/runs/{PASSED}/stress.json").touch()
-    with pytest.raises(RaftkitError, match="repeat that command with `--keep all`") as refusal:
-        find_trace("last")
-    assert "--trace" not in str(refusal.value)
 
 
 @pytest.mark.parametrize(
@@ -134,7 +130,7 @@ def test_without_a_link_the_newest_is_the_last(runs: Path) -> None:
 
 
 def test_logs_shows_the_last_runs_first_failure(raftkit, runs: Path) -> None:
-    assert "raftkit test --trace DIR" in raftkit("logs").err
+    assert "`raftkit logs TEST`" in raftkit("logs").err
     shutil.rmtree(runs / PASSED)
     assert "FAILED  ElectionSafetyViolated" in raftkit("logs").out
 

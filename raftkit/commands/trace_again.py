@@ -1,0 +1,130 @@
+"""Repeats the seed of a stored test that has left no trace, for ``logs``, ``timeline`` and ``export``."""
+
+import shutil
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+
+import msgspec
+
+from raftkit.course.names import name_among
+from raftkit.errors import NoSuchRun
+from raftkit.model import Clock, Result, Verdict
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.recipe import SavedFailure, recipe, use_recorded_go
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.journal import earlier_runs
+from raftkit.runs.batch.run_folder import case_folder, suite_of
+from raftkit.runs.batch.spec import load_spec
+from raftkit.runs.past.history import STRESS_FILE, TRACE_FILE, SavedRun
+from raftkit.runs.past.replay import changes_since, replay_file
+from raftkit.runs.past.untraced import UntracedRun, UntracedRuns, load_untraced
+from raftkit.support.processes.scratch_folder import ScratchFolder
+
+
+def trace_again(run: SavedRun, name: str, note: Callable[[str], None]) -> Path | None:
+    """Repeat a test with today's code, and return its trace; None if the run does not know that test.
+
+    Args:
+        name: ``TestBasicAgree2B-7``, or ``TestBasicAgree2B`` for its lowest seed.
+        note: Is told why the trace may not be the one that the user expects.
+
+    Raises:
+        RaftkitError: The test cannot be repeated.
+    """
+    test, _, seed = name.partition("-")
+    with closing(ScratchFolder()) as scratch:
+        if (run.path / STRESS_FILE).is_file():
+            stored = _of_batch(run.path, test, seed, scratch.path)
+        else:
+            stored = _of_test(run.path, test, seed)
+        if stored is None or not stored.runs:
+            return None
+        first = min(stored.runs, key=lambda each: each.seed)
+        _refuse_unrepeatable(stored, first, run)
+        changes = changes_since(stored.implementation, "that run") + use_recorded_go(stored.implementation)
+        for change in changes:
+            note(f"{change}, so this is a new run of seed {first.seed}")
+        result = (_run_suite if first.suite else _run_gotest)(stored, first, scratch.path)
+        if not result.trace_file:
+            raise NoSuchRun("\n  ".join([f"{first.name} was run again, but has no trace", *result.warnings]))
+        if not changes and (result.verdict, result.lab_ns) != (first.verdict, first.lab_ns):
+            note(
+                f"seed {first.seed} has not given the same run again; the suite or a library may have changed"
+            )
+        return Path(shutil.copyfile(result.trace_file, replay_file(run.path, f"{first.name}.jsonl")))
+
+
+def _of_test(folder: Path, test: str, seed: str) -> UntracedRuns | None:
+    """Return what ``raftkit test`` has stored, with only the runs that fit."""
+    stored = load_untraced(folder)
+    if stored is None:
+        return None
+    test = name_among(test, {run.name.rpartition("-")[0] for run in stored.runs})
+    runs = [run for run in stored.runs if run.name == case_folder(test, run.seed)]
+    return msgspec.structs.replace(stored, runs=[run for run in runs if seed in ("", str(run.seed))])
+
+
+def _of_batch(folder: Path, test: str, seed: str, scratch: Path) -> UntracedRuns | None:
+    """Return the same of a batch. A journal can have a million runs, so only the lowest seed that fits is taken."""
+    spec = load_spec(folder)
+    test = name_among(test, {each.name for each in spec.tests})
+    fitting = (
+        entry
+        for entry in earlier_runs(folder, spec)
+        if entry.test == test and seed in ("", str(entry.seed))
+        if not (entry.version or entry.salt or entry.verdict is Verdict.NOT_RUN)
+    )
+    entry = min(fitting, key=lambda entry: entry.seed, default=None)
+    if entry is None:
+        return None
+    planned = spec.test(test)
+    run = UntracedRun(
+        name=case_folder(test, entry.seed),
+        test=planned.id,
+        part=planned.part,
+        suite=suite_of(planned, entry.seed, scratch),
+        seed=entry.seed,
+        verdict=entry.verdict,
+        lab_ns=entry.lab_ns,
+    )
+    return UntracedRuns(
+        started_in=spec.started_in,
+        implementation=spec.versions[0],
+        limits=spec.limits,
+        mode=spec.mode,
+        runs=[run],
+    )
+
+
+def _refuse_unrepeatable(stored: UntracedRuns, untraced: UntracedRun, run: SavedRun) -> None:
+    if not stored.were_made_at(run.path):
+        raise NoSuchRun(
+            f"{untraced.name} has no trace, and is not run again: its folder has been moved, and may name any code",
+            advice="run the test with that seed yourself, and then give this command again",
+        )
+    if stored.mode.clock is Clock.REAL:
+        raise NoSuchRun(f"{untraced.name} has no trace. It ran in real time, so no seed repeats it")
+
+
+def _run_suite(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
+    with closing(RunnerClient()) as child:
+        child.start()
+        request = RunRequest(
+            suite=run.suite,
+            test=run.test,
+            implementation=child.check(stored.implementation.spec, isolate=stored.mode.isolate),
+            seed=run.seed,
+            limits=stored.limits,
+            mode=stored.mode,
+            trace_file=str(scratch / TRACE_FILE),
+        )
+        return child.run(request, RunInfo(part=run.part, title="", servers=0))
+
+
+def _run_gotest(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
+    from raftkit.commands.gotest.replay import run_traced  # slow to import
+
+    kept = SavedFailure(id=run.test, part=run.part, verdict=run.verdict.value, seed=run.seed)
+    return run_traced(kept, recipe(stored.implementation, "", run.seed, stored.limits, stored.mode), scratch)
