@@ -117,6 +117,8 @@ def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
         ("restores_in_a_thread", "TestPersist12C"),
         ("takes_safe_shortcuts", VOTES),
         ("writes_ahead", SNAPSHOTS),
+        ("cuts_after_it_has_saved", "TestEntriesBehindSnapshotChaos"),
+        ("abstains_after_a_restart", "TestPersist12C"),
         ("notes_the_term_of_each_match", ELECTIONS),
     ],
 )
@@ -136,6 +138,13 @@ def test_a_sound_design_has_no_finding(name, test):
                 VOTE_AND_SAVE: "self._write(self.voted_for, self.log)\n                self.voted_for = args.candidate_id"
             },
         ),
+        (
+            "not_saved",
+            {
+                VOTE_AND_SAVE: "self.voted_for = args.candidate_id",
+                "self.current_term += 1": "self._persister.read_raft_state()\n        self.current_term += 1",
+            },
+        ),
         ("vote_cleared", {VOTE_AND_SAVE: f"{VOTE_AND_SAVE}; self.voted_for = None; self._save()"}),
         (
             "committed_without_majority",
@@ -146,6 +155,17 @@ def test_a_sound_design_has_no_finding(name, test):
 def test_an_unsafe_twin_is_a_finding(mistake, edits, tmp_path):
     run = run_with_fields(raft_of(edits, tmp_path), "TestBasicAgree2B", oracles=OracleSet.LAB)
     assert run.mistakes() == [mistake]
+
+
+def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path):
+    edits = {
+        "self.log = self.log.compacted(index)\n                self._save(snapshot)": """self.covered = index
+                self._save(snapshot)
+                self.log = self.log.compacted(self.covered)
+                self._save()"""
+    }
+    run = run_with_fields(raft_of(edits, tmp_path), "TestEntriesBehindSnapshotChaos", oracles=OracleSet.LAB)
+    assert run.mistakes() == ["saved_before_cut"]
 
 
 def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):

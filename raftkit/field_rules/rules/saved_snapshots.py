@@ -7,14 +7,16 @@ from itertools import dropwhile
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.data_flow import names_behind, setters
+from raftkit.field_rules.recording.field_values import name_in_source
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
 from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.records import Changed
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
 from raftkit.field_rules.recording.write_ahead import is_saved_ahead
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.logs import log_changes, snapshot_index
-from raftkit.field_rules.rules.saving import is_save
+from raftkit.field_rules.rules.saving import is_save, statements_saving_field
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
@@ -76,7 +78,7 @@ def torn_saves(history: History) -> Iterator[WrongStep]:
             continue
         if is_saved_ahead(history, change.write_of(Field.LOG, Field.BASE)):
             continue
-        if _reads_start_from_snapshot(history):
+        if _can_finish_cut(history, save, new.base):
             return
         text = (
             f"{save.who} saved a snapshot up to index {new.base} {save.when}, with a log that still began after "
@@ -109,13 +111,34 @@ def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark
     return None
 
 
-def _reads_start_from_snapshot(history: History) -> bool:
-    """Whether a restart takes the log's start from the saved snapshot. Then the snapshot may be saved first."""
+def _can_finish_cut(history: History, save: TraceMark, index: int) -> bool:
+    """Whether a restart learns where the saved snapshot ends. Then the snapshot may be saved before the log is cut.
+
+    The index may be in the snapshot itself, or in a further field that is saved with it.
+    """
+    inputs = _inputs_of_log_start(history)
+    if mentions("^readsnapshot$", inputs):
+        return True
+    at_save = {
+        record.path: record.value
+        for place, record in history.records_of(save.life, Changed)
+        if place.position < save.position and record.path not in history.layout.paths.values()
+    }
+    return any(
+        value == index and name_in_source(path) in inputs and statements_saving_field(history, save, path)
+        for path, value in at_save.items()
+    )
+
+
+def _inputs_of_log_start(history: History) -> set[str]:
+    """Return the fields and functions from which the log and the last applied index get their values."""
     program = history.program
     writers = [
         number
         for variable in (*OF_THE_LOG, Field.APPLIED)
-        for number in setters(program, history.name(variable))
+        # A statement that sets ``log`` also sets ``log.base``.
+        for part in history.layout.paths.get(variable, variable.value).split(".")
+        for number in setters(program, name_in_source(part))
     ]
     writers += {
         write.stack[0]
@@ -124,7 +147,7 @@ def _reads_start_from_snapshot(history: History) -> bool:
         for write in life.writes[each]
         if write.stack
     }
-    return mentions("^readsnapshot$", names_behind(program, writers, with_conditions=False))
+    return names_behind(program, writers, with_conditions=False)
 
 
 def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:

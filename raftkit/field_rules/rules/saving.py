@@ -6,9 +6,11 @@ from dataclasses import replace
 
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.data_flow import setters
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
 from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.recording.variables import NOBODY, Field, State
 from raftkit.field_rules.recording.write_ahead import is_saved_ahead
 from raftkit.field_rules.rule import Certainty, RunSort, rule
@@ -20,6 +22,7 @@ from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name
 
 _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
+_RESTORES = "^(readraftstate|readpersist|restore)$"
 
 
 def is_save(place: TraceMark) -> bool:
@@ -63,10 +66,32 @@ def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[Wro
         return
     variable = _unsaved_variable(place, call, saved)
     write = place.life.last_write(variable, place.position) if variable else None
-    if write and not is_saved_ahead(history, write):
+    if write is None or (variable is Field.VOTE and _abstains_after_restart(history)):
+        return
+    if not is_saved_ahead(history, write):
         yield replace(
             _not_saved_finding(place, call, saved, write), may_be_safe=not _is_promise(history, place, call)
         )
+
+
+def _abstains_after_restart(history: History) -> bool:
+    """Whether the code that restores takes the vote for given: ``votedFor = me``. Then no vote needs to be saved."""
+    program, name = history.program, history.name(Field.VOTE)
+    # The constructor may also hold the loop that begins elections.
+    in_elections = {
+        number
+        for life in history.lives
+        for write in life.writes[Field.VOTE]
+        if life.born and write.position > life.born.position
+        for number in write.stack[:1]
+    }
+    for site in (program.sites[number] for number in {*setters(program, name)} - in_elections):
+        earlier = (program.sites[number] for number in program.functions[site.function])
+        calls = [called for each in earlier if each.line < site.line for called in each.calls]
+        is_own_id = any(part.name == name and mentions("^me$", part.reads) for part in site.assigns)
+        if is_own_id and mentions(_RESTORES, [site.function, *calls]):
+            return True
+    return False
 
 
 def _is_promise(history: History, place: TraceMark, call: PaperCall) -> bool:
@@ -176,7 +201,8 @@ def _first_difference(history: History, saved: State, now: State) -> tuple[Field
     """Return the first persistent variable that a restart has changed, with words for both its values."""
     if saved.term != now.term:
         return Field.TERM, f"term {now.term}, but it had term {saved.term}"
-    if saved.vote != now.vote and saved.term:  # term 0 has no election, so its vote means nothing
+    # Term 0 has no election, so its vote means nothing.
+    if saved.vote != now.vote and saved.term and not _abstains_after_restart(history):
         votes = ["no vote" if each.vote == NOBODY else f"a vote for S{each.vote}" for each in (now, saved)]
         return Field.VOTE, f"{votes[0]} in term {now.term}, but it had {votes[1]}"
     if saved.log is None or now.log is None or not (difference := _log_difference(saved.log, now.log)):
@@ -223,7 +249,12 @@ def _saving_functions(history: History, save: TraceMark) -> set[str]:
 
 def _statements_saving(history: History, save: TraceMark, variable: Field) -> list[int]:
     """Return the statements that read a variable in the function of a save, or up to two calls below it."""
-    sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
+    return statements_saving_field(history, save, history.layout.paths.get(variable, ""))
+
+
+def statements_saving_field(history: History, save: TraceMark, path: str) -> list[int]:
+    """The same for any field, by its path."""
+    sites, names = history.recording.sites, set(path.split("."))
     savers = _saving_functions(history, save)
     for _ in range(2):  # ``persist`` calls ``encodeState``, which calls a getter
         savers |= {called for site in sites if site.function in savers for called in site.calls}
