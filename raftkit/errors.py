@@ -32,6 +32,8 @@ class SuiteError(RaftkitError):
         self.line = line
         self.column = column
         self.advice = advice
+        self.others: tuple[SuiteError, ...] = ()
+        """Further mistakes in the same file."""
         super().__init__(message)
 
     def __str__(self) -> str:

@@ -79,7 +79,7 @@ def check(
 ) -> int:
     """Check suites for mistakes, without running them."""
     from raftkit.errors import SuiteError
-    from raftkit.suite import load_suite
+    from raftkit.suite import all_mistakes, load_suite
 
     refused = 0
     for path in files:
@@ -87,10 +87,19 @@ def check(
             suite = load_suite(path)
         except SuiteError as error:
             refused += 1
-            print_error(str(error))
+            for mistake in all_mistakes(error):
+                print_error(str(mistake))
         else:
             print_text(f"{path}: ok, {len(suite.tests)} tests")
     return Exit.USAGE if refused else Exit.PASSED
+
+
+@app.command()
+def schema() -> None:
+    """Print the JSON schema of suites, for your editor."""
+    from raftkit.suite import suites_dir
+
+    print((suites_dir() / "schema.json").read_text(encoding="utf-8"), end="")  # no line may be wrapped
 
 
 @app.command()

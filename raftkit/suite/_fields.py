@@ -6,6 +6,7 @@ from typing import Any
 
 from raftkit.errors import SuiteError
 from raftkit.suite._field_types import ExpressionSpec, Reader, Saved, SavedSpec, Schema, Spec
+from raftkit.suite._mistakes import Mistakes
 from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, SourceLocation, YamlNode, describe, suggest
 from raftkit.suite.expressions import Expression, Scope, ValueKind, ValueType
 
@@ -96,21 +97,24 @@ def build(
     """Make a class of the nodes given for its fields; refuse the unknown and the missing."""
     known = specs(of)
     of_owner = f" of `{owner}`" if owner else ""
-    for name, (key_place, _) in given.items():
-        if name not in known:
-            advice = suggest(name, known) if known else f"`{owner}` has no fields"
-            raise key_place.error(f"`{name}` is not a field{of_owner}", advice=advice)
+    mistakes = Mistakes()
+    unknown = [name for name in given if name not in known]
+    for name in unknown:
+        advice = suggest(name, known) if known else f"`{owner}` has no fields"
+        mistakes.add(given[name][0].error(f"`{name}` is not a field{of_owner}", advice=advice))
     values: dict[str, Any] = {}
     for declared in fields(of):
         if "spec" not in declared.metadata:
             continue
         name, spec = _yaml_name(declared), declared.metadata["spec"]
         if name in given:
-            values[declared.name] = spec.read(given[name][1], reader)
+            with mistakes.noted():
+                values[declared.name] = spec.read(given[name][1], reader)
         elif spec.default is not None:
             values[declared.name] = spec.read(Scalar(spec.default, False, place), reader)
-        elif _required(declared):
-            raise _missing(place, name, spec, owner)
+        elif _required(declared) and not unknown:  # else it is probably only misspelled
+            mistakes.add(_missing(place, name, spec, owner))
+    mistakes.raise_any()
     return of(place=place, **values)
 
 

@@ -6,12 +6,14 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
 
+from raftkit.errors import SuiteError
 from raftkit.model import NEEDS, SCHEDULE, schedules
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._draw import draw_tests
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
+from raftkit.suite._mistakes import Mistakes
 from raftkit.suite._model import (
     HandlerPace,
     Judgement,
@@ -68,7 +70,7 @@ def load_suite(path: str | Path, *, text: bytes | None = None) -> Suite:
         text: Its content, when it does not come from a file.
 
     Raises:
-        SuiteError: The file is not a well-formed suite; the error points at the first thing that is wrong.
+        SuiteError: The file is not a well-formed suite; the error is its first mistake, and carries the others.
     """
     data = read_bytes(Path(path)) if text is None else text
     return _read_file(str(path), data) if text is None else _read(str(path), data)
@@ -103,6 +105,7 @@ class _SuiteReader:
         self.file = file
         self.shared_nodes: dict[str, tuple[Scalar, YamlNode]] = {}
         self.shared_read: dict[str, Shared] = {}
+        self.shared_errors: dict[str, SuiteError] = {}
         self.open: list[str] = []
         self.depth = 0
         self.budget = Budget()
@@ -110,45 +113,85 @@ class _SuiteReader:
     def suite(self, node: YamlNode, seed: int = LISTED_SEED, only: str = "") -> Suite:
         """Read the whole document, or all but its other tests."""
         node, drawn = draw_tests(node, seed)
-        fields = split_mapping(node, _SUITE_FIELDS, "a suite", required=("part", "tests"))
-        part = _matching(fields["part"], _PART, "a part such as `2C`")
-        title = text(fields["title"]) if "title" in fields else part
-        if "shared" in fields:
-            self.shared_nodes = _named(fields["shared"], "shared steps", MAX_SHARED)
-        for key, _ in self.shared_nodes.values():
-            shared = self.shared(key)
-            anything = {name: Variable(ValueKind.ANY, shared.place) for name in shared.parameters}
-            check_steps(shared.steps, Scope(None, anything, budget=self.budget))
-        tests = _named(fields["tests"], "tests", MAX_TESTS)
-        read = {
-            name: self.test(key, body, part, drawn.get(name, ""))
-            for name, (key, body) in tests.items()
-            if only in ("", name)
-        }
+        mistakes = Mistakes()
+        fields = split_mapping(node, _SUITE_FIELDS, "a suite", required=("part", "tests"), mistakes=mistakes)
+        part = title = ""
+        with mistakes.noted():
+            part = _matching(fields["part"], _PART, "a part such as `2C`") if "part" in fields else ""
+        with mistakes.noted():
+            title = text(fields["title"]) if "title" in fields else part
+        read: dict[str, Test] = {}
+        with mistakes.noted():
+            if "shared" in fields:
+                self.shared_nodes = _named(fields["shared"], "shared steps", MAX_SHARED)
+            for key, _ in self.shared_nodes.values():
+                with mistakes.noted():
+                    self.check_shared(key)
+            tests = _named(fields["tests"], "tests", MAX_TESTS) if "tests" in fields else {}
+            for name, (key, body) in tests.items():
+                if only in ("", name) and not self.budget.is_spent:
+                    with mistakes.noted():
+                        read[name] = self.test(key, body, part, drawn.get(name, ""))
+        mistakes.raise_any()
         if "other_sizes" in fields and not only:
-            sizes = split_mapping(fields["other_sizes"], tuple(tests), "`other_sizes`", required=())
+            sizes = split_mapping(fields["other_sizes"], tuple(read), "`other_sizes`", required=())
             for name, body in sizes.items():
                 read[name] = with_other_sizes(read[name], body, _servers, self.steps, self.budget)
         return Suite(path=self.file, part=part, title=title, tests=tuple(read.values()))
 
-    def test(self, key: Scalar, node: YamlNode, part: str, drawn: str) -> Test:
-        """Read one test and check its steps."""
-        test_id = _matching(key, _TEST_NAME, "a name such as `TestBasicAgree2B`")
+    def check_shared(self, name: Scalar) -> None:
+        """Check shared steps as far as that is possible without a test."""
+        shared = self.shared(name)
+        anything = {name: Variable(ValueKind.ANY, shared.place) for name in shared.parameters}
+        check_steps(shared.steps, Scope(None, anything, budget=self.budget))
+
+    def test_fields(self, key: Scalar, node: YamlNode) -> tuple[dict[str, YamlNode], dict[str, Any]]:
+        """Return the fields of a test, and their values. Each is read by itself, and so is each step."""
+        mistakes = Mistakes()
+        values: dict[str, Any] = {"title": key.text}
+        with mistakes.noted():
+            _matching(key, _TEST_NAME, "a name such as `TestBasicAgree2B`")
         fields = split_mapping(
-            node, (*_TEST_FIELDS, "draw"), f"`{test_id}`", required=("servers", "steps"), place=key.place
+            node,
+            (*_TEST_FIELDS, "draw"),
+            f"`{key.text}`",
+            required=("servers", "steps"),
+            place=key.place,
+            mistakes=mistakes,
         )
-        values = {name: _TEST_FIELDS[name](item) for name, item in fields.items() if name not in _READ_LATER}
-        values.setdefault("title", test_id)
+        for name in (name for name in fields if name not in _READ_LATER):
+            with mistakes.noted():
+                values[name] = _TEST_FIELDS[name](fields[name])
+        servers = values.get("servers")
         if "background" in fields:
-            values["background"] = read_plagues(fields["background"], self)
-            for plague in values["background"]:
-                plague.check(Scope(values["servers"], budget=self.budget))
-        if "timeouts" in fields:
-            values["timeouts"] = read_timeouts(
-                fields["timeouts"], values["servers"], lambda node: self.duration(node, values["servers"])
-            )
-        steps = self.steps(fields["steps"])
-        check_steps(steps, Scope(values["servers"], budget=self.budget))
+            with mistakes.noted():
+                values["background"] = read_plagues(fields["background"], self)
+                for plague in values["background"]:
+                    plague.check(Scope(servers, budget=self.budget))
+        if "timeouts" in fields and servers:
+            with mistakes.noted():
+                values["timeouts"] = read_timeouts(
+                    fields["timeouts"], servers, lambda node: self.duration(node, servers)
+                )
+        if "steps" in fields:
+            with mistakes.noted():
+                values["steps"] = self.checked_steps(fields["steps"], servers)
+        mistakes.raise_any()
+        return fields, values
+
+    def checked_steps(self, node: YamlNode, servers: int | None) -> tuple[Step, ...]:
+        """Read the steps of a test, and check those that could be read."""
+        mistakes = Mistakes()
+        steps = self.readable_steps(node, mistakes)
+        with mistakes.noted():
+            check_steps(steps, Scope(servers, budget=self.budget, has_gaps=bool(mistakes.found)))
+        mistakes.raise_any()
+        return steps
+
+    def test(self, key: Scalar, node: YamlNode, part: str, drawn: str) -> Test:
+        """Read one test, and check that its fields and steps fit together."""
+        fields, values = self.test_fields(key, node)
+        steps = values["steps"]
         if "voters" in fields:
             values["voters"] = _voters(fields["voters"], values["servers"])
             values["needs"] = tuple(dict.fromkeys(("members", *values.get("needs", ()))))
@@ -162,9 +205,7 @@ class _SuiteReader:
                 "`largest_snapshot` needs a service that takes snapshots", advice="add `snapshot_every: 10`"
             )
         values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *_needs(steps))))
-        test = Test(
-            id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, drawn=drawn, **values
-        )
+        test = Test(id=key.text, part=part, suite=self.file, line=key.place.line, drawn=drawn, **values)
         check_service_test(test, fields)
         return test
 
@@ -177,19 +218,31 @@ class _SuiteReader:
 
     def steps(self, node: YamlNode) -> tuple[Step, ...]:
         """Read a list of steps."""
+        mistakes = Mistakes()
+        steps = self.readable_steps(node, mistakes)
+        mistakes.raise_any()
+        return steps
+
+    def readable_steps(self, node: YamlNode, mistakes: Mistakes) -> tuple[Step, ...]:
+        """Read a list of steps, and note those that are wrong."""
         if not isinstance(node, Sequence) or not node.items:
             raise node.place.error(
                 f"expected a list with at least one step, found {describe(node)}",
                 advice="write each step on its own line: `- check_one_leader`",
             )
-        self.depth += 1
-        if self.depth > MAX_NESTING + 1:
+        if self.depth > MAX_NESTING:
             raise node.place.error(
                 f"steps are nested more than {MAX_NESTING} levels deep; shared steps count, too"
             )
-        steps = tuple(read_step(item, self) for item in node.items)
-        self.depth -= 1
-        return steps
+        steps = []
+        self.depth += 1
+        try:
+            for item in node.items:
+                with mistakes.noted():
+                    steps.append(read_step(item, self))
+        finally:
+            self.depth -= 1
+        return tuple(steps)
 
     def shared(self, name: Scalar) -> Shared:
         """Give shared steps, reading them when they are asked for first."""
@@ -202,14 +255,23 @@ class _SuiteReader:
             raise name.place.error(
                 "these shared steps use themselves: " + " → ".join([*self.open, name.text])
             )
+        if name.text in self.shared_errors:
+            raise self.shared_errors[name.text]
         self.open.append(name.text)
-        key, node = self.shared_nodes[name.text]
-        fields = split_mapping(node, _SHARED_FIELDS, f"`{name.text}`", required=("steps",), place=key.place)
+        try:
+            self.shared_read[name.text] = self._read_shared(*self.shared_nodes[name.text])
+        except SuiteError as error:
+            self.shared_errors[name.text] = error
+            raise
+        finally:
+            self.open.pop()
+        return self.shared_read[name.text]
+
+    def _read_shared(self, key: Scalar, node: YamlNode) -> Shared:
+        fields = split_mapping(node, _SHARED_FIELDS, f"`{key.text}`", required=("steps",), place=key.place)
         parameters = _parameters(fields["parameters"]) if "parameters" in fields else ()
         steps = self.steps(fields["steps"])
-        self.shared_read[name.text] = Shared(identifier(key), parameters, steps, key.place)
-        self.open.pop()
-        return self.shared_read[name.text]
+        return Shared(identifier(key), parameters, steps, key.place)
 
 
 def _named(node: YamlNode, what: str, most: int) -> dict[str, tuple[Scalar, YamlNode]]:

@@ -7,6 +7,7 @@ from typing import ClassVar, TypeVar
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Reader
 from raftkit.suite._fields import Fielded, build, specs
+from raftkit.suite._mistakes import Mistakes
 from raftkit.suite._yaml_nodes import Mapping, Scalar, SourceLocation, YamlNode, suggest
 from raftkit.suite.expressions import Scope
 
@@ -89,9 +90,15 @@ def check_steps(steps: tuple[Step, ...], scope: Scope) -> None:
     """Check steps in their order."""
     if steps:
         scope.check_depth(steps[0].place)
+    mistakes = Mistakes()
     for item in steps:
         scope.budget.spend(item.place)
-        item.check(scope)
+        with mistakes.noted():
+            item.check(scope)
+        if scope.budget.is_spent:
+            break
+        scope.has_gaps |= bool(mistakes.found)
+    mistakes.raise_any()
 
 
 def read_step(node: YamlNode, reader: Reader) -> Step:

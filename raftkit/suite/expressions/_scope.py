@@ -33,10 +33,15 @@ class Budget:
 
     left: int = MAX_STEPS
 
+    @property
+    def is_spent(self) -> bool:
+        """Whether the suite has been refused for its size."""
+        return self.left < 0
+
     def spend(self, place: SourceLocation) -> None:
         """Count one step."""
         self.left -= 1
-        if self.left < 0:
+        if self.is_spent:
             raise place.error(
                 f"the suite has more than {MAX_STEPS} steps; shared steps count once for each `use:`"
             )
@@ -48,6 +53,7 @@ class Scope:
 
     ``maybe`` holds those that only some ways to this point save; reading one is refused. ``outer``
     holds the names that a task of its own sees but must not save into: what it saves is its own.
+    ``has_gaps`` says that a step of the test has a mistake. It may have saved any name, so none is refused as unknown.
     """
 
     n: int | None
@@ -57,6 +63,7 @@ class Scope:
     in_attempts: bool = False
     depth: int = 0
     budget: Budget = field(default_factory=Budget)
+    has_gaps: bool = False
 
     def branch(self, *, own_task: bool = False) -> "Scope":
         """Begin a block whose savings may or may not happen."""
@@ -70,6 +77,7 @@ class Scope:
             in_attempts,
             self.depth + 1,
             self.budget,
+            self.has_gaps,
         )
 
     def check_depth(self, place: SourceLocation) -> None:
@@ -102,6 +110,8 @@ class Scope:
             return NAMES[name].kind
         if name in self.variables:
             return self.variables[name].kind
+        if self.has_gaps:
+            return ValueKind.ANY
         if name in self.maybe:
             line = self.maybe[name].line
             raise place.error(

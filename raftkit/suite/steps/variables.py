@@ -50,7 +50,7 @@ class AppendStep(Step):
     def check(self, scope: Scope) -> None:
         """Refuse a target that is not a known variable."""
         Step.check(self, scope)
-        if not isinstance(self.to.node, Name) or self.to.node.name not in scope.variables:
+        if not isinstance(self.to.node, Name) or not (scope.has_gaps or self.to.node.name in scope.variables):
             raise self.to.place.error(
                 "`append` needs a variable that holds a list", advice="let: {commands: []}"
             )

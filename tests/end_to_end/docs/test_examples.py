@@ -53,7 +53,6 @@ LIGHTER = (
     ("^raftkit test$", "raftkit test TestBasicAgree3B"),
     ("^raftkit (why|timeline|debug|replay)", r"raftkit \1 FAILED"),
     ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
-    ("show TestCutLeader", "show my.yaml"),
     ("stress 2A 2B (.*) -n 50", r"stress TestBasicAgree2B \1 -n 2"),
     ("test 2[AB]", "test TestBasicAgree2B"),
 )
@@ -64,7 +63,7 @@ def commands(page: str) -> Iterator[str]:
     """Yield the raftkit commands in the page's shell blocks."""
     for language, block in CODE.findall(PAGES[page]):
         for line in block.splitlines() if language in ("sh", "console") else ():
-            command = line.removeprefix("$ ").strip()
+            command = line.removeprefix("$ ").partition(" > ")[0].strip()
             if command.startswith("raftkit "):
                 yield command
 
@@ -104,7 +103,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
         shutil.copy(ROOT / "impls/reference/raft.py", folder / name)
     shutil.copy(ROOT / "impls/mutants/forgets_its_log.py", folder / "broken.py")
     shutil.copytree(ROOT / "impls/go/2022", folder / "go")
-    (folder / "my.yaml").write_text(CODE.findall(PAGES["suites.md"])[1][1])
+    (folder / "my.yaml").write_text(CODE.findall(PAGES["suites.md"])[2][1])
     assert run(folder, "raftkit test TestPersist12C --impl broken.py --seed 1").returncode == 1
     shutil.copytree(folder / ".raftkit/runs/last/TestPersist12C-1", folder / "failed")
     return folder

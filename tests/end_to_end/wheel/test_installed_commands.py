@@ -63,6 +63,7 @@ COMMANDS = [
     ("suites", 0, "2A"),
     ("suites list", 0, ELECTION),
     ("suites check weather.yaml", 0, "weather.yaml"),
+    ("suites schema", 0, "check_one_leader"),
     (f"suites show {ELECTION}", 0, "one leader"),
 ]
 """The arguments, the exit code, and some of the output."""

@@ -1,0 +1,46 @@
+"""Collects the mistakes in the independent parts of a suite, so that its writer sees them all at once."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from raftkit.errors import SuiteError
+
+MOST_MISTAKES = 100
+"""Reading ends at this many. Shared steps that use each other twice would repeat a mistake like powers of two."""
+
+
+class Mistakes:
+    """The mistakes of several parts. A part that depends on a wrong one is not read, so each is a mistake by itself."""
+
+    def __init__(self) -> None:
+        self.found: list[SuiteError] = []
+
+    @contextmanager
+    def noted(self) -> Iterator[None]:
+        """Read one part, and go on if it is wrong."""
+        try:
+            yield
+        except SuiteError as error:
+            self.add(error)
+
+    def add(self, error: SuiteError) -> None:
+        """Note a mistake, with those that came with it."""
+        self.found += [error, *error.others]
+        if len(self.found) >= MOST_MISTAKES:
+            self.raise_any()
+
+    def raise_any(self) -> None:
+        """Raise the first mistake, which carries the others."""
+        if self.found:
+            first, *others = self.found[:MOST_MISTAKES]
+            error = SuiteError(
+                first.message, file=first.file, line=first.line, column=first.column, advice=first.advice
+            )
+            error.others = tuple(others)
+            raise error
+
+
+def all_mistakes(error: SuiteError) -> list[SuiteError]:
+    """Return each mistake that reading has found, once, in the order of the file."""
+    distinct = {str(each): each for each in (error, *error.others)}
+    return sorted(distinct.values(), key=lambda each: (each.line, each.column))
