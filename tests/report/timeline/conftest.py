@@ -12,6 +12,8 @@ from raftkit.report.timeline import write_report
 
 CHROMIUM = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
 DESKTOP = {"width": 1400, "height": 860}
+PATIENCE_MS = 120_000
+"""Only a broken page waits this long. A busy machine has needed ten seconds for one that takes half a second."""
 
 
 @pytest.fixture(scope="module")
@@ -63,8 +65,9 @@ def open_page(browser: Any) -> Iterator[Open]:
         )
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.on("request", lambda request: request.url.startswith("file:") or errors.append(request.url))
+        page.set_default_timeout(PATIENCE_MS)
         page.goto(report.resolve().as_uri() + fragment)
-        page.wait_for_selector(ready, timeout=20_000)
+        page.wait_for_selector(ready)
         return page
 
     yield open_it

@@ -1,7 +1,7 @@
 """100,000 events: how long until they are there, and how smoothly they move.
 
-On 2 cores: ready in about 0.4 s (a million: 1.9 s), drawn in 1 to 15 ms, a frame every 17 ms. The bounds are generous, for
-machines that are busy.
+On 2 cores: ready in about 0.4 s (a million: 1.9 s), drawn in 1 to 15 ms. The bounds are generous, for slow machines. They
+are on the CPU time of the page's process, because a busy machine can hold a browser up for many seconds.
 """
 
 import pytest
@@ -14,19 +14,22 @@ pytestmark = pytest.mark.slow
 EVENTS = 100_000
 LOAD_MS = 4_000
 FRAME_MS = 50
+FRAMES = 24
 
 PAN = """async ([key, frames]) => {
   const plot = document.getElementById("plot");
-  const times = [];
-  let last = await new Promise(requestAnimationFrame);
   for (let i = 0; i < frames; i += 1) {
     plot.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
-    const now = await new Promise(requestAnimationFrame);
-    times.push(now - last);
-    last = now;
+    await new Promise(requestAnimationFrame);
   }
-  return times.sort((a, b) => a - b);
+  await new Promise(requestAnimationFrame);
 }"""
+
+
+def cpu_ms(session):
+    """Return the CPU time that the page's process has used since it began."""
+    metrics = session.send("Performance.getMetrics")["metrics"]
+    return 1000 * next(each["value"] for each in metrics if each["name"] == "ProcessTime")
 
 
 def test_a_long_trace_opens_soon_and_pans_smoothly(open_page, tmp_path, capsys):
@@ -35,13 +38,16 @@ def test_a_long_trace_opens_soon_and_pans_smoothly(open_page, tmp_path, capsys):
     write_report(tmp_path / "trace.jsonl", {"verdict": "passed"}, tmp_path / "page.html")
     page = open_page(tmp_path / "page.html")
     assert page.evaluate("timeline.model.count") >= EVENTS
-    ready_ms = page.evaluate("performance.getEntriesByName('ready')[0].startTime")
+    session = page.context.new_cdp_session(page)
+    session.send("Performance.enable")
+    ready_ms = cpu_ms(session)
     figures = [f"ready {ready_ms:.0f} ms"]
-    assert ready_ms < LOAD_MS
-    for name, steps in (("zooming", "+"), ("panning close", "ArrowLeft"), ("zooming out", "-")):
-        times = page.evaluate(PAN, [steps, 24])
-        middle, worst = times[len(times) // 2], times[-1]
-        figures.append(f"{name} {middle:.0f} ms a frame, at worst {worst:.0f}")
-        assert middle < FRAME_MS, figures
+    assert 0 < ready_ms < LOAD_MS
+    for name, key in (("zooming", "+"), ("panning close", "ArrowLeft"), ("zooming out", "-")):
+        before = cpu_ms(session)
+        page.evaluate(PAN, [key, FRAMES])
+        frame_ms = (cpu_ms(session) - before) / FRAMES
+        figures.append(f"{name} {frame_ms:.0f} ms a frame")
+        assert 0 < frame_ms < FRAME_MS, figures
     with capsys.disabled():
         print(f"\n{EVENTS:,} events: {'; '.join(figures)}")
