@@ -105,13 +105,15 @@ def add_options(parser: pytest.Parser, taken: Collection[str] = ()) -> None:
 
 
 def are_wanted(arguments: Sequence[str], folder: Path) -> bool:
-    """Whether a run of pytest asks for one of the options, and has suites, or has loaded the plugin by its name."""
+    """Whether a run of pytest has suites and asks for one of the options, or asks for help, or names the plugin."""
     given = {argument.partition("=")[0] for argument in arguments}
+    if not given.isdisjoint({"-h", "--help"}):
+        return True
     if any("raftkit.pytest_plugin" in text for text in (*arguments, os.environ.get("PYTEST_PLUGINS", ""))):
         return True
     # The controller makes these folders. A worker must not take them for the places to collect from.
     paths = [now for last, now in pairwise(["", *arguments]) if last not in ("--basetemp", "--trace-dir")]
-    return not given.isdisjoint({*_OPTIONS, "-h", "--help"}) and names_suites(paths, folder, below=True)
+    return not given.isdisjoint(_OPTIONS) and names_suites(paths, folder, below=True)
 
 
 def taken_names(parser: pytest.Parser) -> set[str]:

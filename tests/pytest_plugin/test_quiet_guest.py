@@ -1,4 +1,4 @@
-"""An installed raftkit changes nothing in projects that have no suites, and gives way in those that do."""
+"""An installed raftkit changes no run in projects that have no suites, and gives way in those that do."""
 
 import shutil
 
@@ -92,3 +92,7 @@ def test_of_several_implementations_one_must_be_named(
     text = result.stdout.str() + result.stderr.str()
     assert "found      lab2.py, lab3.py" in text
     assert "_worker.py" not in text
+
+
+def test_the_help_lists_the_options_also_without_a_suite(pytester: pytest.Pytester) -> None:
+    assert "--impl=SPEC" in pytester.runpytest_subprocess("--help").stdout.str()
