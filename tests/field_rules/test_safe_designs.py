@@ -4,7 +4,8 @@ import pytest
 from field_runs import raft_of, run_with_fields
 
 from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rules import saving, snapshots
+from raftkit.field_rules.rules import logs, saving, snapshots
+from raftkit.field_rules.wrong_step import Flaw
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir
 
@@ -166,6 +167,15 @@ def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path
     }
     run = run_with_fields(raft_of(edits, tmp_path), "TestEntriesBehindSnapshotChaos", oracles=OracleSet.LAB)
     assert run.mistakes() == ["saved_before_cut"]
+
+
+def test_a_right_cut_is_not_blamed_for_the_loss_of_a_committed_entry(tmp_path):
+    """If the votes cannot be read, this cut is the first step to which a rule objects."""
+    edits = {"is_granted = is_free and is_complete": "is_granted = is_free"}
+    history = run_with_fields(raft_of(edits, tmp_path), "TestFailAgree2B", oracles=OracleSet.LAB).history()
+    wrong = next(logs.wrong_entries(history))
+    assert (wrong.may_be_safe, wrong.step.flaw) == (True, Flaw.UNKNOWN)
+    assert wrong.text.endswith("So the mistake came before this cut")
 
 
 def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):

@@ -78,13 +78,33 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
     cut = min(writes, key=lambda write: write.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
     text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
     step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
-    return WrongStep(
+    wrong = WrongStep(
         Breach.ENTRY_DELETED,
         text,
         step,
         advice=_advice_on_cut(history, cut, old, new),
         entries=range(index, old.last + 1),
     )
+    if (leader := _leader_with_other_entry(history, change, index, old)) is None:
+        return wrong
+    return replace(
+        wrong,
+        text=f"{text}, but its leader S{leader} has another one there. So the mistake came before this cut",
+        step=Taken(cut, flaw=Flaw.UNKNOWN),
+        advice="check how votes are granted and counted, and how a leader counts the copies of an entry",
+        may_be_safe=True,
+    )
+
+
+def _leader_with_other_entry(history: History, change: Writes, index: int, old: Log) -> int | None:
+    """Return a follower's leader, if their logs conflict at an index. Then the paper demands the follower's cut."""
+    term, own_term = change.after.term or 0, old.term_at(index)
+    for leader in sorted(history.leaders_of(term) - {change.writes[-1].server}):
+        life = history.life_of(leader, change.position)
+        log = next((each.log for each in life.states_in(term, change.position)), None) if life else None
+        if log and own_term is not None and log.contradicts(index, own_term):
+            return leader
+    return None
 
 
 def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | None:
