@@ -98,7 +98,7 @@ def run_raftkit(
     cwd: Path | None = None,
     env: dict[str, str] | None = None,
     input: str = "",
-    timeout: float = 120,
+    timeout: float = 600,  # the first command with --race builds Go's library, which can take minutes
     meanwhile: Callable[[int], None] = lambda pid: None,
 ) -> "subprocess.CompletedProcess[str]":
     """Run ``raftkit`` with these arguments to its end; ``meanwhile`` gets its process id as soon as it has begun."""

@@ -58,7 +58,9 @@ def first_failure(child: RunnerClient, service: Path, test: str) -> Failure:
         )
         result = child.run(request, RunInfo(part="kv", title="", servers=3))
         if result.verdict.is_failure:
-            failure = child.watch(request, result).failure
+            failure = child.watch(
+                request, result, 120
+            ).failure  # the usual 10 s are too few on a slow machine
             assert failure is not None
             return failure
     pytest.fail(f"{test} has not failed")
