@@ -18,6 +18,13 @@ ONLY_COUNTED = {
     "elif prev > self.match_index[peer]:": "else:",
 }
 """The match indexes then decide nothing but commits."""
+ELECTED_TWICE = {
+    "if self.role != LEADER and time.monotonic() >= self._election_at:": (
+        "if (self.current_term, self.commit_index) == (1, 1) if self.role == LEADER "
+        "else time.monotonic() >= self._election_at:"
+    )
+}
+"""The first leader stands again once its first entry is committed. Its match indexes then equal its commit index."""
 NEW_TERM = "self.current_term = term\n            self.voted_for = None"
 VOTE_AND_SAVE = "self.voted_for = args.candidate_id\n                self._save()"
 SAVES_ITS_ARGUMENTS = {
@@ -84,6 +91,24 @@ SAFE = {
     "match indexes begin at the end of the log": (
         ELECTIONS,
         ONLY_COUNTED | {RESET: "self.match_index = [self.log.last_index] * len(self._peers)"},
+    ),
+    "a loop sets each match index to the commit index": (
+        "TestFailAgree2B",
+        ONLY_COUNTED
+        | ELECTED_TWICE
+        | {
+            RESET: """for peer in range(len(self._peers)):
+                self.match_index[peer] = self.commit_index"""
+        },
+    ),
+    "the first election makes the list of match indexes, from the commit index": (
+        "TestFailAgree2B",
+        ONLY_COUNTED
+        | ELECTED_TWICE
+        | {
+            "match_index: list[int] = []": "match_index = []",
+            RESET: "self.match_index = [self.commit_index] * len(self._peers)",
+        },
     ),
     "match indexes are cut down to the end of the log": (
         ELECTIONS,

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
+from raftkit.course.syntax_tree import Form
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.data_flow import setters
 from raftkit.field_rules.recording.history import History
@@ -194,13 +195,29 @@ def _other_writers(history: History) -> set[int]:
         write.stack[0]
         for life in history.lives
         for write in life.writes[Field.MATCH]
-        if write.stack and _is_no_reset(write)
+        if write.stack and _is_no_reset(write) and not _may_reset_all(history, write)
     }
+
+
+def _may_reset_all(history: History, write: Write) -> bool:
+    """Whether the statement of a write may be meant for all servers, although it has changed no follower's index.
+
+    In a loop, ``match[i] = commitIndex`` may change only the leader's own. And the first election may make the list.
+    """
+    if _notes_reply(write) or write.life.born is None or write.position < write.life.born.position:
+        return False
+    targets = (target for target, _ in history.program.sites[write.stack[0]].syntax.assigned())
+    indexes = [node.last for target in targets for node in target.all(Form.INDEX)]
+    return all(index.form is Form.VARIABLE for index in indexes)
 
 
 def _is_no_reset(write: Write) -> bool:
     """Whether a write notes a follower's reply, or the end of the leader's own log, or makes the list."""
+    return (
+        _notes_reply(write) or not write.old or [*filter(write.concerns, write.new or ())] == [write.server]
+    )
+
+
+def _notes_reply(write: Write) -> bool:
     got = write.message_at_hand()
-    if got and got.answered and not got.answered.is_vote_request:
-        return True
-    return not write.old or [*filter(write.concerns, write.new or ())] == [write.server]
+    return bool(got and got.answered and not got.answered.is_vote_request)
