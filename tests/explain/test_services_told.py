@@ -58,9 +58,8 @@ def first_failure(child: RunnerClient, service: Path, test: str) -> Failure:
         )
         result = child.run(request, RunInfo(part="kv", title="", servers=3))
         if result.verdict.is_failure:
-            failure = child.watch(
-                request, result, 120
-            ).failure  # the usual 10 s are too few on a slow machine
+            # The usual 10 s are too few on a slow machine.
+            failure = child.watch(request, result, 120).failure
             assert failure is not None
             return failure
     pytest.fail(f"{test} has not failed")
