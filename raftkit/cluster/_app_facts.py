@@ -84,9 +84,10 @@ class AppFacts:
     @property
     def shown_saving(self) -> Saving:
         """What the restarts of this run show. An app that looks for its state and comes back empty may have a bug."""
-        first = self.first
-        if first is None or not self._restarts:
+        if not self._restarts:
             return Saving.UNCLEAR
+        first = self.first
+        assert first is not None
         for again in self._restarts:
             has_state = again.term > first.term or again.log_length > first.log_length
             if has_state and (again.reads_own_file or again.seeks_saved_state):
@@ -97,8 +98,9 @@ class AppFacts:
     @property
     def has_loaded_log(self) -> bool:
         """Whether the last restart has brought a log back. A term proves nothing after a wait: elections raise it."""
-        if self.first is None or not self._restarts:
+        if not self._restarts:
             return False
+        assert self.first is not None
         again = self._restarts[-1]
         return again.log_length > self.first.log_length and (again.reads_own_file or again.seeks_saved_state)
 

@@ -11,8 +11,8 @@ from raftkit.cluster._app_facts import AppFacts, Saving
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import SECOND, Failure, Verdict
 from raftkit.runner.app_compaction import CompactionCheck
-from raftkit.trace import RpcReplied, RpcSent
-from raftkit.worlds.messages import AppEntryLost, AppLogCut, AppStarted
+from raftkit.trace import RpcReplied, RpcSent, Started, Trace
+from raftkit.worlds.messages import AppCompacted, AppEntryLost, AppLogCut, AppStarted, SetUpMistake
 
 FIRST = AppStarted(
     0, 1, "", 0, seeks_saved_state=False, term=0, log_length=0, reads_own_file=False, reads_commands=False
@@ -21,8 +21,8 @@ AGAIN = replace(FIRST, incarnation=2)
 CUT = AppLogCut(server=1, incarnation=1, length=2)
 
 
-def facts_of(*outputs):
-    facts = AppFacts(Mock(), lambda: 0)
+def facts_of(*outputs, trace=None):
+    facts = AppFacts(trace or Mock(), lambda: 0)
     for output in outputs:
         facts.takers[type(output)](output)
     return facts
@@ -47,6 +47,25 @@ def test_what_restarts_show(starts, saving):
     assert (facts.saving, facts.saves) == (saving, saving is not Saving.NO)
 
 
+@pytest.mark.parametrize("seeks", [False, True])
+def test_before_schedule_6_an_app_saves_if_it_seeks_a_file(seeks):
+    assert facts_of(replace(FIRST, seeks_saved_state=seeks)).saves is seeks
+
+
+@pytest.mark.parametrize(
+    ("restarts", "has_loaded"),
+    [
+        ([], False),
+        ([replace(AGAIN, log_length=1)], False),
+        ([replace(AGAIN, term=1, reads_own_file=True)], False),
+        ([replace(AGAIN, log_length=1, reads_own_file=True)], True),
+        ([replace(AGAIN, log_length=1, seeks_saved_state=True)], True),
+    ],
+)
+def test_only_a_log_from_a_file_shows_a_late_load(restarts, has_loaded):
+    assert facts_of(FIRST, *restarts).has_loaded_log is has_loaded
+
+
 @pytest.mark.parametrize(
     ("outputs", "kind", "question"),
     [
@@ -66,6 +85,31 @@ def test_the_user_is_asked_only_what_the_failure_depends_on(outputs, kind, quest
 
 
 @pytest.mark.parametrize(
+    ("saving", "verdict", "failure"),
+    [
+        (Saving.YES, Verdict.FAILED, Failure(kind="NoLeader", summary="")),
+        (Saving.UNCLEAR, Verdict.PASSED, None),
+    ],
+)
+def test_a_declaration_or_a_pass_leaves_no_question_about_saving(saving, verdict, failure):
+    facts = facts_of(FIRST, AGAIN)
+    facts.saving = saving
+    facts.refuse_if_in_doubt(verdict, failure)
+
+
+@pytest.mark.parametrize(
+    ("accepted", "kind", "is_asked"),
+    [(False, "NoLeader", True), (True, "NoLeader", False), (False, "VotedTwice", False)],
+)
+def test_a_doubt_about_the_set_up_ends_with_an_accepted_command_or_an_unsafe_step(accepted, kind, is_asked):
+    trace = Trace()
+    facts = facts_of(FIRST, SetUpMistake(0, 1, False, "no command arrives", "", "", ""), trace=trace)
+    trace.emit(Started(0, 0, 1, 1, 1, accepted))
+    with pytest.raises(ContractError, match="no command arrives") if is_asked else nullcontext():
+        facts.refuse_if_in_doubt(Verdict.FAILED, Failure(kind=kind, summary=""))
+
+
+@pytest.mark.parametrize(
     ("saving", "restarts", "kind", "verdict"),
     [
         (Saving.LOADS_LATE, [AGAIN], "TestLimitExceeded", Verdict.NOT_APPLICABLE),
@@ -80,11 +124,22 @@ def test_waiting_for_late_loads_excuses_only_the_time_limit(saving, restarts, ki
     assert facts.unless_delayed(Verdict.FAILED, Failure(kind=kind, summary=""))[0] is verdict
 
 
-def test_a_lost_entry_fails_and_leaves_no_question_about_another_log():
+@pytest.mark.parametrize(
+    ("output", "verdict"),
+    [
+        (AppEntryLost(server=0, incarnation=1, position=1, command=""), Verdict.FAILED),
+        (AppCompacted(server=0, incarnation=1), Verdict.NOT_APPLICABLE),
+    ],
+)
+def test_a_lost_entry_or_a_compaction_leaves_no_question_about_another_log(output, verdict):
     facts = facts_of(FIRST, CUT)
-    with pytest.raises(RunFailed) as lost:
-        facts.takers[AppEntryLost](AppEntryLost(server=0, incarnation=1, position=1, command=""))
-    assert (lost.value.verdict, facts.cut_logs) == (Verdict.FAILED, {})
+    with pytest.raises(RunFailed) as end:
+        facts.takers[type(output)](output)
+    assert (end.value.verdict, facts.cut_logs) == (verdict, {})
+
+
+def test_a_cut_before_any_server_is_up_is_ignored():
+    assert not facts_of(CUT).cut_logs
 
 
 def request(index=3, term=1, **fields):
@@ -119,8 +174,20 @@ def test_which_messages_confirm_a_compaction(event, known, has_compacted):
         hear(event)
 
 
+def test_the_lowest_index_of_all_requests_shows_how_the_app_counts():
+    cluster = Mock(app=facts_of(FIRST, CUT))
+    calls = {0: request(index=0), 2: request(index=-1), 1: request(index=2)}
+    CompactionCheck(cluster, SimpleNamespace(calls=calls))
+    hear = cluster.trace.subscribe.call_args.args[0]
+    hear(replace(SENT_BY_OTHER, call=0))
+    hear(replace(SENT_BY_OTHER, call=2))
+    with pytest.raises(RunFailed, match="has compacted"):
+        hear(SENT)
+
+
 def test_only_a_crashed_server_with_a_cut_log_is_restarted_to_show_why():
     cluster = Mock(app=facts_of(FIRST, CUT, replace(CUT, server=2)), n=3, is_alive=lambda server: server == 2)
     with CompactionCheck(cluster, Mock()).deciding(Mock()):
         pass
     assert cluster.restart.mock_calls == [call(1)]
+    assert cluster.connect.mock_calls == [call(0), call(1), call(2)]

@@ -32,6 +32,8 @@ def is_refused(edition, test):
         (Edition(has_snapshots=False), {SNAPSHOT}, "edition"),
         (Edition(has_persister=False), {PERSIST, NO_CRASH, SNAPSHOT}, "edition"),
         (Edition(has_lab_demands=False), {BYTES}, "edition"),
+        (Edition(year=2018), {BYTES}, "edition"),
+        (Edition(has_snapshots=False, hint="it has no Snapshot"), {SNAPSHOT}, "implementation"),
         (Edition(has_snapshots=False, missing=frozenset({SNAPSHOTS})), {SNAPSHOT}, "implementation"),
         (Edition(has_persister=False, missing=frozenset({SAVING})), {PERSIST, SNAPSHOT}, "implementation"),
         (Edition(has_snapshots=False, is_app=True), {SNAPSHOT}, "this app"),
@@ -43,3 +45,11 @@ def test_the_plan_and_a_single_run_skip_the_same_tests(edition, skipped, owner):
     assert {test.id for test in TESTS if is_refused(edition, test)} == skipped
     assert owner in line
     assert bool(line) is bool(skipped)
+
+
+def test_an_app_of_two_servers_gets_no_test_of_three():
+    edition = Edition(is_app=True, cluster_size=2)
+    kept, line = left_out.tests_for(edition, TESTS[:1])
+    assert (kept, "exactly 2 servers" in line) == ([], True)
+    with pytest.raises(RunFailed, match="this test has 3 servers, but the app always has 2"):
+        left_out.refuse_lacking(edition, TESTS[0], SCHEDULE)

@@ -128,6 +128,15 @@ def test_a_failure_in_the_repeat_of_a_finding_is_a_failure():
     assert [each.is_finding for each in open_entries("test")] == [False]
 
 
+@pytest.mark.parametrize("is_finding", [False, True])
+def test_in_gotest_a_run_that_fails_again_stays_what_it_was(is_finding):
+    command("A1f" if is_finding else "A1-", mode=CHECKED)
+    entries = open_entries("test")
+    outcomes = Outcomes(entries[0].with_runs(()), entries)
+    outcomes.add("A", 1, Verdict.FAILED)
+    assert [each.is_finding for each in outcomes.applied_to(entries, findings_fail=True)] == [is_finding]
+
+
 def test_a_finding_replaces_no_failure():
     command("A1-", mode=CHECKED)
     command("A2f", **EDITED)

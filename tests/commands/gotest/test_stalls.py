@@ -50,6 +50,7 @@ def run_of(events, clerks=0, sizes=(3,)):
             [*APPLIED[:2], LEADS, replace(LEADS, call=2, args=ARGS | {"Term": 3})], False, id="new-leader"
         ),
         pytest.param([replace(LEADS, method="Gossip", args={})], False, id="unreadable"),
+        pytest.param([replace(LEADS, args={})], False, id="unreadable-term"),
         pytest.param([t.FaultBegan(0, 1, "partition", "", 0, [])], False, id="partition"),
     ],
 )
@@ -68,6 +69,11 @@ def test_a_raft_is_stuck_if_it_owes_something(events, is_stuck):
 )
 def test_a_clerk_is_stuck_if_its_index_was_applied(events, is_stuck):
     assert bool(find_stall(run_of([*CALLED, *events], clerks=2))) is is_stuck
+
+
+def test_a_call_that_has_just_begun_is_not_stuck():
+    events = [replace(CALLED[0], at_ns=SINCE), CALLED[1], *APPLIED]
+    assert not find_stall(run_of(events, clerks=2))
 
 
 @pytest.mark.parametrize(("until_ns", "is_late"), [(10 * SECOND, False), (10 * SECOND + 1, True)])
