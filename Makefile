@@ -23,7 +23,7 @@ help:
 	@echo "make zoo     which suites convict which wrong Raft (impls/mutants/zoo.md); takes an hour or two"
 	@echo "make schema  write what is made from the code: schemas, docs/steps.md, docs/commands.md, docs/events.md, docs/findings.md"
 
-PIP     := $(BIN)/python -m pip install --disable-pip-version-check
+PIP     := $(BIN)/python -m pip install --disable-pip-version-check --no-compile
 INSTALL := $(if $(shell command -v uv),uv pip install --python $(BIN)/python,$(PIP)) --quiet --editable
 
 $(BIN)/pip:
