@@ -6,6 +6,7 @@ from dataclasses import replace
 from fractions import Fraction
 from math import ceil, comb
 from pathlib import Path
+from unittest.mock import Mock
 
 import msgspec
 import pytest
@@ -14,6 +15,7 @@ from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 from raftkit.cli.commands import run
 from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.audit import USUAL_SHARE, audit_summary, claimable_seeds, least_chance
+from raftkit.commands.grade.execution.journal import GradingJournal
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.gradebook import CheatOdds, StudentGrade
 from raftkit.commands.grade.grading import Grading
@@ -148,6 +150,17 @@ def test_claims_earn_nothing_until_a_killed_audit_is_resumed(
     assert (ada.points, pool.claims, len(pool.made)) == (40, 0, 1)
     graded(folder, pool := ClaimingPool(), audit=QUARTER, resume=True)
     assert (pool.claims, pool.made) == (0, [])
+
+
+def test_claims_earn_nothing_before_their_sample_is_drawn(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    gradings, run_pool = [], Grading.run
+    monkeypatch.setattr(Grading, "run", lambda self, *args: (gradings.append(self), run_pool(self, *args)))
+    monkeypatch.setattr(GradingJournal, "note_sample", Mock(side_effect=Killed))
+    with pytest.raises(Killed):
+        graded(folder, ClaimingPool(), audit=QUARTER)
+    assert gradings[0].gradebook().students[0].points is None
 
 
 def test_a_difference_is_remembered_after_a_kill(folder: Path) -> None:

@@ -229,6 +229,26 @@ def test_a_person_is_found_however_the_name_is_typed(folder: Path, name: str) ->
     ]
 
 
+def test_an_empty_name_means_nobody(folder: Path) -> None:
+    """A roster without numbers gives each person an empty alias."""
+    (folder / "decisions.yaml").write_text('"": {points: 0}\n')
+    with pytest.raises(SuiteError, match="there is no student"):
+        Decisions(folder / "decisions.yaml").applied(
+            [Submission(people=(Person(name="a", key="a", aliases=("",)),))]
+        )
+
+
+def test_a_grading_without_decisions_has_nothing_to_remember() -> None:
+    decisions = Decisions()
+    decisions.remember(decisions.record)
+    assert (decisions.record.shown, decisions.outdated("a")) == ({}, [])
+
+
+@pytest.mark.parametrize(("field", "told"), [("points", "1 point set by hand"), ("minus", "1 point less")])
+def test_one_point_is_told_in_the_singular(folder: Path, field: str, told: str) -> None:
+    assert told in [one.decision for one in grade(folder, f"few: {{{field}: 1}}").students]
+
+
 def test_two_files_are_read_together_and_nobody_is_decided_twice(folder: Path) -> None:
     """Also not under two names."""
     (folder / "decisions.csv").write_text("who,points\nlate,5\n")
@@ -253,6 +273,7 @@ def test_two_files_are_read_together_and_nobody_is_decided_twice(folder: Path) -
         pytest.param("late: {tests: {TestX: 5}}", "the rubric has no test `TestX`", id="test"),
         pytest.param("late: {point: 0}", "`point` is not a field", id="field"),
         pytest.param("late: {minus: 120%}", "120% is more than 100%", id="share"),
+        pytest.param("late: {late: -1}", "expected a whole number of days", id="days"),
         pytest.param("- late", "expected students", id="list"),
     ],
 )

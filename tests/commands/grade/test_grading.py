@@ -11,7 +11,7 @@ from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.commands.grade import GradeError
 from raftkit.commands.grade.execution.fingerprint import lock_results
-from raftkit.commands.grade.execution.worker import GradingOutcome
+from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.output.edited_tables import keep_edited_tables
 from raftkit.commands.grade.output.summary import last_lines
 from raftkit.model import CHECKS, SCHEDULE
@@ -215,6 +215,14 @@ def test_points_may_change_without_a_run_and_seeds_with_a_few(folder: Path) -> N
     book = graded(folder, pool, resume=True)
     assert {seed for _, _, seed in pool.made} == {5}
     assert book.students[0].points == 60
+
+
+def test_what_a_refusal_has_found_has_no_path_of_the_staff(folder: Path) -> None:
+    class RefusingPool(FakePool):
+        def outcome(self, task: GradingTask) -> GradingOutcome:
+            return GradingOutcome(task=task, refused="no Raft", found=f"a typo in {task.implementation}")
+
+    assert graded(folder, RefusingPool()).students[0].found == "a typo in alice.py"
 
 
 def test_what_an_older_raftkit_judged_is_run_again(folder: Path) -> None:

@@ -6,8 +6,15 @@ from random import Random
 import pytest
 
 from raftkit.commands.grade.people.late_days import LateRule
-from raftkit.commands.grade.people.moodle_dates import days_in, read_date, with_worksheet_date
-from raftkit.commands.grade.submissions.submission import Attempt
+from raftkit.commands.grade.people.moodle_dates import (
+    DateCells,
+    contradicts_status,
+    days_in,
+    read_date,
+    with_worksheet_date,
+    with_worksheet_dates,
+)
+from raftkit.commands.grade.submissions.submission import Attempt, Submission
 
 FORMS = (
     "%A, %d %B %Y, %I:%M %p", "%A, %B %d, %Y, %I:%M %p", "%A, %d %B %Y, %I:%M%p", "%A, %d. %B %Y., %H:%M",
@@ -66,6 +73,7 @@ def test_nothing_is_guessed(text, readings):
         (26, "Submitted for grading", "28 September 2026, 11:59 PM", None),
         (26, "Submitted for grading - Extension granted until: Monday, 28 September 2026, 9:00 AM", "", None),
         (23, "Submitted for grading - Extension granted until: Monday, 28 September 2026, 9:00 AM", "", 0),
+        (23, "Submitted for grading", "", 0),
         (23, "Submitted for grading - 5 mins late", "", None),
     ],
 )
@@ -73,6 +81,19 @@ def test_the_days_are_open_where_moodle_and_the_rubric_disagree(day, status, due
     rule = LateRule(deadline=datetime(2026, 9, 24, 23, 59))
     attempt = with_worksheet_date(Attempt(name=""), rule, f"{day} September 2026, 10:00 AM", status, due)
     assert rule.known_days(attempt) == days
+
+
+def test_without_a_deadline_no_status_is_contradicted():
+    assert not contradicts_status(
+        datetime(2026, 9, 24), LateRule(), Attempt(name="", is_late=True, has_status=True)
+    )
+
+
+def test_punctual_work_keeps_its_date_in_an_older_grading_and_a_stranger_gets_none():
+    rule, one = LateRule(deadline=datetime(2026, 9, 24)), Submission(people=(), attempts=(Attempt(name=""),))
+    rows = {"ada": DateCells("23 September 2026, 10:00 AM", "", "")}
+    assert rule.known_days(with_worksheet_dates(one, rule, rows, counts=False).attempt) == 0
+    assert with_worksheet_dates(one, rule, {}, counts=True) == one
 
 
 def test_each_day_that_has_begun_counts():

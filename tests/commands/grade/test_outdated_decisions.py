@@ -1,6 +1,7 @@
 """A decision knows what it was about, lines add up, and what the course system says is not overruled in silence."""
 
 from datetime import timedelta
+from io import BytesIO
 from itertools import permutations
 from pathlib import Path
 from random import Random
@@ -14,7 +15,8 @@ from small_course import write
 from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.people.stamps import files_stamp
-from raftkit.commands.grade.submissions.submission import submission_at
+from raftkit.commands.grade.submissions.archives import PackedFile
+from raftkit.commands.grade.submissions.submission import Attempt, Submission, submission_at
 from raftkit.errors import SuiteError
 from raftkit.suite import suites_dir
 
@@ -79,6 +81,16 @@ def test_what_tools_leave_in_a_submission_changes_no_stamp(tmp_path):
     assert stamp("report.txt") != first
 
 
+def test_a_stamp_opens_no_link_and_nothing_beyond_the_limit(monkeypatch):
+    monkeypatch.setattr("raftkit.commands.grade.people.stamps.MOST_BYTES", 4)
+    files = (
+        PackedFile("a.py", pytest.fail, is_link=True),
+        PackedFile("raft.py", lambda: BytesIO(b"code"), 4),
+        PackedFile("video.mp4", pytest.fail, 1),
+    )
+    assert files_stamp(Submission(people=(), attempts=(Attempt(name="", files=files),)))
+
+
 def test_a_join_remembers_what_the_others_have_decided_about(teacher):
     teacher.lines = ["11: {points: 3}"]
     teacher.topics(out=Path("theirs"))
@@ -99,6 +111,8 @@ def test_new_work_of_a_member_is_not_set_aside_in_silence(teacher):
     assert teacher.topics() == []
     teacher.course.work["12"] = Work(version=1)
     assert teacher.topics() == ["changed"]
+    del teacher.course.work["12"]
+    assert teacher.topics() == []
 
 
 def test_a_zero_for_no_submission_is_asked_about_when_the_student_joins_a_group(teacher):

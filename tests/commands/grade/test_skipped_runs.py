@@ -3,6 +3,9 @@
 import pytest
 from grade_fakes import FakePool, Killed, graded, hand_in_texts
 
+from raftkit.commands.grade.execution.counted_runs import counted_runs
+from raftkit.commands.grade.rubric.reader import load_rubric
+
 RUBRIC = "title: Lab 2\nseeds: 8\npoints_for: {}\nparts: {{TestInitialElection2A: 8}}\n"
 TWICE = "votes twice"
 
@@ -40,3 +43,10 @@ def test_they_are_made_when_a_new_rubric_needs_them(tmp_path):
     assert graded(tmp_path, pool_for([TWICE] * 3, most=1), resume=True).students[0].points == 0
     hand_in_texts(tmp_path, {"bob": "code"}, RUBRIC.format("rate"))
     assert graded(tmp_path, pool_for([TWICE] * 3, most=5), resume=True).students[0].points == 5
+
+
+@pytest.mark.parametrize(("may_skip", "waiting"), [(True, (4, 5, 6, 7, 8)), (False, ())])
+def test_no_run_waits_in_a_grading_that_skips_none(tmp_path, may_skip, waiting):
+    hand_in_texts(tmp_path, {}, RUBRIC.format("all"))
+    (test,) = load_rubric(tmp_path / "rubric.yaml").tests
+    assert counted_runs(test, lambda _: None, may_skip=may_skip).waiting == waiting

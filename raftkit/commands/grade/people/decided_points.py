@@ -25,7 +25,7 @@ def decided_grade(grade: StudentGrade, decision: Decision, rule: LateRule, attem
     """Return a grade as it was decided, by the staff and by the rubric's rule for late days."""
     late_days = rule.known_days(attempt) if decision.late is None else decision.late
     if decision.points is not None:
-        told = f"{float(decision.points):g} points set by hand"
+        told = f"{_points_text(decision.points)} set by hand"
         points: float | None = float(decision.points)
     else:
         grade = _with_tests(grade, decision.tests)
@@ -77,4 +77,8 @@ def _told(decision: Decision, days: int, cost: Fraction) -> Iterator[str]:
     if decision.share:
         yield f"{float(decision.share * 100):g} % less"
     if decision.minus:
-        yield f"{float(decision.minus):g} points less"
+        yield f"{_points_text(decision.minus)} less"
+
+
+def _points_text(points: Fraction) -> str:
+    return f"{float(points):g} {'point' if points == 1 else 'points'}"
