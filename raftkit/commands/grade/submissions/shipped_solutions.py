@@ -18,7 +18,7 @@ SOLUTIONS = (
 )  # fmt: skip
 """Below impls/. The other sound Rafts and the mutants import one of these."""
 LEAST_SHARE = 0.5
-"""Of 84 published Go labs, none has more than 0.19 of a solution's sequences."""
+"""Of 30 published Go Rafts, none has more than 0.09 of a solution's sequences."""
 
 
 def shipped_solutions(files: Iterable[Path]) -> dict[str, Structure]:
