@@ -110,9 +110,10 @@ def _elected_without_majority(history: History, write: Write, term: int) -> Wron
     text = f"{write.who} became the leader of term {term} {write.when}, but "
     if _has_stood(history, write, term):
         text += f"only {servers_text(voters)} of {history.quorum.size} servers had voted for it in that term"
+    elif write.state.vote in (None, NOBODY):  # it may have stood and won between two looks at its fields
+        text += "no other server had voted for it in that term"
     else:
-        vote = "" if write.state.vote in (None, NOBODY) else f" and voted for S{write.state.vote}"
-        text += f"never stood in it{vote}. Nobody voted for {write.who}"
+        text += f"never stood in it and voted for S{write.state.vote}. Nobody voted for {write.who}"
     if remark := _miscounted_reply(write, term):
         step = Taken(write, flaw=Flaw.DECISION, remark=remark)
         return WrongStep(breach, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
