@@ -41,13 +41,15 @@ def traced_source(name: str | None) -> str | None:
     if not test or "/" in test or fitting_cases(run, test):
         return name
 
+    from raftkit.commands.gotest.replay import run_traced
     from raftkit.commands.trace_again import trace_again
     from raftkit.report.terminal import print_error
     from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
     from raftkit.support.text import sanitize_line
 
     with interrupt_on_signals():
-        return str(trace_again(run, test, lambda text: print_error(sanitize_line(f"note: {text}"))) or name)
+        trace = trace_again(run, test, lambda text: print_error(sanitize_line(f"note: {text}")), run_traced)
+    return str(trace or name)
 
 
 def find_line_if_needed(failure: "SavedRun") -> None:

@@ -12,7 +12,7 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import SavedFailure, recipe, use_recorded_go
+from raftkit.runner.recipe import Recipe, SavedFailure, recipe, use_recorded_go
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.journal import earlier_runs
 from raftkit.runs.batch.run_folder import case_folder, suite_of
@@ -23,12 +23,18 @@ from raftkit.runs.past.untraced import UntracedRun, UntracedRuns, load_untraced
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
 
-def trace_again(run: SavedRun, name: str, note: Callable[[str], None]) -> Path | None:
+def trace_again(
+    run: SavedRun,
+    name: str,
+    note: Callable[[str], None],
+    run_gotest: Callable[[SavedFailure, Recipe, Path], Result],
+) -> Path | None:
     """Repeat a test with today's code, and return its trace; None if the run does not know that test.
 
     Args:
         name: ``TestBasicAgree2B-7``, or ``TestBasicAgree2B`` for its lowest seed.
         note: Is told why the trace may not be the one that the user expects.
+        run_gotest: Traces a lab's own test in a scratch folder.
 
     Raises:
         RaftkitError: The test cannot be repeated.
@@ -46,7 +52,12 @@ def trace_again(run: SavedRun, name: str, note: Callable[[str], None]) -> Path |
         changes = changes_since(stored.implementation, "that run") + use_recorded_go(stored.implementation)
         for change in changes:
             note(f"{change}, so this is a new run of seed {first.seed}")
-        result = (_run_suite if first.suite else _run_gotest)(stored, first, scratch.path)
+        if first.suite:
+            result = _run_suite(stored, first, scratch.path)
+        else:
+            kept = SavedFailure(id=first.test, part=first.part, verdict=first.verdict.value, seed=first.seed)
+            made_of = recipe(stored.implementation, "", first.seed, stored.limits, stored.mode)
+            result = run_gotest(kept, made_of, scratch.path)
         if not result.trace_file:
             raise NoSuchRun("\n  ".join([f"{first.name} was run again, but has no trace", *result.warnings]))
         if not changes and (result.verdict, result.lab_ns) != (first.verdict, first.lab_ns):
@@ -121,10 +132,3 @@ def _run_suite(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
             trace_file=str(scratch / TRACE_FILE),
         )
         return child.run(request, RunInfo(part=run.part, title="", servers=0))
-
-
-def _run_gotest(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
-    from raftkit.commands.gotest.replay import run_traced  # slow to import
-
-    kept = SavedFailure(id=run.test, part=run.part, verdict=run.verdict.value, seed=run.seed)
-    return run_traced(kept, recipe(stored.implementation, "", run.seed, stored.limits, stored.mode), scratch)
