@@ -146,6 +146,7 @@ def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
         ("cuts_after_it_has_saved", "TestEntriesBehindSnapshotChaos"),
         ("abstains_after_a_restart", "TestPersist12C"),
         ("notes_the_term_of_each_match", ELECTIONS),
+        ("matches_from_the_commit_index", ELECTIONS),
     ],
 )
 def test_a_sound_design_has_no_finding(name, test):
