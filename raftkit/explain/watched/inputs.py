@@ -229,7 +229,8 @@ def _replies_that_are_no_votes(win: Place) -> Iterator[tuple[TraceMark, PaperCal
 def _unacknowledged(history: History, place: Place) -> Iterator[WrongStep]:
     """Explain a commit without a majority by a match index above its acknowledgements, or else by the count itself."""
     acknowledged = _acknowledged_so_far(history, place)
-    for peer, index in (place.state.match or {}).items():
+    matches = place.state.match if Field.MATCH in history.variables else None
+    for peer, index in (matches or {}).items():
         write = place.life.slot_write(Field.MATCH, peer, place.position)
         if write and peer != place.server and index > acknowledged.get(peer, 0):
             why = f"S{peer} has acknowledged only index {acknowledged.get(peer, 0)} in this term"

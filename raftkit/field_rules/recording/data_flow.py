@@ -7,6 +7,8 @@ from raftkit.course.syntax_tree import VARIABLE_MARK, Form
 from raftkit.field_rules.recording.program import Program, may_write
 from raftkit.field_rules.recording.records import Site, SiteKind
 
+_RPC_CALLS = {"Call", "call"}
+
 
 def setters(program: Program, name: str) -> list[int]:
     """Return the statements that set the server's field of this name."""
@@ -17,7 +19,8 @@ def names_behind(program: Program, statements: Collection[int], *, with_conditio
     """Return the fields and functions on which these statements depend.
 
     For ``rf.commitIndex = sorted[2]`` after ``copy(sorted, rf.matchIndex)``, ``matchIndex`` is one of them. The way
-    leads through local variables, arguments and results, and ends at a field.
+    leads through local variables, arguments and results, and ends at a field. It also ends at an RPC: a commit up to
+    ``args.PrevLogIndex + len(args.Entries)`` reads the request, and not the next index from which that was once made.
     """
     search = _BackwardSearch(program, with_conditions)
     search.callers = {program.sites[number].function for number in statements}
@@ -39,6 +42,7 @@ class _BackwardSearch:
         self._program, self._with_conditions = program, with_conditions
         self._statements: set[int] = set()
         self._fillers: dict[str, dict[str, list[int]]] = {}
+        self._senders = _RPC_CALLS | {site.function for site in program.sites if _RPC_CALLS & {*site.calls}}
         self.callers: set[str] = set()
         self.names: set[tuple[str, str]] = set()
         self.open: list[tuple[Site, str]] = []
@@ -58,14 +62,24 @@ class _BackwardSearch:
             inside = program.functions.get(name, ())
             self.add_statements(each for each in inside if program.sites[each].kind is SiteKind.RETURN)
             return
-        self.add_statements(self._fillers_in(site.function)[name])
-        if site.function not in self.callers or name not in program.parameters(site):
+        rpc_line = self._last_rpc_line(site)
+        fillers = self._fillers_in(site.function)[name]
+        self.add_statements(each for each in fillers if program.sites[each].line > rpc_line)
+        if rpc_line or site.function not in self.callers or name not in program.parameters(site):
             return
         for number, call in enumerate(program.sites):
             if site.function in call.calls and (argument := program.argument(call, site, name)):
                 self.callers.add(call.function)
                 self._add_names(call, argument.keys)
                 self.add_statements(self._conditions(number))
+
+    def _last_rpc_line(self, site: Site) -> int:
+        """Return the line of the last RPC above a statement in its function, also of one through a wrapper; or 0."""
+        inside = (self._program.sites[each] for each in self._program.functions[site.function])
+        return max(
+            (each.line for each in inside if each.line < site.line and self._senders & {*each.calls}),
+            default=0,
+        )
 
     def _add_names(self, site: Site, names: Iterable[str]) -> None:
         for name in names:
@@ -94,6 +108,8 @@ class _BackwardSearch:
         """Yield what decides whether a statement runs: the conditions around it, and the early exits before it."""
         program, site = self._program, self._program.sites[number]
         if self._with_conditions:
-            yield from (condition for condition, _ in program.conditions_of(number))
+            around = [condition for condition, _ in program.conditions_of(number)]
             exits = (each for each in program.functions[site.function] if each in program.guards)
-            yield from (each for each in exits if program.sites[each].line < site.line)
+            earlier = [each for each in exits if program.sites[each].line < site.line]
+            rpc_line = self._last_rpc_line(site)
+            yield from (each for each in (*around, *earlier) if program.sites[each].line > rpc_line)
