@@ -3,7 +3,7 @@
 import pytest
 from field_runs import raft_of, run_with_fields
 
-from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.recording.variables import Field, State
 from raftkit.field_rules.rules import logs, saving, snapshots
 from raftkit.field_rules.wrong_step import Flaw
 from raftkit.model import OracleSet, Verdict
@@ -202,6 +202,11 @@ def test_a_right_cut_is_not_blamed_for_the_loss_of_a_committed_entry(tmp_path):
     wrong = next(logs.wrong_entries(history))
     assert (wrong.may_be_safe, wrong.step.flaw) == (True, Flaw.UNKNOWN)
     assert wrong.text.endswith("So the mistake came before this cut")
+
+
+@pytest.mark.parametrize(("term", "is_lost"), [(None, False), (0, True)])
+def test_a_term_that_cannot_be_read_after_a_restart_is_not_a_lost_one(term, is_lost):
+    assert bool(saving._first_difference(None, State(term=1, vote=0), State(term=term))) is is_lost
 
 
 def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):

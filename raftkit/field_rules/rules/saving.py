@@ -199,6 +199,8 @@ def _breaks_promise(history: History, before: Life, after: Life, variable: Field
 
 def _first_difference(history: History, saved: State, now: State) -> tuple[Field, str] | None:
     """Return the first persistent variable that a restart has changed, with words for both its values."""
+    if (saved.term is None) != (now.term is None):
+        return None  # the fields do not exist yet, as when a task of an event loop makes the Raft
     if saved.term != now.term:
         return Field.TERM, f"term {now.term}, but it had term {saved.term}"
     # Term 0 has no election, so its vote means nothing.
