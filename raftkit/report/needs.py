@@ -102,14 +102,9 @@ def load_needs(folder: Path) -> Needs | None:
     return None
 
 
-def needs_row(needs: Needs | None, drawn: str, prose: int) -> tuple[str, str, int]:
-    """Return the label, the text and the most lines of the row. Without a search, it lists what the seed has ``drawn``.
-
-    Args:
-        prose: The lines for a row like this one. When these get few, it gives way before the others.
-    """
-    label, text = ("needs", needs.text) if needs else ("setup", drawn)
-    return label, text, prose if prose > 2 else 1
+def needs_row(needs: Needs | None, drawn: str) -> tuple[str, str]:
+    """Return the label and the text of the row. Without a search, it lists what the seed has ``drawn``."""
+    return ("needs", needs.text) if needs else ("setup", drawn)
 
 
 def _enough_text(ingredients: Sequence[str]) -> str:

@@ -104,7 +104,6 @@ def short_report(
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
     assumes = ASSUMES if failure.learned and detail.has_context else ""
-    label, needs, most = needs_row(record.needs, record.result.drawn, detail.prose)
     return [
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
@@ -113,7 +112,7 @@ def short_report(
             for text in warnings
             for line in _row("warning", with_argument(text, record.argument), room, min(detail.prose, 3))
         ),
-        *_row(label, needs, room, most),
+        *_row(*needs_row(record.needs, record.result.drawn), room, detail.prose),
         *_row("assumes", with_argument(assumes, record.argument), room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *(_whole(*row) for row in faster_rows(record.repeat, failure)),

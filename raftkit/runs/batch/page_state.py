@@ -6,7 +6,7 @@ from raftkit.report.advised_commands import advised_commands
 from raftkit.report.finding_text import finding_sentence
 from raftkit.report.needs import needs_row
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import LABEL_WIDTH, LONGEST_TEXT, rows_below_title
+from raftkit.report.short_failure import LABEL_WIDTH, rows_below_title
 from raftkit.runs.batch.counts import RunCount, rate_text
 from raftkit.runs.batch.live_page import PageProblem, PageProgress, PageRow, PageTest
 from raftkit.runs.batch.progress import RunProgress
@@ -97,5 +97,5 @@ def _rows(record: ReportedResult) -> list[PageRow]:
         else PageRow(label, [first, *map(str.strip, rest)])
         for label, (first, *rest) in blocks
     ]
-    label, needs, _ = needs_row(record.needs, record.result.drawn, LONGEST_TEXT)
+    label, needs = needs_row(record.needs, record.result.drawn)
     return [*rows, PageRow(label, [needs])] if needs else rows

@@ -290,8 +290,8 @@ def _defect_lines(
     likely = dict.fromkeys(each.result.id for each in defect.likely)
     rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
     drawn = drawn_in(progress.folder / first.folder) if kept is first else ""
-    label, needs, most = needs_row(defect.shown.needs, drawn, detail.prose)
-    lines = wrap(sanitize_line(needs), max(width - 18, 20), max_lines=most, placeholder=" …")
+    label, needs = needs_row(defect.shown.needs, drawn)
+    lines = wrap(sanitize_line(needs), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
     rows += [("" if number else label, line) for number, line in enumerate(lines)]
     repeat = repeat_run(progress.spec, first)
     rows += [("repeat", repeat), *faster_rows(repeat, defect.shown.failure)]
