@@ -112,10 +112,10 @@ def test_a_panic_shows_who_called_the_function_but_not_where_its_goroutine_began
 def test_advice_is_there_in_full_however_long_the_cause_is() -> None:
     """What to do next matters most; a very long cause is cut, as `raftkit why` has all of it."""
     advice = "look at the place where this is set " * 3
-    told = lines(Failure(kind="NoLeader", summary="none " * 40, observed="nothing " * 60, advice=advice))
-    assert [line[:9].strip() for line in told[2:]] == ["seen", "", "", "", "", "try", "", "repeat"]
-    assert told[6].endswith(" …")
-    assert " ".join(" ".join(told[7:9]).split()) == f"try {advice.strip()}"
+    told = lines(Failure(kind="NoLeader", summary="none " * 40, observed="nothing " * 600, advice=advice))
+    assert [line[:9].strip() for line in told[2:]] == ["seen", *[""] * 15, "try", "", "repeat"]
+    assert told[-4].endswith(" …")
+    assert " ".join(" ".join(told[-3:-1]).split()) == f"try {advice.strip()}"
     assert all(len(line) <= 80 for line in told)
 
 
