@@ -21,7 +21,7 @@ help:
 	@echo "make repeats    how many runs of a Go lab are the same twice: make repeats SEEDS=1..100 IMPL=impls/go/2022"
 	@echo "make stress  many seeds, and a hundred failures repeated: make stress SEEDS=1..200 IMPL=my_raft.py"
 	@echo "make zoo     which suites convict which wrong Raft (impls/mutants/zoo.md); takes an hour or two"
-	@echo "make schema  write what is made from the code: schemas, docs/steps.md, docs/commands.md, docs/events.md, docs/findings.md"
+	@echo "make schema  write what is made from the code: schemas, docs/reference/steps.md, docs/reference/commands.md, docs/reference/events.md, docs/reference/findings.md"
 
 PIP     := $(BIN)/python -m pip install --disable-pip-version-check --no-compile
 INSTALL := $(if $(shell command -v uv),uv pip install --python $(BIN)/python,$(PIP)) --quiet --editable

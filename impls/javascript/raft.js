@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Raft in JavaScript, over the protocol of docs/protocol.md. Names and sections are those of the paper's
+// Raft in JavaScript, over the protocol of docs/reference/protocol.md. Names and sections are those of the paper's
 // extended version; state is that of Figure 2.
 "use strict";
 const fs = require("node:fs");

@@ -1,4 +1,4 @@
-// Raft in Rust, over the protocol of docs/protocol.md, without any crate: rustc -O -o raft raft.rs
+// Raft in Rust, over the protocol of docs/reference/protocol.md, without any crate: rustc -O -o raft raft.rs
 //
 // Names and sections are those of the paper's extended version. JSON is read where it stands: a command is the
 // text that raftkit sent, and goes back as it is.

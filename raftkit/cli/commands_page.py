@@ -11,7 +11,7 @@ from raftkit.cli.help_text import arguments, grouped, meaning, options, usage
 from raftkit.cli.help_text import name as name_of
 from raftkit.runs.chaos import NEMESES
 
-PAGE = Path(__file__).parents[2] / "docs" / "commands.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "commands.md"
 _HEAD = """\
 # Commands
 

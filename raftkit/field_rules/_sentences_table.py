@@ -1,10 +1,10 @@
-"""The table of docs/findings.md: ``python -m raftkit.field_rules._sentences_table``."""
+"""The table of docs/reference/findings.md: ``python -m raftkit.field_rules._sentences_table``."""
 
 from pathlib import Path
 
 from raftkit.field_rules.sentences import SENTENCES
 
-PAGE = Path(__file__).parents[2] / "docs" / "findings.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "findings.md"
 MARK = "<!-- made by: python -m raftkit.field_rules._sentences_table -->\n"
 """What is behind it is made anew."""
 

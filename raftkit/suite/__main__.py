@@ -8,8 +8,8 @@ from raftkit.support.paths import suites_dir
 
 
 def main() -> None:
-    """Write ``suites/schema.json`` and the reference in ``docs/steps.md`` of this checkout."""
-    page = Path(__file__).parents[2] / "docs" / "steps.md"
+    """Write ``suites/schema.json`` and the reference in ``docs/reference/steps.md`` of this checkout."""
+    page = Path(__file__).parents[2] / "docs" / "reference" / "steps.md"
     for path, text in (
         (suites_dir() / "schema.json", rendered()),
         (page, replaced(page.read_text(encoding="utf-8"))),

@@ -1,4 +1,4 @@
-"""The reference of steps, names and facts in ``docs/steps.md``, made from the docstrings."""
+"""The reference of steps, names and facts in ``docs/reference/steps.md``, made from the docstrings."""
 
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step

@@ -1,4 +1,4 @@
-"""The table of events in docs/events.md, made from the types: ``python -m raftkit.trace._events_table``."""
+"""The table of events in docs/reference/events.md, made from the types: ``python -m raftkit.trace._events_table``."""
 
 import inspect
 from pathlib import Path
@@ -7,7 +7,7 @@ import msgspec
 
 from raftkit.trace import _events
 
-PAGE = Path(__file__).parents[2] / "docs" / "events.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "events.md"
 MARK = "<!-- made by: python -m raftkit.trace._events_table -->\n"
 """What is behind it is made anew."""
 

@@ -22,16 +22,16 @@ def shown(capsys: pytest.CaptureFixture[str], *arguments: str) -> str:
 
 def test_the_list_of_pages_fits_on_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
     lines = shown(capsys).splitlines()
-    assert [line.split()[0] for line in lines[:-1]] == sorted(p.stem for p in ROOT.glob("docs/*.md"))
+    assert [line.split()[0] for line in lines[:-1]] == sorted(p.stem for p in ROOT.glob("docs/**/*.md"))
     assert "readme" in lines[-1]
     assert len(lines) < 24
     assert max(map(len, lines)) <= 80
 
 
-@pytest.mark.parametrize("name", ["go", "Go", "go.md", "docs/go.md"])
+@pytest.mark.parametrize("name", ["go", "Go", "go.md", "docs/go.md", "docs/reference/go.md"])
 def test_a_pipe_gets_the_markdown(capsys: pytest.CaptureFixture[str], name: str) -> None:
     """Stored failures name pages by their files."""
-    assert shown(capsys, name) == (ROOT / "docs/go.md").read_text()
+    assert shown(capsys, name) == (ROOT / "docs/reference/go.md").read_text()
 
 
 @pytest.mark.parametrize(
@@ -56,10 +56,10 @@ def test_a_section_has_those_below_it_and_a_comment_is_no_heading() -> None:
     ("link", "text"),
     [
         ("[a\nb](kv.md#what-runs)", "a\nb (`raftkit docs kv#what-runs`)"),
-        ("[a](../README.md)", "a (`raftkit docs readme`)"),
+        ("[a](../../README.md)", "a (`raftkit docs readme`)"),
         ("[`x[0]`](#editions)", "`x[0]`"),
-        ("[a](../impls/go)", f"a (`{ROOT}/impls/go`)"),
-        ("[a](../tests/not_installed.py)", "a"),
+        ("[a](../../impls/go)", f"a (`{ROOT}/impls/go`)"),
+        ("[a](../../tests/not_installed.py)", "a"),
         ("[a](https://raft.github.io/#b)", "a (`https://raft.github.io/#b`)"),
     ],
 )
@@ -91,7 +91,7 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
     for file in sorted(ROOT.glob("raftkit/**/*.go")):
         texts += re.findall(r'"[^"\n]*"', file.read_text())
     texts += [file.read_text() for file in sorted(ROOT.glob("impls/skeleton*/**/*.[pg][yo]"))]
-    assert [text for text in texts if re.search(r"docs/\w+\.md", text)] == []
+    assert [text for text in texts if re.search(r"docs/[\w/-]+\.md", text)] == []
     named = set(re.findall(r"raftkit docs ([a-z][\w#-]*)", "\n".join(texts)))
     assert {"go", "go#editions", "contract"} <= named
     for name in named:

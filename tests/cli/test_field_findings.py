@@ -149,7 +149,7 @@ def test_replay_suggests_a_fix_only_if_the_run_came_to_the_step(lab, stress, tmp
 
 
 def test_the_manual_quotes_this_finding(stress):
-    page = (impls_dir().parent / "docs" / "findings.md").read_text("utf-8")
+    page = (impls_dir().parent / "docs/reference/findings.md").read_text("utf-8")
     for part in page.split("```")[1].removeprefix("text").split("..."):
         assert " ".join(part.split()) in " ".join(stress[0].stdout.split())
 

@@ -99,7 +99,7 @@ def test_a_grading_gives_points_only_for_the_layers_that_were_handed_in(tmp_path
 
 @pytest.mark.slow
 def test_the_failure_in_the_manual_is_what_raftkit_prints(tmp_path: Path) -> None:
-    page = (Path(__file__).parents[2] / "docs" / "kv.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/reference/kv.md").read_text()
     (example,) = re.findall(r"^```\n(NotLinearizable.*?)^```", page, re.DOTALL | re.MULTILINE)
     mutant = (impls_dir() / "kv" / "mutants" / "reads_without_the_log.py").read_text()
     write(tmp_path, raft=RAFT, kv=SERVICE, mine=mutant)

@@ -288,7 +288,7 @@ def test_a_damaged_file_is_read_or_refused(tmp_path: Path) -> None:
 
 
 def test_reading_takes_little_memory_for_each_operation(tmp_path: Path) -> None:
-    """The limits in docs/linearizability.md rest on this."""
+    """The limits in docs/reference/linearizability.md rest on this."""
     count = 2000
     lines = [
         json.dumps({"client": 0, "call": n, "return": n + 0.5, "input": ["put", "x", n]})

@@ -11,7 +11,7 @@ from raftkit_command import run_raftkit
 from raftkit.cli.linearizable import linearizable
 
 ROOT = Path(__file__).parents[2]
-PAGE = ROOT / "docs" / "linearizability.md"
+PAGE = ROOT / "docs/reference/linearizability.md"
 
 
 def test_the_example_prints_what_stands_below_it() -> None:

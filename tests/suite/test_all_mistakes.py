@@ -76,7 +76,7 @@ def test_the_command_prints_the_schema():
 
 @pytest.mark.parametrize("number", [1, 2, 3])
 def test_the_examples_of_the_page_pass(tmp_path, number):
-    page = (Path(__file__).parents[2] / "docs/suites.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/reference/suites.md").read_text()
     (tmp_path / "my.yaml").write_text(page.split("```yaml\n")[number].partition("```")[0])
     done = run_raftkit("test", "my.yaml", "--impl", "reference", "--seed", "1", cwd=tmp_path)
     assert done.returncode == 0, done.stdout

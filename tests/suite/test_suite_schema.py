@@ -15,7 +15,7 @@ from raftkit.suite._generate_docs import replaced
 from raftkit.suite._schema import rendered
 from raftkit.suite._step import STEPS, sentence
 
-DOCS = Path(__file__).parents[2] / "docs"
+DOCS = Path(__file__).parents[2] / "docs/reference"
 HEAD = {"part": "X", "tests": {"T": {"servers": 3, "steps": []}}}
 
 

@@ -1,6 +1,6 @@
 """The world of a program in any language: each server is a process that reads events and writes what it does.
 
-docs/protocol.md is the whole boundary. A program has no clock and no chance but what the events bring, so that a
+`raftkit docs protocol` is the whole boundary. A program has no clock and no chance but what the events bring, so that a
 seed repeats its run as it does for others; it is watched like any world in a process.
 """
 

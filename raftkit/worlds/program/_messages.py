@@ -1,4 +1,4 @@
-"""The protocol of docs/protocol.md as types: what a program is told, and what it may say.
+"""The protocol of docs/reference/protocol.md as types: what a program is told, and what it may say.
 
 Each line is one JSON object, whose ``type`` tells the rest. What a program itself has made (arguments, replies, its
 state) goes back to it, and to its peers, as it wrote it.

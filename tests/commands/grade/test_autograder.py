@@ -177,7 +177,7 @@ def test_a_submission_without_code_has_the_score_that_the_docs_name(tmp_path, co
     assert told["score"] == 0
     assert "No test was run, so the score is 0 for now" in told["output"]
     assert "a submission that cannot be run gets 0 points" in " ".join(
-        (ROOT / "docs/grading.md").read_text().split()
+        (ROOT / "docs/reference/grading.md").read_text().split()
     )
 
 

@@ -106,5 +106,5 @@ def test_a_test_that_everybody_fails_is_a_question(tmp_path, others, is_asked):
 
 @pytest.mark.parametrize("design", RAFT_DESIGNS | SERVICE_DESIGNS)
 def test_the_manual_has_each_design_under_a_name_that_works_anywhere(design):
-    assert f"`{design}`" in (impls_dir().parent / "docs/suites.md").read_text()
+    assert f"`{design}`" in (impls_dir().parent / "docs/reference/suites.md").read_text()
     assert locate(design, impls=impls_dir()).path.is_relative_to(impls_dir())

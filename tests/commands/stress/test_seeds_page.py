@@ -1,4 +1,4 @@
-"""docs/seeds.md: its commands run, on less work."""
+"""docs/reference/seeds.md: its commands run, on less work."""
 
 import re
 import shlex
@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[3]
-PAGE = (ROOT / "docs" / "seeds.md").read_text()
+PAGE = (ROOT / "docs/reference/seeds.md").read_text()
 LIGHTER = (
     (r"explore( 2A --faults 2| 2D)?(?= --impl)", "explore 2B"),
     (r"chaos -n 200", "chaos --seeds 1 --nemesis lossy"),

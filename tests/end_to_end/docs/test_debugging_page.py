@@ -1,4 +1,4 @@
-"""docs/debugging.md: the log that it shows is what its command prints, and its small suite is one."""
+"""docs/reference/debugging.md: the log that it shows is what its command prints, and its small suite is one."""
 
 import re
 import shlex
@@ -9,7 +9,7 @@ from raftkit_command import run_raftkit
 from raftkit.suite import load_suite
 
 ROOT = Path(__file__).parents[3]
-PAGE = (ROOT / "docs" / "debugging.md").read_text()
+PAGE = (ROOT / "docs/reference/debugging.md").read_text()
 
 
 def test_the_log_on_the_page_is_printed_by_its_command() -> None:

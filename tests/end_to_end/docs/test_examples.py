@@ -19,7 +19,7 @@ ROOT = Path(__file__).parents[3]
 GENERATED = ("commands.md", "events.md", "steps.md")
 PAGES = {
     page.name: page.read_text()
-    for page in [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
+    for page in [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").rglob("*.md"))]
     if page.name not in GENERATED
 }
 RUN_HERE = ("debugging.md", "go.md", "isolation.md", "race.md", "results.md", "suites.md")

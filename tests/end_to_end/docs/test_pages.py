@@ -14,7 +14,7 @@ from raftkit.trace._events_table import events_table
 
 ROOT = Path(__file__).parents[3]
 PAGES = sorted([
-    *ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"), *(ROOT / "impls").glob("**/*.md"), *(ROOT / "tests").glob("**/README.md")
+    *ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "impls").glob("**/*.md"), *(ROOT / "tests").glob("**/README.md")
 ])  # fmt: skip
 AFTER_A_FAILURE = ("logs", "timeline", "export", "runs", "replay", "debug", "why")
 
@@ -66,7 +66,7 @@ def test_the_readme_has_commands():
 
 def test_the_implementation_on_the_page_passes_2a(tmp_path: Path) -> None:
     """Copied and run, as the page says."""
-    code = blocks(ROOT / "docs/contract.md", "python")[0]
+    code = blocks(ROOT / "docs/reference/contract.md", "python")[0]
     (tmp_path / "my_raft.py").write_text(code)
     printed = run(tmp_path, "raftkit test 2A --seeds 1..3", 0)
     assert "PASS  9 passed  my_raft.py" in printed
@@ -75,7 +75,7 @@ def test_the_implementation_on_the_page_passes_2a(tmp_path: Path) -> None:
 
 def test_the_page_of_commands_is_up_to_date() -> None:
     """Made by ``python -m raftkit.cli.commands_page``."""
-    assert (ROOT / "docs/commands.md").read_text() == commands_page()
+    assert (ROOT / "docs/reference/commands.md").read_text() == commands_page()
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
@@ -94,7 +94,7 @@ def test_python_on_the_pages_is_python(page):
 
 def test_the_events_page_is_up_to_date():
     """Made by ``python -m raftkit.trace._events_table``."""
-    assert events_table() in (ROOT / "docs/events.md").read_text()
+    assert events_table() in (ROOT / "docs/reference/events.md").read_text()
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)

@@ -10,7 +10,7 @@ from raftkit.cli.commands import run
 from raftkit.report.folding import fit
 
 ROOT = Path(__file__).parents[3]
-PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("impls/*/*.md")])
+PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("impls/*/*.md")])
 
 
 def unpasteable(page):

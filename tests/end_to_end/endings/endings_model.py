@@ -1,4 +1,4 @@
-"""How a command must end, by ``docs/results.md``. This file uses nothing of raftkit.
+"""How a command must end, by ``docs/reference/results.md``. This file uses nothing of raftkit.
 
 A command that nothing stops has exactly one legal ending. If it is stopped, timing decides which runs were made. The
 model then says which outcomes each run may have, and which verdict follows from those that were reported.

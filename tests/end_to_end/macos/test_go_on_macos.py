@@ -145,7 +145,7 @@ def test_doctor_and_the_manual_give_the_container_command(tmp_path: Path) -> Non
     report = run_on_macos("doctor", cwd=tmp_path).stdout
     assert "never been run on a Mac" in " ".join(report.split())
     assert CONTAINER_COMMAND in report
-    assert CONTAINER_COMMAND in (ROOT / "docs" / "go.md").read_text()
+    assert CONTAINER_COMMAND in (ROOT / "docs/reference/go.md").read_text()
 
 
 def test_a_lab_builds_behind_a_symbolic_link(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -181,7 +181,7 @@ def _members(value: Any) -> list[str]:
 
 def shown(names: Tree) -> Tree:
     """Every name, with those of its members that the code on pages shows."""
-    text = "".join(page.read_text() for page in (ROOT / "README.md", *(ROOT / "docs").glob("*.md")))
+    text = "".join(page.read_text() for page in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")))
     code = " ".join(found[1] for found in re.findall(r"(`+)(.+?)\1(?!`)", text, re.DOTALL))
     known = {*re.findall(r"\w+", code), *NAMELESS}
     return {

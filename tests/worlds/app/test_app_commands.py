@@ -80,7 +80,9 @@ def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
 
 
 def test_the_page_shows_an_adapter_that_runs_and_what_it_prints(tmp_path):
-    page = (impls_dir().parent / "docs/library.md").read_text().split("\n## Apps")[1].split("\n## ")[0]
+    page = (
+        (impls_dir().parent / "docs/reference/library.md").read_text().split("\n## Apps")[1].split("\n## ")[0]
+    )
     adapter, session = re.findall(r"^```\w+\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
     command, *shown = session.splitlines()
     (changed_example(tmp_path / "impls/apps/with_grpc", "with_grpc", {}) / "raftkit_adapter.py").write_text(

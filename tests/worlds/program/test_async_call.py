@@ -32,5 +32,5 @@ def test_a_task_awaits_the_reply_to_its_call(tmp_path):
 
 
 def test_the_examples_for_adapters_lie_in_installed_folders():
-    links = re.findall(r"\]\(\.\./([^)#]+)", (docs_dir() / "library.md").read_text())
+    links = re.findall(r"\]\(\.\./\.\./([^)#]+)", (docs_dir() / "reference/library.md").read_text())
     assert {link.partition("/")[0] for link in links} == {"impls"}

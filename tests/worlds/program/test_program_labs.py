@@ -13,7 +13,7 @@ from raftkit.model import Result, Verdict
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
-PAGE = ROOT / "docs/protocol.md"
+PAGE = ROOT / "docs/reference/protocol.md"
 ELECTIONS = ROOT / "docs/examples/elections"
 JAVASCRIPT = ROOT / "impls/javascript/raft.js"
 ONE_OF_EACH_PART = ("TestReElection2A", "TestBackup2B", "TestPersist22C", "TestSnapshotInstallCrash2D")

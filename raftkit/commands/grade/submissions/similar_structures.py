@@ -18,7 +18,7 @@ LEAST_EQUAL = 200
 LEAST_SHARED = 400
 """The same for code that is only alike: a few short functions are alike in most labs."""
 LEAST_SHARE = 0.4
-"""Of the smaller structure, so that added code hides no copy. docs/grading.md has the shares of published labs."""
+"""Of the smaller structure, so that added code hides no copy. `raftkit docs grading` has published labs' shares."""
 LEAST_STARTERS = 12
 """Code that so many different submissions have, and more than half of the class, was probably handed out."""
 SAMPLING = 8

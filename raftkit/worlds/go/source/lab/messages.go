@@ -10,7 +10,7 @@ type Fields struct {
 	Term    uint64
 	Index   uint64      // of the sender's last entry, of the one before Entries, or of the last in a snapshot
 	LogTerm uint64      // the term of the entry at Index
-	Entries interface{} // a slice of structs, with Term and Command; docs/contract.md says how to declare other names
+	Entries interface{} // a slice of structs, with Term and Command; docs/reference/contract.md says how to declare other names
 	Commit  uint64
 	Accepts bool     // of an answer: it grants a vote, or the logs agree up to Index
 	Members *Members // of a snapshot: the configuration at Index
