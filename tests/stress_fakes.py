@@ -10,8 +10,8 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.model import USUAL_MODE, Limits, Verdict
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest

@@ -76,7 +76,7 @@ def replay(
     answer_about_run(run)
     found, plan = find_run(run), None
     if not when_decided and found.is_gotest(found.selected_test):
-        from raftkit.commands.gotest.replay import replay_gotest
+        from raftkit.runs.gotest.replay import replay_gotest
 
         with interrupt_on_signals():
             return replay_gotest(found.path / found.selected_test, impl, no_isolate=no_isolate)

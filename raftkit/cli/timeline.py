@@ -39,9 +39,8 @@ def timeline(
     The page is a single file that works offline. You can send it by mail or attach it to a bug report.
     """
     from raftkit.report.timeline import write_report
-    from raftkit.runs.past.history import TRACE_FILE
     from raftkit.runs.past.lookup import find_trace
-    from raftkit.support.paths import RESULT_FILE, relative_path
+    from raftkit.support.paths import RESULT_FILE, TRACE_FILE, relative_path
 
     answer_about_run(run)
     trace = find_trace(traced_source(run) or run)

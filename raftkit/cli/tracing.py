@@ -11,17 +11,17 @@ if TYPE_CHECKING:
 
 def trace_if_needed(name: str | None) -> None:
     """Trace the run of this name. If there is no such run, the command itself says so."""
-    from raftkit.runs.past.history import TRACE_FILE
     from raftkit.runs.past.log_source import is_stdin
     from raftkit.runs.past.lookup import find_failure
+    from raftkit.support.paths import TRACE_FILE
 
     if is_stdin(name):
         return
     with suppress(NoSuchRun):
         run = find_failure(name or "last")
         if run.is_gotest(run.case) and not (run.path / run.case / TRACE_FILE).exists():
-            from raftkit.commands.gotest.replay import trace_saved
             from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+            from raftkit.runs.gotest.replay import trace_saved
 
             with interrupt_on_signals():
                 trace_saved(run.path / run.case)
@@ -41,10 +41,10 @@ def traced_source(name: str | None) -> str | None:
     if not test or "/" in test or fitting_cases(run, test):
         return name
 
-    from raftkit.commands.gotest.replay import run_traced
     from raftkit.commands.trace_again import trace_again
     from raftkit.report.terminal import print_error
     from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.gotest.replay import run_traced
     from raftkit.support.text import sanitize_line
 
     with interrupt_on_signals():

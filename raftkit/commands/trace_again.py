@@ -17,9 +17,10 @@ from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.journal import earlier_runs
 from raftkit.runs.batch.run_folder import case_folder, suite_of
 from raftkit.runs.batch.spec import load_spec
-from raftkit.runs.past.history import STRESS_FILE, TRACE_FILE, SavedRun
+from raftkit.runs.past.history import STRESS_FILE, SavedRun
 from raftkit.runs.past.replay import changes_since, replay_file
 from raftkit.runs.past.untraced import UntracedRun, UntracedRuns, load_untraced
+from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
 

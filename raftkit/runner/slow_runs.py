@@ -1,7 +1,7 @@
 """Which runs have slow places, and which of their failures count.
 
 A failure counts if an oracle objects, if the run is still stuck long after its last pause, or if the seed also fails
-without pauses. ``raftkit/commands/gotest/deciding_run.py`` applies this rule to the course's tests.
+without pauses. ``raftkit/runner/gotest/deciding_run.py`` applies this rule to the course's tests.
 
 Any step may assume that calls return at once, or that a leader lasts. Instead of teaching each step about slowness,
 raftkit drops a run whose end slowness can excuse, and makes it again without slow places. That run gives the verdict.

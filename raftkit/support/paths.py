@@ -19,6 +19,9 @@ FOLDERS_FILE = "folders.zip"
 """Beside a trace: a server's own folder before and after the crash that has caused the failure."""
 RESULT_FILE = "result.json"
 """What became of a test, in its folder."""
+TRACE_FILE = "trace.jsonl"
+OUTPUT_FILE = "output.txt"
+"""What a Go package's own test has printed."""
 
 
 def new_run_folder(seed: int) -> Path:

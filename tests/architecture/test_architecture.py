@@ -26,24 +26,24 @@ COMMANDS = (
     "bisect",
     "when_decided",
     "explore",
-    "gotest",
     "debug",
     "zoo",
     "grade",
+    "gotest",  # the last, so that no other command imports it
 )
 ROOMS_UPWARDS = (
     *("model", "errors", "support", "course"),
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability"),
     *("field_rules", "explain", "report"),
-    *("worlds", "cluster", "suite", "runner"),
-    *("runs", "runs/chaos", "runs/past", "runs/batch", "pytest_plugin"),
+    *("worlds", "cluster", "suite", "runner", "runner/gotest"),
+    *("runs", "runs/chaos", "runs/past", "runs/batch", "runs/gotest", "pytest_plugin"),
     *("commands", *(f"commands/{command}" for command in COMMANDS), "cli"),
 )
 """Each may import those before it."""
 BLIND = {
     "oracles": {"contract", "simulator"},  # they read events and nothing else
     "linearizability": {"contract", "simulator", "trace/meanings", "oracles"},
-    "runs/chaos": {"cluster", "suite", "runner"},  # it writes text
+    "runs/chaos": {"cluster", "suite", "runner", "runner/gotest"},  # it writes text
     "field_rules": {"contract", "simulator", "oracles", "linearizability"},
     "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},

@@ -34,7 +34,7 @@ ALLOWED = {
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
     ("explain/watched/blame.py", "summary"): "it looks for Go's own message",
     ("explain/from_trace/threads.py", "summary"): "it looks for Python's or Go's own message",
-    ("commands/gotest/complaints.py", "summary"): "the words are those of the lab's own tester",
+    ("runner/gotest/complaints.py", "summary"): "the words are those of the lab's own tester",
 }
 
 

@@ -10,7 +10,6 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 from raftkit.cli.options import read_filter
-from raftkit.commands.gotest import select_tests
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.course.names import (
     LAB_TESTS,
@@ -21,6 +20,7 @@ from raftkit.course.names import (
     rename_tests,
 )
 from raftkit.errors import SuiteError
+from raftkit.runner.gotest import select_tests
 from raftkit.suite import find_tests, suites_dir
 
 ROOT = Path(__file__).parents[2]

@@ -11,20 +11,20 @@ from typer.main import get_command
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.commands.explore.session import ExploreOptions
-from raftkit.commands.gotest import Package
-from raftkit.commands.gotest.command import planned_test
 from raftkit.commands.gotest.next_step import next_step as after_gotest
 from raftkit.commands.stress.command import tested_chaos as chaos_test
 from raftkit.commands.stress.next_step import next_step as after_stress
 from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
 from raftkit.pytest_plugin.next_step import next_step as after_test
 from raftkit.pytest_plugin.session import Options
+from raftkit.runner.gotest import Package
 from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.subjects import load_implementation, name_tests
 from raftkit.runs.chaos import ChaosOptions
+from raftkit.runs.gotest.preparation import planned_test
 from raftkit.suite import find_tests, suites_dir
 
 

@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from packages import LAB, ROOT, needs_go
 
-from raftkit.commands.gotest.build import _options, daemons_of
-from raftkit.commands.gotest.labs import find_package, labs_beside, names_a_lab
 from raftkit.commands.grade.course_tests.handout import find_handout
 from raftkit.contract import edition_of, locate, service_naming
 from raftkit.course import editions
 from raftkit.model import RunMode
+from raftkit.runner.gotest.build import _options, daemons_of
+from raftkit.runner.gotest.labs import find_package, labs_beside, names_a_lab
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go import put_taps
 from raftkit.worlds.go._inputs import BuildInputs

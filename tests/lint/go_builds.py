@@ -15,10 +15,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
-from raftkit.commands.gotest.build import _options
-from raftkit.commands.gotest.labs import find_package
 from raftkit.contract import locate
 from raftkit.model import Clock, RunMode
+from raftkit.runner.gotest.build import _options
+from raftkit.runner.gotest.labs import find_package
 from raftkit.worlds.go import Replacements, Survey, find_toolchain, put_taps
 from raftkit.worlds.go._build import survey_of
 from raftkit.worlds.go._flags import compile_flags

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from math import exp, lgamma
 
-from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.statistics import Interval, binomial_interval
 

@@ -10,22 +10,22 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.debug.probe_files import ProbePlan, dry_run_progress, run_folder
-from raftkit.commands.gotest.build import Package, build_tests
-from raftkit.commands.gotest.go_test_output import readable_output
-from raftkit.commands.gotest.labs import raft_beside
-from raftkit.commands.gotest.notes import SHARED_FILE
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.replay import read_saved_output
-from raftkit.commands.gotest.tracing.layout import RunLayout, title_of
-from raftkit.commands.gotest.tracing.taps import read_taps
-from raftkit.commands.gotest.tracing.tracer import COMPARED_BYTES, outline
 from raftkit.contract import has_make
 from raftkit.model import SECOND, US, Clock, Limits, Verdict, seconds
 from raftkit.report.trace_diff import describe_difference
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.find_test import find_test
-from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
+from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.go_test_output import readable_output
+from raftkit.runner.gotest.labs import raft_beside
+from raftkit.runner.gotest.notes import SHARED_FILE
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.tracing.layout import RunLayout, title_of
+from raftkit.runner.gotest.tracing.taps import read_taps
+from raftkit.runner.gotest.tracing.tracer import COMPARED_BYTES, outline
+from raftkit.runs.gotest.replay import read_saved_output
 from raftkit.runs.past.replay import ReplayPlan, first_difference
+from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE
 from raftkit.trace import TestBegan, read_trace
 from raftkit.worlds.go import (
     ProbeSite,

@@ -25,13 +25,13 @@ from raftkit.commands.debug.probe_files import (
     dry_run_progress,
 )
 from raftkit.commands.debug.searches import DebugOptions, searches_for
-from raftkit.commands.gotest.build import Package
 from raftkit.errors import RaftkitError
 from raftkit.model import seconds
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import open_screen, say
-from raftkit.runs.past.history import TRACE_FILE
+from raftkit.runner.gotest.build import Package
 from raftkit.runs.past.replay import ReplayPlan
+from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go import toolchain_for

@@ -12,9 +12,9 @@ from raftkit.report.terminal import say
 from raftkit.runner.debugger import Breakpoints, TimeDebugger
 from raftkit.runner.line_visits import LineStop, Visit
 from raftkit.runner.run_test import run_test
-from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
 from raftkit.runs.past.replay_text import replay_lines
+from raftkit.support.paths import TRACE_FILE
 
 
 def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exit:

@@ -5,12 +5,12 @@ from dataclasses import replace
 
 from raftkit.commands.debug.go_session import debug_go
 from raftkit.commands.debug.searches import DebugOptions
-from raftkit.commands.gotest.replay import plan_gotest_replay
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model.exit_codes import Exit
 from raftkit.runner.left_out import refuse_mode
+from raftkit.runs.gotest.replay import plan_gotest_replay
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import plan_replay
 from raftkit.support.paths import impls_dir

@@ -1,19 +1,4 @@
-"""A Go package's own tests, each in a process of its own: in virtual time, or in real time.
+"""``raftkit gotest``: turns its options into a batch, and prints what only this command prints.
 
-The package is built with its own ``_test.go`` files, harness and network; only the processes and sockets of the 2026
-tester are replaced (``one_process.py``). In virtual time, Go's own library gets its clock and its random numbers from
-outside, as in the world of a Go lab. The verdict is that of Go's ``testing``. A failure gets its trace and its cause
-from a second run (``tracing/``).
+``raftkit/runner/gotest`` builds, runs and traces one test, and ``raftkit/runs/gotest`` makes stored runs of that.
 """
-
-from raftkit.commands.gotest.build import Package, build_tests, daemons_of
-from raftkit.commands.gotest.labs import find_package
-from raftkit.commands.gotest.select import select_tests
-
-__all__ = [
-    "Package",
-    "build_tests",
-    "daemons_of",
-    "find_package",
-    "select_tests",
-]

@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
-from raftkit.commands.gotest.build import Package
-from raftkit.commands.gotest.labs import is_service, names_a_lab
 from raftkit.course.names import own_part
 from raftkit.model import SCHEDULE, Clock, RunMode
 from raftkit.report.reported_result import next_line
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.labs import is_service, names_a_lab
 from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.options import gotest_options

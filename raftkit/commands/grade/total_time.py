@@ -11,13 +11,13 @@ from dataclasses import dataclass
 
 import msgspec
 
-from raftkit.commands.gotest.build import total_limit_ns
 from raftkit.commands.grade.execution.journal import JournalEntry, key_of
 from raftkit.commands.grade.gradebook import OverTotalLimit, RunGrade
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.model import SECOND, TOTAL_LIMIT, Failure, Limits, Result, Verdict
+from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.gotest.build import total_limit_ns
 from raftkit.runner.total_limit import TotalLimit, account_of
-from raftkit.runs.batch.failure_signature import FailureSignature
 
 
 @dataclass(frozen=True, slots=True)

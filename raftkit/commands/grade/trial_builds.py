@@ -7,7 +7,6 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
 from raftkit.commands.grade.course_tests.runs import course_mode
 from raftkit.commands.grade.gradebook import Suspicion
@@ -18,6 +17,7 @@ from raftkit.commands.grade.submissions.syntax_errors import LONGEST_TEXT
 from raftkit.contract import locate
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import RunMode
+from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.support.text import shorten
 from raftkit.worlds.go import try_build
 

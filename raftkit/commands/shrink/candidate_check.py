@@ -11,8 +11,8 @@ from raftkit.commands.shrink.suite_tree import Tree, suite_text
 from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.model import Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.runner.failure_signature import failure_signature
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.failure_signature import failure_signature
 
 # -- When two runs fail in the same way
 

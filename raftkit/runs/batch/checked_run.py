@@ -2,7 +2,7 @@
 
 import msgspec
 
-from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runner.failure_signature import FailureSignature
 
 
 class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

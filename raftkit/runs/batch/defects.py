@@ -12,9 +12,8 @@ from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
-from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.text import failure_in, saved_files
-from raftkit.support.paths import relative_path
+from raftkit.support.paths import TRACE_FILE, relative_path
 from raftkit.support.run_names import (
     run_argument,
 )

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from raftkit.model import Verdict
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.unchecked import UncheckedSummary
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.counts import RunCount
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.task import KEPT_OF_A_GROUP
 

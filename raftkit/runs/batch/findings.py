@@ -10,9 +10,9 @@ import msgspec
 from raftkit.model import WRONG_STEP, Verdict
 from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, for_screen, reported_run
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import case_folder
 from raftkit.runs.batch.spec import BatchSpec

@@ -12,8 +12,8 @@ from typing import Generic, TypeVar
 import msgspec
 
 from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, Verdict
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.spec import BatchSpec
 
 JOURNAL_FILE = "journal.jsonl"

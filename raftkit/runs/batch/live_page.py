@@ -25,8 +25,7 @@ from typing import Any
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.report.timeline import palette, policy_hash, write_report
-from raftkit.runs.past.history import TRACE_FILE
-from raftkit.support.paths import RESULT_FILE, relative_path
+from raftkit.support.paths import RESULT_FILE, TRACE_FILE, relative_path
 from raftkit.support.text import sanitize_line, sanitize_lines
 
 THIS_MACHINE = "127.0.0.1"

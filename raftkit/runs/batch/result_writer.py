@@ -8,13 +8,13 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import Failure, Result, Verdict
+from raftkit.runner.failure_signature import failure_signature
 from raftkit.runner.recipe import recipe
-from raftkit.runs.batch.failure_signature import failure_signature
 from raftkit.runs.batch.journal import CAUSES_FILE, Entry, Journal
 from raftkit.runs.batch.run_folder import remove_run_folder, repeat_run, suite_of, write_run_folder
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
-from raftkit.runs.past.history import TRACE_FILE
+from raftkit.support.paths import TRACE_FILE
 
 LOST = "the worker process died twice while it ran this test"
 

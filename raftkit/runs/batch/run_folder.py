@@ -16,10 +16,9 @@ from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.chaos import draw_suite
 from raftkit.runs.options import gotest_options, one_test_limits, run_options
 from raftkit.runs.past.failure_folder import write_failure_folder
-from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.test_names import test_name
 from raftkit.support.option_values import duration_text
-from raftkit.support.paths import RESULT_FILE, suites_dir
+from raftkit.support.paths import RESULT_FILE, TRACE_FILE, suites_dir
 from raftkit.support.run_names import (
     command_from_here,
 )

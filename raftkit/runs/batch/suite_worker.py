@@ -11,15 +11,15 @@ from raftkit.errors import ContractError
 from raftkit.model import Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
 from raftkit.runner.watch_limits import can_be_checked
 from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.run_folder import remove_run_folder, suite_of
 from raftkit.runs.batch.second_runs import CheckPlan
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
-from raftkit.runs.past.history import TRACE_FILE
+from raftkit.support.paths import TRACE_FILE
 
 MOST_MEMORY_GROWTH_MB = 256
 """A runner child that has grown by more than this is replaced between two runs."""

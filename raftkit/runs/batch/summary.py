@@ -27,10 +27,10 @@ from raftkit.report.needs import needs_row
 from raftkit.report.reported_result import faster_rows
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.counts import Line, RunCount, counts_table, has_rates, rate_text
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec

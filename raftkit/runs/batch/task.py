@@ -6,8 +6,8 @@ import msgspec
 
 from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 
 KEPT_OF_A_GROUP = 3

@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 import msgspec
 
 from raftkit.model import Result, Verdict
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.total_limit import TotalLimit
 from raftkit.runs.batch.defects import stored_result
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.result_writer import result_of
 from raftkit.runs.batch.spec import BatchSpec

@@ -16,16 +16,14 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
-from raftkit.support.paths import RESULT_FILE, RUNS
+from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
     run_argument,
 )
 
-RUN_FILE, TRACE_FILE = "run.json", "trace.jsonl"
+RUN_FILE = "run.json"
 STRESS_FILE = "stress.json"
 """What a batch was asked for."""
-OUTPUT_FILE = "output.txt"
-"""What a Go package's own test has printed."""
 RUN_NAME = re.compile(r"(?P<stamp>\d{8}T\d{6}Z)-(?P<seed>\d+)-(?P<pid>\d+)")
 _FINE = frozenset({"passed", "not_applicable", "not_run"})
 """Verdicts of tests that have nothing to show."""

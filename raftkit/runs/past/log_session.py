@@ -26,8 +26,8 @@ from raftkit.report.log_view import (
 from raftkit.report.pager import Write, paged
 from raftkit.report.terminal import print_error
 from raftkit.runner.recipe import load_failure
-from raftkit.runs.past.history import OUTPUT_FILE
 from raftkit.runs.past.log_source import STDIN, open_source, resolve
+from raftkit.support.paths import OUTPUT_FILE
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 from raftkit.trace import TraceError, read_trace

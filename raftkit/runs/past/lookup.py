@@ -5,9 +5,9 @@ from pathlib import Path
 
 from raftkit.course.names import name_among
 from raftkit.errors import NoSuchRun
-from raftkit.runs.past.history import OUTPUT_FILE, RUN_FILE, TRACE_FILE, SavedRun, past_runs
+from raftkit.runs.past.history import RUN_FILE, SavedRun, past_runs
 from raftkit.runs.past.store import LAST
-from raftkit.support.paths import RESULT_FILE, RUNS, advice_on_code, is_code
+from raftkit.support.paths import OUTPUT_FILE, RESULT_FILE, RUNS, TRACE_FILE, advice_on_code, is_code
 from raftkit.support.run_names import (
     FAILURE_ID,
     failure_id,

@@ -25,8 +25,8 @@ from raftkit.runner.tested_source import (
     find_location,
     text_digest,
 )
-from raftkit.runs.past.history import TRACE_FILE, SavedRun
-from raftkit.support.paths import relative_path
+from raftkit.runs.past.history import SavedRun
+from raftkit.support.paths import TRACE_FILE, relative_path
 from raftkit.support.stored_texts import read_failure
 from raftkit.trace import TestEnded
 

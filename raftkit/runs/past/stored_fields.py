@@ -3,8 +3,8 @@
 from raftkit.errors import NoSuchRun
 from raftkit.explain.watched.field_changes import FieldChanges
 from raftkit.explain.watched.states import read_changes
-from raftkit.runs.past.history import TRACE_FILE, SavedRun
-from raftkit.support.paths import states_file
+from raftkit.runs.past.history import SavedRun
+from raftkit.support.paths import TRACE_FILE, states_file
 
 
 def load_changes(run: SavedRun) -> FieldChanges:

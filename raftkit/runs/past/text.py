@@ -22,9 +22,9 @@ from raftkit.report.server_logs import server_logs
 from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
-from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
+from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
-from raftkit.support.paths import relative_path
+from raftkit.support.paths import OUTPUT_FILE, relative_path
 from raftkit.support.run_names import (
     run_argument,
 )

@@ -14,9 +14,9 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import RunRequest
 from raftkit.runner.watch_limits import can_be_watched, has_open_blame, with_reason_for_no_line
 from raftkit.runs.past.failure_folder import replace_failure
-from raftkit.runs.past.history import TRACE_FILE, SavedRun
+from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import plan_replay
-from raftkit.support.paths import RESULT_FILE, states_file
+from raftkit.support.paths import RESULT_FILE, TRACE_FILE, states_file
 from raftkit.support.stored_texts import read_failure
 
 

@@ -5,12 +5,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.commands.gotest.deciding_run import GoTestRun, SeedRunner
-from raftkit.commands.gotest.harsh import proves_bug
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.tracing.rule_check import RuleCheck
-from raftkit.commands.gotest.verdict import Ending
 from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, RunMode, Verdict
+from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
+from raftkit.runner.gotest.harsh import proves_bug
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.tracing.rule_check import RuleCheck
+from raftkit.runner.gotest.verdict import Ending
 from raftkit.worlds.go import FIELDS_OF_ALL
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.gotest.go_test_output import read_output
-from raftkit.commands.gotest.process import ProcessResult
-from raftkit.commands.gotest.verdict import Ending, judge
 from raftkit.model import Limits, Verdict
+from raftkit.runner.gotest.go_test_output import read_output
+from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.verdict import Ending, judge
 
 PANIC = "panic: send on closed channel\n\ngoroutine 7 [running]:\nmain.applier()\n\t/lab/raft.go:9 +0x1d\n"
 

@@ -2,8 +2,8 @@
 
 import time
 
-from raftkit.commands.gotest.tracing.tracer import Tracer
 from raftkit.model import USUAL_MODE, Failure, Limits, Result, Verdict
+from raftkit.runner.gotest.tracing.tracer import Tracer
 
 
 class SlowTracer(Tracer):

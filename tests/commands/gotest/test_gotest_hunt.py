@@ -10,19 +10,19 @@ import pytest
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.commands.gotest.deciding_run import GoTestRun
-from raftkit.commands.gotest.hunt import other_finding
-from raftkit.commands.gotest.tracing.rule_check import RuleCheck
-from raftkit.commands.gotest.verdict import Ending
 from raftkit.model import WRONG_STEP, Failure, Result, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.report.check_summary import ReportedFinding
 from raftkit.report.finding_text import finding_reason
 from raftkit.report.reported_result import ReportedResult
+from raftkit.runner.gotest.deciding_run import GoTestRun
+from raftkit.runner.gotest.tracing.rule_check import RuleCheck
+from raftkit.runner.gotest.verdict import Ending
 from raftkit.runs.batch.live_page import LivePage
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import PageReporter
 from raftkit.runs.batch.spec import load_spec
+from raftkit.runs.gotest.hunt import other_finding
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
 

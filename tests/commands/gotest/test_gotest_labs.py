@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.gotest import Package, find_package, select_tests
-from raftkit.commands.gotest.labs import labs_beside, names_a_lab, raft_beside
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.errors import ContractError, SuiteError
+from raftkit.runner.gotest import Package, find_package, select_tests
+from raftkit.runner.gotest.labs import labs_beside, names_a_lab, raft_beside
 
 OLD = {"raft": "Election2A", "kvraft": "Basic3A Size3B", "shardctrler": "Basic", "mr": "", "main": ""}
 NEW = {

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.gotest.history_pages import NOT_KEPT, with_kept_names
-from raftkit.commands.gotest.tracing import tracer
 from raftkit.commands.grade.execution.evidence import own_paths
+from raftkit.runner.gotest.history_pages import NOT_KEPT, with_kept_names
+from raftkit.runner.gotest.tracing import tracer
 
 PATTERNS = {
     "comparing two runs": tracer.outline,

@@ -11,10 +11,10 @@ import pytest
 from packages import LAB, gotest, make_package, needs_go
 from waiting import children, wait_for, wait_until_ended
 
-from raftkit.commands.gotest import build_tests, find_package, process
-from raftkit.commands.gotest.go_test_output import Numbers, read_output, readable_output
-from raftkit.commands.gotest.verdict import judge
 from raftkit.model import USUAL_MODE, Clock, Limits, Verdict
+from raftkit.runner.gotest import build_tests, find_package, process
+from raftkit.runner.gotest.go_test_output import Numbers, read_output, readable_output
+from raftkit.runner.gotest.verdict import judge
 
 SPEAKER = """
 func TestSpeaks2A(t *testing.T) {

@@ -7,8 +7,8 @@ import pytest
 from packages import ROOT, gotest, make_package, needs_go
 from raftkit_command import without_first_build
 
-from raftkit.commands.gotest import find_package, select_tests
 from raftkit.errors import ContractError, SuiteError
+from raftkit.runner.gotest import find_package, select_tests
 from raftkit.worlds.go import find_toolchain
 
 NAMES = ("TestInitialElection2A", "TestBasicAgree2B", "TestFigure82C", "TestUnreliable2C")

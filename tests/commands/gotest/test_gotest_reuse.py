@@ -7,8 +7,8 @@ from uuid import uuid4
 import pytest
 from packages import make_package, needs_go
 
-from raftkit.commands.gotest import build_tests, find_package
 from raftkit.model import USUAL_MODE
+from raftkit.runner.gotest import build_tests, find_package
 from raftkit.worlds.go import _build
 
 pytestmark = [needs_go, pytest.mark.slow]

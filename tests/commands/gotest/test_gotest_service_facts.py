@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from raftkit.commands.gotest.go_test_output import read_output
-from raftkit.commands.gotest.traceable import early_stops, tracing_seconds
-from raftkit.commands.gotest.tracing.answers import with_unique_values
 from raftkit.linearizability import Action, Kind, Operation, Outcome, VersionedResult, check_versions
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.model.evidence import CallProgress, Evidence
 from raftkit.report.short_failure import cause_and_code
+from raftkit.runner.gotest.go_test_output import read_output
+from raftkit.runner.gotest.traceable import early_stops, tracing_seconds
+from raftkit.runner.gotest.tracing.answers import with_unique_values
 
 TAIL = "0123456789" * 8
 HANG = Failure(kind="TestLimitExceeded", summary="")

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 from packages import needs_go, results
 
-from raftkit.commands.gotest.build import Package, build_tests
-from raftkit.commands.gotest.go_test_output import read_output
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.verdict import Ending, judge
 from raftkit.model import SECOND, Clock, Limits, RunMode
+from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.go_test_output import read_output
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.verdict import Ending, judge
 
 pytestmark = [pytest.mark.slow, needs_go]
 

@@ -4,16 +4,16 @@ import msgspec
 import pytest
 
 from raftkit.cluster.network import NameTranslator
-from raftkit.commands.gotest.build import Package
-from raftkit.commands.gotest.complaints import OWN_CHECK
-from raftkit.commands.gotest.notes import SHARED_FILE, TAPS_AT
-from raftkit.commands.gotest.process import ProcessResult
-from raftkit.commands.gotest.tracing import taps
-from raftkit.commands.gotest.tracing.causes import explained_in_raft
-from raftkit.commands.gotest.tracing.rule_check import check_rules
-from raftkit.commands.gotest.tracing.tap_reader import TapReader
-from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun
 from raftkit.model import SCHEDULE, SECOND, Failure, Limits, Result, RunMode, Verdict
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.complaints import OWN_CHECK
+from raftkit.runner.gotest.notes import SHARED_FILE, TAPS_AT
+from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.causes import explained_in_raft
+from raftkit.runner.gotest.tracing.rule_check import check_rules
+from raftkit.runner.gotest.tracing.tap_reader import TapReader
+from raftkit.runner.gotest.tracing.tapped_run import Setting, TappedRun
 from raftkit.trace import AppliedAfterKill, RpcAnswered, RpcFailed, RpcSent, SnapshotApplied, read_trace
 
 

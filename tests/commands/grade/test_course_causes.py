@@ -9,11 +9,11 @@ import pytest
 from msgspec import structs
 from raftkit_command import run_raftkit
 
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.tracing.tracer import outline
 from raftkit.commands.grade.execution.evidence import unexplained_failure
 from raftkit.commands.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.tracing.tracer import outline
 from raftkit.support.paths import impls_dir
 
 pytest.importorskip("go", reason="no Go toolchain here")

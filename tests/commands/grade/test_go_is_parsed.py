@@ -6,13 +6,13 @@ import shutil
 import pytest
 from small_course import COURSE, make_course, named, raft, write
 
-from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
 from raftkit.commands.grade.gradescope_autograder import grade_one
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.contract import edition_of, locate
 from raftkit.model import USUAL_MODE
+from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.support.paths import impls_dir
 
 pytest.importorskip("go", reason="no Go toolchain here")

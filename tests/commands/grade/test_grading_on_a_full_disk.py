@@ -7,10 +7,10 @@ from small_course import SERVICE, make_course, raft
 from typer.testing import CliRunner
 
 from raftkit.cli import app
-from raftkit.commands.gotest.build import Package
 from raftkit.commands.grade.course_tests.runs import CourseBuilds
 from raftkit.model import USUAL_MODE
 from raftkit.model.exit_codes import Exit
+from raftkit.runner.gotest.build import Package
 from raftkit.worlds.go import _go_command
 
 RUBRIC = "tests_from: handout\nseeds: 1\nparts:\n  2B: 50\n  3A: {points: 50, lab: kvraft}\n"

@@ -3,8 +3,8 @@
 import msgspec
 import pytest
 
-from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.grade.course_tests.unsent_commands import UnsentCommands
+from raftkit.runner.gotest.tracing import taps
 
 NETWORK = taps.Configured(0, "Reliable", [1, True])
 

@@ -14,8 +14,8 @@ from raftkit.model import NotJudged, Verdict
 from raftkit.report.console import ProgressLine
 from raftkit.report.ending import RunVerdict
 from raftkit.report.folding import fit
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.failure_groups import Tally
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
 from raftkit.runs.batch.live_view import LiveView, PlainView, rows
 from raftkit.runs.batch.progress import RunProgress

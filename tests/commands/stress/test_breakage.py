@@ -7,8 +7,8 @@ import pytest
 
 from raftkit.model import SECOND, Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.runner import RunRequest
+from raftkit.runner.failure_signature import FailureSignature, failure_signature
 from raftkit.runner.run_test import run_test
-from raftkit.runs.batch.failure_signature import FailureSignature, failure_signature
 
 ROOT = Path(__file__).parents[3]
 

@@ -19,7 +19,7 @@ AFTER_VERDICT = {
     "explain the trace": ["raftkit.explain.failure:explain"],
     "run again": [
         "raftkit.runner.child.client:RunnerClient.watch",
-        "raftkit.commands.gotest.tracing.tracer:Tracer.explain",
+        "raftkit.runner.gotest.tracing.tracer:Tracer.explain",
     ],
     "draw": ["raftkit.report.timeline._page:write_report"],
 }

@@ -2,16 +2,16 @@
 
 import pytest
 
-from raftkit.commands.gotest.hunt import estimate_events
 from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.second_runs import CheckPlan, FailureToExplain, choose_checked, choose_explained
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.gotest.hunt import estimate_events
 
 CHEAP, COSTLY = 60, 50_000
 

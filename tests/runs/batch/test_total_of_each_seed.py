@@ -8,7 +8,7 @@ import pytest
 from stress_fakes import asked
 
 from raftkit.model import SECOND, TOTAL_LIMIT, Limits, Result, Verdict
-from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
 from raftkit.runs.batch.total_limit import in_test_order

@@ -9,13 +9,13 @@ import pytest
 from raftkit_command import run_raftkit
 from variants import LAB, needs_go
 
-from raftkit.commands.gotest.goroutines import read_stacks
 from raftkit.commands.grade.course_tests.handout import find_handout
 from raftkit.contract import edition_of, go_rpc_names, locate
 from raftkit.course.forks import FORKS, MIT, CourseFork, fork_of
 from raftkit.errors import ContractError
 from raftkit.explain.go_words import go_text
 from raftkit.model import Verdict
+from raftkit.runner.gotest.goroutines import read_stacks
 
 CMU = FORKS["CMU 15-440"]
 OWN = CourseFork(

@@ -6,8 +6,8 @@ from random import Random
 import pytest
 from go_reading import reader
 
-from raftkit.commands.gotest.go_test_output import read_output
 from raftkit.model import Failure
+from raftkit.runner.gotest.go_test_output import read_output
 from raftkit.worlds.go.race_report import race_failure, race_reports
 
 SOURCE = """package raft

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from variants import LIMITS, ROOT, needs_go
 
-from raftkit.commands.gotest.build import Package, build_tests
-from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.model import Clock, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.worlds.go import Replacements, Toolchain, find_toolchain
 from raftkit.worlds.go._gob_caches import KNOWN_SOURCES, PLAIN_GOB_TAG, add_gob_caches
 

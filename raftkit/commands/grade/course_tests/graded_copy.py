@@ -8,7 +8,6 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.gotest.build import Package, daemons_of
 from raftkit.commands.grade.course_tests.handout import Handout, digest_of
 from raftkit.commands.grade.course_tests.inspection import inspect
 from raftkit.commands.grade.course_tests.own_code import OwnCode
@@ -20,6 +19,7 @@ from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import imported_folders, source_files
 from raftkit.errors import ContractError
+from raftkit.runner.gotest.build import Package, daemons_of
 from raftkit.support.text import shorten
 from raftkit.worlds.go import go_line, go_reader, requirements
 

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
 
-from raftkit.commands.gotest.select import part_of
 from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of, shared_name
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_for_tests, is_network
@@ -22,6 +21,7 @@ from raftkit.course.go.text import (
 )
 from raftkit.course.tester_functions import daemon_starters
 from raftkit.errors import ContractError
+from raftkit.runner.gotest.select import part_of
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.worlds.go import go_line, go_reader, godebug_lines, modules_at_hand
 

@@ -8,12 +8,6 @@ from tempfile import TemporaryDirectory
 
 import msgspec
 
-from raftkit.commands.gotest.build import build_tests
-from raftkit.commands.gotest.labs import WITHOUT_RAFT, raft_beside
-from raftkit.commands.gotest.notes import SHARED_FILE
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.select import part_of
-from raftkit.commands.gotest.tracing.taps import read_taps
 from raftkit.commands.grade.course_tests.runs import course_mode, package_of
 from raftkit.commands.grade.course_tests.unsent_commands import UnsentCommands
 from raftkit.commands.grade.gradebook import TestGrade
@@ -22,6 +16,12 @@ from raftkit.course.editions import shared_name
 from raftkit.course.go.text import package_code
 from raftkit.errors import ContractError, MachineFault
 from raftkit.model import Clock
+from raftkit.runner.gotest.build import build_tests
+from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
+from raftkit.runner.gotest.notes import SHARED_FILE
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.select import part_of
+from raftkit.runner.gotest.tracing.taps import read_taps
 from raftkit.runs.batch.task import RunTask
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.worlds.go import Replacements, Survey, put_taps

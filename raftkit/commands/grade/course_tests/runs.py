@@ -7,15 +7,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import ClassVar
 
-from raftkit.commands.gotest.build import Package, build_tests, daemons_of
-from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.tracing.tracer import Tracer
-from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.contract import go_module
 from raftkit.course.go.text import files_of_tests
 from raftkit.errors import ContractError, MachineFault
 from raftkit.model import Clock, Failure, Limits, Result, RunMode, Verdict
+from raftkit.runner.gotest.build import Package, build_tests, daemons_of
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.tracing.tracer import Tracer
 from raftkit.runs.batch.task import BatchTask, RunTask
+from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
 NEEDS_TRUST = (

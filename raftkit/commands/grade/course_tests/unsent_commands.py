@@ -13,8 +13,8 @@ from typing import Any
 
 import msgspec
 
-from raftkit.commands.gotest.tracing import taps
-from raftkit.commands.gotest.tracing.layout import Name, RunLayout
+from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.layout import Name, RunLayout
 
 _WORDS = re.compile(r"[A-Za-z ]{0,20}")
 """A text such as ``ErrWrongLeader``. Any other text may be an encoded command."""

@@ -9,7 +9,6 @@ from pathlib import Path, PurePath
 
 import msgspec
 
-from raftkit.commands.gotest.tracing.tracer import saved_outline
 from raftkit.commands.grade.course_tests.graded_copy import GRADED
 from raftkit.commands.grade.course_tests.runs import GradedFailure, course_mode
 from raftkit.commands.grade.rubric import GradedTest
@@ -18,10 +17,11 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import SECOND, Clock, Failure, Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.report.source_listing import with_paths
+from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.gotest.tracing.tracer import saved_outline
 from raftkit.runner.recipe import Recipe, load_failure, recipe
 from raftkit.runner.subject import scope_for
 from raftkit.runner.tested_source import implementation
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.run_folder import (
     case_folder,
     remove_run_folder,

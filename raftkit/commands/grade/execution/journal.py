@@ -14,7 +14,7 @@ from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome, 
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
 from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict, schedules
-from raftkit.runs.batch.failure_signature import FailureSignature, failure_signature
+from raftkit.runner.failure_signature import FailureSignature, failure_signature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.support.stored_texts import lacked_module

@@ -4,14 +4,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.commands.gotest.explaining import failure_to_explain
-from raftkit.commands.gotest.traceable import can_be_traced
 from raftkit.commands.grade.execution.evidence import stored_result
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, Visibility
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.course.editions import shared_name
 from raftkit.errors import NoSuchRun
 from raftkit.model import Result
+from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.recipe import load_failure
 from raftkit.runner.watch_limits import (
     WATCH_SECONDS,
@@ -21,9 +20,9 @@ from raftkit.runner.watch_limits import (
 )
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.second_runs import FailureToExplain, choose_explained
+from raftkit.runs.gotest.explaining import failure_to_explain
 from raftkit.runs.past.failure_folder import replace_failure
-from raftkit.runs.past.history import TRACE_FILE
-from raftkit.support.paths import states_file
+from raftkit.support.paths import TRACE_FILE, states_file
 from raftkit.trace.without_prints import are_same_run
 
 SCRATCH = "watched"

@@ -31,8 +31,8 @@ from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.runs.batch.task import RunTask, TaskOutcome
-from raftkit.runs.past.history import TRACE_FILE
 from raftkit.support.machine_faults import fault_of
+from raftkit.support.paths import TRACE_FILE
 from raftkit.worlds.go import find_toolchain
 
 

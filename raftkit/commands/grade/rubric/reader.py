@@ -15,7 +15,6 @@ from typing import TypeVar
 
 import msgspec
 
-from raftkit.commands.gotest.select import part_of
 from raftkit.commands.grade.course_tests.handout import Handout, find_handout
 from raftkit.commands.grade.gradebook import Visibility
 from raftkit.commands.grade.people.late_days import LateRule
@@ -25,6 +24,7 @@ from raftkit.course.editions import shared_name
 from raftkit.course.names import name_among
 from raftkit.errors import ContractError, SuiteError
 from raftkit.model import Limits
+from raftkit.runner.gotest.select import part_of
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.suite import Test, find_tests, load_suite, suites_dir

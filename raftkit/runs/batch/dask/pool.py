@@ -13,12 +13,12 @@ import msgspec
 
 from raftkit.errors import ContractError
 from raftkit.runner.child.client import RunCancelled, never_cancel
+from raftkit.runner.failure_signature import failure_signature
 from raftkit.runs.batch.dask.bundle import Bundle, pack
 from raftkit.runs.batch.dask.cluster import DaskCluster
 from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder, is_cancelled, open_worker_folder
-from raftkit.runs.batch.failure_signature import failure_signature
 from raftkit.runs.batch.task import KEPT_OF_A_GROUP, TaskFiles, TaskOutcome, TaskT, TaskWorker
 
 

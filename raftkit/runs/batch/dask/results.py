@@ -11,13 +11,12 @@ from typing import Any, TypeVar
 import msgspec
 
 from raftkit.model import Result
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder
-from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
-from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
-from raftkit.support.paths import FOLDERS_FILE, states_file
+from raftkit.support.paths import FOLDERS_FILE, OUTPUT_FILE, TRACE_FILE, states_file
 
 MOST_TRACE_BYTES = 256 << 20
 """A longer trace is not sent."""

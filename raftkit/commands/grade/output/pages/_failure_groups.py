@@ -11,7 +11,7 @@ from raftkit.report.defects import find_defects
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import cause_of, has_cause
 from raftkit.report.source_listing import code_place
-from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runner.failure_signature import FailureSignature
 from raftkit.support.text import shorten
 
 COMPLAINTS = ("TestFailed", "TestLimitExceeded")

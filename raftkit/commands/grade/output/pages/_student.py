@@ -12,10 +12,10 @@ from raftkit.commands.grade.output.pages._templates import write_page
 from raftkit.errors import RaftkitError
 from raftkit.report.timeline import write_report
 from raftkit.report.unchecked import UncheckedSummary
-from raftkit.runs.past.history import TRACE_FILE
 from raftkit.support.explaining_limits import (
     is_too_long,
 )
+from raftkit.support.paths import TRACE_FILE
 from raftkit.support.text import without_numbers
 
 STUDENT_PAGE = "report.html"

@@ -55,7 +55,7 @@ func (f *file) bodies(syntax *ast.File) {
 		case *ast.KeyValueExpr:
 			f.assignment(node, node.Key, ":", node.Value)
 			if !strings.HasSuffix(strings.TrimRight(f.text[:f.at(node.Pos())], " \t"), ",") {
-				above[dotted(node.Key)] = true // a gap of schedule 3; see raftkit/commands/gotest/timing.py
+				above[dotted(node.Key)] = true // a gap of schedule 3; see raftkit/runner/gotest/timing.py
 			}
 		case *ast.RangeStmt:
 			roles[node.Key], roles[node.Value], roles[node.X] = "set", "set", "drain"

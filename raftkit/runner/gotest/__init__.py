@@ -1,0 +1,19 @@
+"""A Go package's own tests, each in a process of its own: in virtual time, or in real time.
+
+The package is built with its own ``_test.go`` files, harness and network; only the processes and sockets of the 2026
+tester are replaced (``one_process.py``). In virtual time, Go's own library gets its clock and its random numbers from
+outside, as in the world of a Go lab. The verdict is that of Go's ``testing``. A failure gets its trace and its cause
+from a second run (``tracing/``).
+"""
+
+from raftkit.runner.gotest.build import Package, build_tests, daemons_of
+from raftkit.runner.gotest.labs import find_package
+from raftkit.runner.gotest.select import select_tests
+
+__all__ = [
+    "Package",
+    "build_tests",
+    "daemons_of",
+    "find_package",
+    "select_tests",
+]

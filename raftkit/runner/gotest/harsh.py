@@ -1,0 +1,72 @@
+"""Which failures of a run with slow places prove a bug by themselves. ``deciding_run.py`` weighs the others.
+
+These are a wrong value that the tester sees, a panic of Go's runtime, a data race, and a deadlock.
+"""
+
+import re
+from pathlib import Path
+
+from raftkit.course.go.course_files import is_course_file
+from raftkit.model import Failure, Verdict
+from raftkit.model.slow_places import INCONCLUSIVE
+from raftkit.runner.gotest.complaints import is_wrong_at_any_pace
+from raftkit.runner.gotest.go_test_output import GoTestOutput
+from raftkit.runner.gotest.goroutines import read_stacks
+from raftkit.runner.gotest.verdict import Ending
+from raftkit.worlds.go import own_goroutines
+from raftkit.worlds.go.race_report import KIND as DATA_RACE
+
+_BY_RUNTIME = re.compile(
+    r"runtime error:|send on closed channel|close of \w+ channel|assignment to entry in nil map|"
+    r"interface conversion:|sync: "
+)
+"""Any other panic is the lab's own, and may only say that something took too long."""
+_WAITS_LONG = re.compile(r"(?P<state>[^,]*), \d+ minutes")
+
+
+def excused(failure: Failure) -> Ending:
+    """Return the ending of a run whose failure may be due to its pauses alone."""
+    summary = f"slow places can cause this in a correct lab: {failure.summary}"
+    return Ending(
+        Verdict.NOT_APPLICABLE, Failure(kind=INCONCLUSIVE, summary=summary, variant=failure.summary)
+    )
+
+
+def proves_bug(failure: Failure, output: GoTestOutput, root: Path) -> bool:
+    """Whether no correct lab fails like this, however slow it is."""
+    match failure.kind:
+        case "TestFailed":
+            return is_wrong_at_any_pace(failure)
+        case "Panic" | "FatalError":
+            # A tester panics by itself if it finds no leader, and uses -1 as an index.
+            is_in_lab = any(stack.frames[0].is_students for stack in read_stacks(output.dump, root)[:1])
+            return is_in_lab and (failure.kind == "FatalError" or bool(_BY_RUNTIME.match(failure.variant)))
+        case "TestLimitExceeded":
+            return _has_deadlock(output.dump, root)
+    return failure.kind == DATA_RACE
+
+
+def _has_deadlock(dump: str, root: Path) -> bool:
+    """Whether a call that the test waits for has been stuck at one statement for a minute.
+
+    The goroutines that a killed server leaves behind do not count. Nor does a service's handler that waits on a
+    channel: the lab allows it to wait for ever once its server has lost an election.
+    """
+    for goroutine in own_goroutines(dump, root):
+        waits = _WAITS_LONG.match(goroutine.state)
+        calls = [name for name, place in goroutine.frames if _is_students(place, root)]
+        creator, created_at = goroutine.frames[-1]
+        if not waits or not _is_students(goroutine.frames[0][1], root) or _is_students(created_at, root):
+            continue
+        wants_lock = "Mutex" in waits["state"]
+        if "labrpc" in creator:
+            is_awaited = f"goroutine {creator.rpartition(' ')[2]} [" in dump
+            if wants_lock and is_awaited:
+                return True
+        elif wants_lock or "(*Raft)" in calls[-1]:
+            return True
+    return False
+
+
+def _is_students(place: str, root: Path) -> bool:
+    return not is_course_file(place.removeprefix(f"{root}/").rpartition(":")[0])

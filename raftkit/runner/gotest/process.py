@@ -1,0 +1,211 @@
+"""One test in a process of its own: started, looked at now and then, ended with its group."""
+
+import contextlib
+import os
+import signal
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from hashlib import sha256
+from pathlib import Path
+
+from raftkit.course.go.course_files import DAEMONS
+from raftkit.course.go.text import TEST_DATA
+from raftkit.model import SECOND, Clock, Limits, Remark
+from raftkit.model.slow_places import LastPause
+from raftkit.runner.child.client import RunCancelled, never_cancel
+from raftkit.runner.child.watchdog import SharedWatchdog
+from raftkit.runner.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
+from raftkit.runner.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
+from raftkit.worlds.go import WATCHED_SERVERS, runtime_settings
+from raftkit.worlds.messages import SourceLoaded
+from raftkit.worlds.sandbox import kill_running_thread, sample_of
+
+LOOK_SECONDS = 0.1
+DUMP_SECONDS = 2.0
+"""How long a process that is to end may take to write down its stacks."""
+EPOCH_NS = 1_257_894_000 * SECOND
+"""When Go's fake time begins."""
+OVERTIME_SECONDS = 10.0
+"""In real time, how long after its limit a test may take to say that it was reached."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProcessResult:
+    """How a process ended.
+
+    Attributes:
+        code: Its exit code, negative for a signal.
+        strike: What ended it: ``idle``, ``cpu``, ``memory``, ``starved``, ``output``, ``files`` or ``time``;
+            empty for its own end.
+        output: The file with all that it printed; untrusted.
+        lab_ns: How long it took on its own clock.
+        cpu_seconds: Processor time of it and its children.
+        notes: What it has told raftkit, by kinds.
+    """
+
+    code: int
+    strike: str
+    output: Path
+    lab_ns: int
+    wall_seconds: float
+    cpu_seconds: float
+    notes: dict[str, list[str]] = field(default_factory=dict)
+
+    def note(self, kind: Note) -> str:
+        """The first note of a kind; empty if there is none."""
+        return self.notes.get(kind, [""])[0]
+
+    @property
+    def has_stacks(self) -> bool:
+        """Whether Go may have printed the goroutines: it was asked to, or it has exited with 2, as after a panic."""
+        return bool(self.strike) or self.code == 2
+
+
+@dataclass(frozen=True, slots=True)
+class GoTestProgram:
+    """A package's tests, built, and the limits of each run.
+
+    Attributes:
+        hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
+        watched: For a program with taps, the servers whose statements it records; see ``WATCHED_SERVERS``.
+        stop_ns: When to end a test, in place of its limit.
+        has_pauses: Whether its slow places hold goroutines.
+        last_pause: Where the slow places end, in a run that looks for the pause that mattered.
+        remarks: What would keep ``go test`` from running these tests.
+        tapped: The same tests with the taps that the oracles need, if they are built.
+        sources: The files of Raft that this twin can record.
+    """
+
+    path: Path
+    clock: Clock
+    limits: Limits
+    isolate: bool = False
+    hidden: tuple[str, ...] = ()
+    watched: str | None = None
+    stop_ns: int | None = None
+    has_pauses: bool = False
+    last_pause: LastPause | None = None
+    remarks: tuple[Remark, ...] = ()
+    tapped: Path | None = None
+    sources: tuple[SourceLoaded, ...] = ()
+
+    @property
+    def virtual_settings(self) -> dict[str, str]:
+        """The environment variables of a run in virtual time."""
+        return runtime_settings(Clock.VIRTUAL, self.limits) | {
+            "TZ": "UTC",
+            "RAFTKIT_PAUSES": "on" if self.has_pauses else "",
+            "RAFTKIT_LAST_PAUSE": " ".join(map(str, self.last_pause or ())),
+        }
+
+    def run_test(
+        self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
+    ) -> ProcessResult:
+        """Run one test; see :meth:`run`."""
+        return self.run(self.arguments_for(test), f"{seed}/{test}", folder, should_stop)
+
+    def arguments_for(self, test: str) -> list[str]:
+        """Return the arguments that make the program run one test."""
+        return [
+            f"-test.run=^{test}$",
+            "-test.v=test2json",
+            f"-test.timeout={self.stop_ns or self.limits.test_ns}ns",
+            "-test.paniconexit0",
+        ]
+
+    def run(
+        self, arguments: list[str], chance: str, folder: Path, should_stop: Callable[[], bool] = never_cancel
+    ) -> ProcessResult:
+        """Run the program until it ends, or exceeds a limit.
+
+        Args:
+            arguments: For Go's testing.
+            chance: Names the random numbers of its runtime, in virtual time.
+            folder: An empty folder for its output, its working folder and its temporary files.
+
+        Raises:
+            RunCancelled: ``should_stop`` has returned True.
+        """
+        output, is_virtual = folder / "output", self.clock is Clock.VIRTUAL
+        with open(folder / SHARED_FILE, "w+b", 0) as shared, open(output, "a+b") as printed:
+            shared.write(bytes(TAPS_AT))  # a hole would end the process on a full disk
+            virtual = self.virtual_settings
+            if self.watched is not None:
+                shared.truncate(TAPS_AT + TAP_BYTES)
+                virtual[WATCHED_SERVERS] = self.watched
+            launch = Launch(
+                program=self.path,
+                arguments=arguments,
+                settings=virtual if is_virtual else {"GOTRACEBACK": "all"},
+                given=sha256(chance.encode()).digest() if is_virtual else b"",
+                folder=folder,
+                place=self._place(folder),
+                printed=printed,
+                shared=shared,
+            )
+            # Before the start: a busy machine may run the test before that returns.
+            began = time.monotonic()
+            test = IsolatedTest(launch, self.limits, self.hidden) if self.isolate else ChildTest(launch)
+            try:
+                if strike := self._watch(test, launch, should_stop):
+                    _ask_for_stacks(test)
+            finally:
+                wall = time.monotonic() - began
+                code, cpu_seconds = test.finish()
+            return ProcessResult(
+                code=code,
+                strike=strike,
+                output=output,
+                lab_ns=_lab_ns(shared.fileno()) if is_virtual else round(wall * SECOND),
+                wall_seconds=wall,
+                cpu_seconds=cpu_seconds,
+                notes=read_notes(shared.fileno()),
+            )
+
+    def _watch(self, test: ChildTest | IsolatedTest, launch: Launch, should_stop: Callable[[], bool]) -> str:
+        """Wait for a process to end; return the limit that it exceeds before that, if any."""
+        began = looked = time.monotonic()
+        watchdog, seen_ns = SharedWatchdog(self.limits, {}, began, None), 0  # all that it uses is the test's
+        while not test.ends_within(LOOK_SECONDS):
+            if should_stop():
+                raise RunCancelled
+            if (now := time.monotonic()) - looked < LOOK_SECONDS:
+                continue
+            looked, sample = now, sample_of(test.pid)
+            if os.fstat(launch.printed.fileno()).st_size > LONGEST_OUTPUT:
+                return "output"
+            if test.has_full_folder:
+                return "files"
+            if self.clock is not Clock.VIRTUAL:
+                if now - began > self.limits.test_ns / SECOND + OVERTIME_SECONDS:
+                    return "time"
+                watchdog.beat(now, sample)  # it may sleep for as long as it likes
+            elif (lab_ns := _lab_ns(launch.shared.fileno())) != seen_ns:
+                seen_ns = lab_ns
+                watchdog.beat(now, sample)
+            if strike := watchdog.look(now, sample):
+                return str(strike.value)
+        return ""
+
+    def _place(self, folder: Path) -> Path:
+        """Make the folder in which a test runs. The tester of 2026 needs ``src`` in its path."""
+        place = folder / "src" / "package"
+        place.mkdir(parents=True)
+        if (servers := self.path.parent / DAEMONS).is_dir():
+            (place.parent / DAEMONS).symlink_to(servers)
+        if (data := self.path.with_name(TEST_DATA)).is_dir():
+            (place / TEST_DATA).symlink_to(data)
+        return place
+
+
+def _lab_ns(shared: int) -> int:
+    return max(0, int.from_bytes(os.pread(shared, CLOCK_BYTES, 0), "little") - EPOCH_NS)
+
+
+def _ask_for_stacks(test: ChildTest | IsolatedTest) -> None:
+    with contextlib.suppress(OSError):  # it may have ended just now
+        kill_running_thread(test.pid, signal.SIGQUIT)
+    deadline = time.monotonic() + DUMP_SECONDS
+    while not test.ends_within(LOOK_SECONDS) and time.monotonic() < deadline:
+        pass

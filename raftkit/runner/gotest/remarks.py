@@ -1,0 +1,45 @@
+"""What the pass of a lab's own test would hide: a check that did not finish, or a reason for ``go test`` to fail.
+
+A loop counts as polling once it has spun for a virtual second in all, in one test. A computation that is long enough
+to be put to sleep can be taken for that. Loops are not watched with ``--real``.
+"""
+
+from collections.abc import Sequence
+
+from raftkit.model import Remark
+from raftkit.runner.gotest.go_test_output import GoTestOutput
+from raftkit.runner.gotest.notes import Note
+from raftkit.runner.gotest.process import ProcessResult
+
+
+def remarks_on(ended: ProcessResult, output: GoTestOutput, on_lab: Sequence[Remark]) -> tuple[Remark, ...]:
+    """Return the remarks on a run. With ``--fail-on-remarks``, the first one is its failure."""
+    remarks = []
+    if (reason := ended.note(Note.UNFINISHED_SEARCH)) or output.search_gave_up:
+        remarks.append(_unfinished_search(reason, ended.lab_ns))
+    remarks += on_lab
+    remarks += [_polling_loop(place, ended.lab_ns) for place in ended.notes.get(Note.POLLING, ())]
+    return tuple(remarks)
+
+
+def _unfinished_search(reason: str, at_ns: int) -> Remark:
+    return Remark(
+        kind="UnfinishedSearch",
+        summary="a search for linearizability did not finish, so that history was not checked",
+        expected="the tester finds an order of the clients' operations that explains their results",
+        observed=reason or "the search reached the tester's time limit",
+        advice="run the test with more seeds: the course's tester accepts a history that it could not check",
+        at_ns=at_ns,
+    )
+
+
+def _polling_loop(place: str, at_ns: int) -> Remark:
+    return Remark(
+        kind="PollingLoop",
+        summary=f"the loop at {place} polls without sleeping, so go test may fail",
+        expected="a goroutine that has nothing to do leaves the processor to the others",
+        observed="it spun for a second or more in all. raftkit pauses such a loop, but under go test it uses a "
+        "whole core, and can make other goroutines late",
+        advice="sleep for about 10 ms in each turn, without holding a lock, or wait on a sync.Cond or a channel",
+        at_ns=at_ns,
+    )

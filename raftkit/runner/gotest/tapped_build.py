@@ -1,0 +1,79 @@
+"""Builds the twin of a test program whose runs the oracles can read. Checks and explanations share it."""
+
+from functools import partial
+from pathlib import Path
+from tempfile import mkdtemp
+
+from raftkit.contract import Location, has_make
+from raftkit.course.editions import shared_name
+from raftkit.errors import ContractError
+from raftkit.model import Clock, Layer, RunMode
+from raftkit.report.terminal import say
+from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
+from raftkit.support.text import sanitize_line, shorten
+from raftkit.worlds.go import Replacements, Survey, put_taps
+from raftkit.worlds.messages import SourceLoaded
+
+
+def build_tapped(
+    package: Package, mode: RunMode, program: Path
+) -> tuple[Path | None, tuple[SourceLoaded, ...]]:
+    """Put it beside the program, where its tests find their data.
+
+    Return it, or None if there are no rules to check; and the files that it can record.
+
+    Raises:
+        ContractError: It cannot be built, and the mode asks that every run is checked.
+    """
+    raft = raft_beside(package)
+    if shared_name(package.folder.name) in WITHOUT_RAFT or raft is None or not has_make(raft.path.parent):
+        if mode.checks_rules:
+            say(
+                [
+                    (
+                        "warning: no rules are checked, because these tests use no Raft with a function Make",
+                        "yellow",
+                    )
+                ]
+            )
+        return None, ()
+    if mode.clock is Clock.REAL:
+        raise ContractError(
+            "this tester runs only in real time, where raftkit cannot check rules",
+            advice="leave out --oracles all",
+        )
+
+    build = partial(build_with_taps, package, mode, raft, program.parent)
+    try:
+        try:
+            built, sources = build(Layer.RAFT)
+        except ContractError:  # its messages can still be checked
+            built, sources = build(None)
+        return built.replace(program.with_name("tapped")), sources
+    except ContractError as error:
+        why = "the lab does not compile with the code that raftkit adds to record messages"
+        said = sanitize_line(shorten(" ".join(error.found.split()), 200))
+        if mode.checks_rules:
+            raise ContractError(why, found=said, advice="leave out --oracles all") from None
+        say([(f"warning: Raft's rules are not checked, because {why}: {said}", "yellow")])
+        return None, ()
+
+
+def build_with_taps(
+    package: Package, mode: RunMode, raft: Location, parent: Path, layer: Layer | None, *, reuse: bool = True
+) -> tuple[Path, tuple[SourceLoaded, ...]]:
+    """Build a program that can record a layer, in a new folder below ``parent``. Return it, and that layer's files.
+
+    Raises:
+        ContractError: It does not compile.
+    """
+    sources: list[SourceLoaded] = []
+
+    def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
+        sources[:] = put_taps(
+            seen, survey, files, raft, records=layer is not None, watches_service=layer is Layer.SERVICE
+        )
+
+    built = build_tests(package, mode, Path(mkdtemp(prefix="tapped-", dir=parent)), add_taps, reuse=reuse)
+    return built, tuple(sources)

@@ -1,0 +1,251 @@
+"""Puts a cause under the tester's complaint. The explainer gets the failure that ``raftkit test`` would report."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import lru_cache, partial
+
+from raftkit.course.go.syntax import GoFile
+from raftkit.explain.failure import explain
+from raftkit.explain.server_names import short_headline, short_server_names
+from raftkit.explain.standstill import who_stood_still
+from raftkit.explain.watched.recorded_changes import changes_of
+from raftkit.explain.watched.states import write_states
+from raftkit.field_rules.recording.records import Recording
+from raftkit.model import (
+    SHOWN_UP_TO,
+    WRONG_STEP,
+    Basis,
+    Blame,
+    CodeBasis,
+    Explanation,
+    Failure,
+    Layer,
+    Result,
+    seconds,
+)
+from raftkit.model.evidence import Flood
+from raftkit.model.failure_kinds import is_overdue, rule_of
+from raftkit.report.short_failure import cause_of
+from raftkit.runner.gotest.complaints import (
+    OF_APPLIES,
+    OF_SNAPSHOTS,
+    UNKNOWN,
+    kind_meant,
+    server_meant,
+    without_suite,
+)
+from raftkit.runner.gotest.tracing.judging import Objection
+from raftkit.runner.gotest.tracing.killed_applies import find_killed_apply, with_killed_apply
+from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
+from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
+from raftkit.trace.run_history import RunHistory
+
+CRASHES = ("Panic", "FatalError")
+_WITH_STACKS = (*CRASHES, "TestLimitExceeded")
+
+
+def explained_in_raft(
+    result: Result,
+    written: WrittenTrace,
+    events: Sequence[Event],
+    recording_until: Callable[[int], Recording | None],
+    package: list[GoFile],
+    index: int | None = None,
+) -> Result:
+    """Return a result with the cause of its failure, and write the servers' states beside its trace.
+
+    Below a service, only the rule that was broken at the ``index`` of the failed call is explained.
+    """
+    failure, tries = result.failure, []
+    assert failure is not None
+    recording_until = lru_cache(maxsize=1)(recording_until)  # most checks are at the end, as the changes are
+    at_index = None if index is None else written.wrong_indexes.get(index, written.objection)
+    if index is None and not written.wrong_apply and (apply := find_killed_apply(failure, events)):
+        recording = recording_until(len(events) - 1)
+        write_states(result.trace_file, [], changes_of(recording, events))
+        return replace(result, failure=with_killed_apply(failure, apply, events, recording))
+    checks = [at_index] if at_index else _checks(failure, written, events)
+    if written.is_blind_at(checks[0].line):
+        return _without_cause(result, written, events, recording_until(len(events) - 1))
+    for check in (each for each in checks if not written.is_blind_at(each.line)):
+        own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
+        if at_index:  # some rules do not hold below a service
+            own = replace(own, blame=Blame(Layer.RAFT, Basis.RULE, ""))
+        end = TestEnded(check.at_ns, "failed", f"{own.kind}: {own.summary}")
+        seen = RunHistory([*events[: check.line], end])
+        recording = recording_until(check.line)
+        if recording is None:
+            own = replace(
+                own, watch_note="the second run, which looks for the line, left no recording of Raft"
+            )
+        explained, states = explain(replace(result, failure=own), seen, recording, go_package=package)
+        assert explained.failure is not None
+        tries.append((explained.failure, check, explained, states, seen))
+        if _has_lines(explained.failure):
+            break
+    found, check, result, states, seen = max(
+        tries, key=lambda each: (_has_lines(each[0]), cause_of(each[0])[0] == "cause")
+    )
+    write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
+    if index is not None:
+        found = _if_after(found, RunHistory(events).first_start_line(index))
+    assert found.explanation is not None
+    label, text = cause_of(found)
+    observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
+    if check in (at_index, written.objection, written.wrong_apply):
+        told = _told(replace(check, failure=found))  # the explainer may have corrected the check's sentence
+        observed, cause = f"{told}: {short_server_names(found.observed)}", cause or found.kind
+        text = text or observed
+    elif is_overdue(found.kind):
+        observed = who_stood_still(seen)
+        text = text or observed
+    others = found.explanation.also_seen
+    if written.objection and written.objection is not check and not (others or found.code):
+        others = (_told(written.objection),)
+    failure = replace(
+        failure,
+        explanation=replace(
+            without_suite(found.explanation), broken_by=text, cause=cause, bare_cause=None, also_seen=others
+        ),
+        observed="" if observed == text else observed,
+        # The advice for a panic or a hang only says how to find its line in the stacks.
+        advice=found.advice or ("" if _has_lines(found) and failure.kind in _WITH_STACKS else failure.advice),
+        code=found.code,
+        fields=found.fields,
+        watch_note="" if found.code else found.watch_note,
+        servers=found.servers,
+        term=found.term,
+        index=found.index,
+        learned=written.learned if written.objection else (),
+    )
+    return replace(result, failure=failure)
+
+
+def explained_rule(
+    result: Result,
+    written: WrittenTrace,
+    events: Sequence[Event],
+    recording_until: Callable[[int], Recording | None],
+    package: list[GoFile],
+    *,
+    has_service: bool,
+) -> Result:
+    """Return a result with the cause of the broken rule that has failed it, and write the servers' states."""
+    failure, objection = result.failure, written.objection
+    assert failure is not None
+    if failure.kind == WRONG_STEP:  # the rules read on after a step, as they did in the check
+        objection = Objection(failure, written.checked_lines, failure.findings.rule_broken_ns or 0)
+    assert objection is not None
+    failure = replace(
+        failure,
+        blame=Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken", is_final=True)
+        if has_service
+        else None,
+        learned=written.learned,
+    )
+    if written.is_blind_at(objection.line):
+        return _without_cause(
+            replace(result, failure=failure), written, events, recording_until(len(events) - 1)
+        )
+    seen = [*events[: objection.line], TestEnded(events[objection.line - 1].at_ns, "failed", result.reason)]
+    explained, states = explain(
+        replace(result, failure=failure), seen, recording_until(objection.line), go_package=package
+    )
+    write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
+    return replace(explained, reason=result.reason)
+
+
+def before_flood(result: Result, flood: Flood) -> Result | None:
+    """Return what a run up to the beginning of its flood has explained; None unless that proves a wrong step."""
+    failure = result.failure
+    if not (failure and failure.code and failure.code.basis in (CodeBasis.RULE, CodeBasis.STALE)):
+        return None
+    note = f"{SHOWN_UP_TO}{seconds(flood.began_ns)}; from then on, RPCs are sent without pause"
+    return replace(result, failure=replace(failure, watch_note=note))
+
+
+def _without_cause(
+    result: Result, written: WrittenTrace, events: Sequence[Event], recording: Recording | None
+) -> Result:
+    """Return a failure that came after the trace went blind. A rule that was broken before that is only mentioned."""
+    failure, objection = result.failure, written.objection
+    assert failure is not None
+    assert written.blindness is not None
+    write_states(result.trace_file, [], changes_of(recording, events))
+    line, reason = written.blindness
+    note = f"no cause is sought, because {reason} (t={seconds(events[line - 1].at_ns)})"
+    rule = rule_of(failure.kind)
+    told = failure.explanation or Explanation(source=rule.source, rule=rule.text)
+    if objection and objection.line < line:
+        told = replace(told, also_seen=(_told(objection),))
+    return replace(result, failure=replace(failure, explanation=told, watch_note=note))
+
+
+def _has_lines(failure: Failure) -> bool:
+    return bool(failure.code or (failure.explanation and failure.explanation.waits))
+
+
+def _if_after(found: Failure, line: int) -> Failure:
+    """Move a wrong step to ``also`` if it precedes the failed call's entry: nothing shows that it has harmed that."""
+    told = found.explanation
+    if told is None or not 0 < told.cause_line < line:
+        return found
+    told = replace(
+        told, broken_by="", cause="", cause_line=0, cause_ns=None, also_seen=(told.broken_by, *told.also_seen)
+    )
+    note = "no source is shown: raftkit found no wrong step after that entry was made"
+    return replace(found, explanation=told, code=None, fields=(), advice="", watch_note=note)
+
+
+def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) -> list[Objection]:
+    """What the explainer is asked about, until it finds a line.
+
+    A run can break a rule without any effect, so the complaint comes first, if raftkit has a check that means it.
+    """
+    kind, end = kind_meant(failure), partial(Objection, line=len(events) - 1, at_ns=events[-1].at_ns)
+    wrong_apply = written.wrong_apply if kind in OF_APPLIES else None
+    checks: list[Objection | None]
+    if failure.kind != "TestFailed":
+        own = end(
+            replace(failure, servers=() if written.last_server is None else (written.last_server,), advice="")
+        )
+        if failure.kind in CRASHES:
+            return [own]
+        checks = (
+            [wrong_apply, written.objection, own]
+            if failure.kind == "ProcessDied"
+            else [own, written.objection]
+        )
+    elif kind in OF_SNAPSHOTS and (at_snapshot := _at_last_snapshot(kind, failure, written, events)):
+        checks = [at_snapshot, written.objection]
+    else:
+        accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
+        own = end(Failure(kind=kind, summary="", index=next(accepted, None)))
+        if kind in (*OF_APPLIES, *OF_SNAPSHOTS, UNKNOWN):
+            checks = [wrong_apply, written.objection, end(replace(own.failure, kind=UNKNOWN))]
+        else:
+            checks = [own, written.objection]
+    return [each for at, each in enumerate(checks) if each and each not in checks[:at]]
+
+
+def _at_last_snapshot(
+    kind: str, failure: Failure, written: WrittenTrace, events: Sequence[Event]
+) -> Objection | None:
+    """Return a check of the snapshot that the tester complains of. It may complain only at its next agreement."""
+    named = server_meant(failure)
+    offer = next((each for each in reversed(written.offers) if named in (None, each.server)), None)
+    if offer is None:
+        return None
+    own = Failure(kind=kind, summary="", servers=(offer.server,), index=offer.index)
+    applied = (
+        line
+        for line, event in enumerate(events, 1)
+        if type(event) is SnapshotApplied and event.server == offer.server and event.at_ns >= offer.at_ns
+    )
+    line = next(applied, len(events) - 1)
+    return Objection(own, line, max(offer.at_ns, events[line - 1].at_ns))
+
+
+def _told(objection: Objection) -> str:
+    failure = objection.failure
+    return f"at t={seconds(objection.at_ns)}, {short_headline(failure.summary)} ({failure.kind})"

@@ -1,0 +1,48 @@
+"""Gives one group of a tapped run to the rules on fields."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from raftkit.explain.wrong_steps import failure_of_step
+from raftkit.field_rules.check import check_fields
+from raftkit.field_rules.recording.records import Recording
+from raftkit.model import Failure
+from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
+from raftkit.trace import Event, TestEnded
+
+
+def find_wrong_steps(
+    written: WrittenTrace, events: Sequence[Event], recording_until: Callable[[int], Recording | None]
+) -> tuple[list[Failure], str]:
+    """Return the first wrong step of each kind, and why some rules were left out."""
+    recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
+    if recording is None:  # a group that begins late has none
+        return (
+            [],
+            "" if written.checked_lines < written.lines - 1 else "the run left no recording of Raft's fields",
+        )
+    check = check_fields(recording, seen)
+    steps = [
+        replace(each, evidence=replace(each.findings, checked_until_ns=seen[-1].at_ns))
+        for each in map(failure_of_step, check.steps)
+    ]
+    return steps, check.left_out
+
+
+def has_step(
+    step: Failure,
+    written: WrittenTrace,
+    events: Sequence[Event],
+    recording_until: Callable[[int], Recording | None],
+) -> bool:
+    """Whether it is this group that has taken a wrong step."""
+    found, _ = find_wrong_steps(written, events, recording_until)
+    return (step.variant, step.findings.rule_broken_ns) in [
+        (each.variant, each.findings.rule_broken_ns) for each in found
+    ]
+
+
+def _checked_events(written: WrittenTrace, events: Sequence[Event]) -> list[Event]:
+    """Return the beginning of a trace that the rules read, as if the test had ended there."""
+    seen = events[: written.checked_lines]
+    return [*seen, TestEnded(seen[-1].at_ns, "passed", "")]

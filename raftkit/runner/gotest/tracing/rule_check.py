@@ -1,0 +1,107 @@
+"""Gives a tapped run to the oracles and the rules on fields. Nothing is written or explained, so this is cheap."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+
+from raftkit.model import Failure, Result, Verdict
+from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.tracing.field_check import find_wrong_steps
+from raftkit.runner.gotest.tracing.recordings import recording_of
+from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
+from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
+from raftkit.runner.gotest.tracing.tapped_run import TappedRun, WrittenTrace, worst_of
+from raftkit.runner.slow_runs import STUCK_NS
+from raftkit.support.explaining_limits import EXPLAINING_LIMITS, PastLimits, limits_text, within_limits
+from raftkit.trace import Event
+from raftkit.trace.collected import as_stored
+from raftkit.worlds.messages import SourceLoaded
+
+_NO_RESULT = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=0)
+"""Only the first and the last event name the result, and no oracle reads it there."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RuleCheck:
+    """What the trace of a run shows.
+
+    Attributes:
+        wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
+        blind_spot: Why not all rules were checked; mostly empty.
+        stall: What was overdue at the end, if that was sought.
+        late_pauses_ns: When that time began, if it had pauses.
+    """
+
+    broken_rule: Failure | None = None
+    wrong_steps: tuple[Failure, ...] = ()
+    blind_spot: str = ""
+    stall: str = ""
+    late_pauses_ns: int | None = None
+
+    def find_step(self, variant: str) -> Failure | None:
+        """Return the wrong step of a kind."""
+        return next((step for step in self.wrong_steps if step.variant == variant), None)
+
+
+def check_rules(
+    reader: TapReader,
+    ended: ProcessResult,
+    *,
+    seeks_stall: bool,
+    sources: Sequence[SourceLoaded] | None = None,
+) -> RuleCheck:
+    """Check a run whose folder still exists. It has recorded fields if there are ``sources``."""
+    try:
+        return within_limits(partial(_check, reader, ended, seeks_stall, sources), EXPLAINING_LIMITS)
+    except PastLimits:
+        return RuleCheck(blind_spot=f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
+    except NoTrace as error:
+        return RuleCheck(blind_spot=str(error))
+    except Exception as error:  # the lab may have forged the taps
+        return RuleCheck(blind_spot=f"raftkit could not read the run ({type(error).__name__})")
+
+
+def _check(
+    reader: TapReader, ended: ProcessResult, seeks_stall: bool, sources: Sequence[SourceLoaded] | None
+) -> RuleCheck:
+    run = reader.read(ended, _NO_RESULT, lambda file, line: "")
+    if not run.layout.groups:
+        raise NoTrace("the test starts no Raft")
+    judged, check = (
+        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
+    )
+    if objection := judged.objection:
+        evidence = replace(objection.failure.findings, rule_broken_ns=objection.at_ns)
+        return replace(check, broken_rule=replace(objection.failure, evidence=evidence))
+    reasons = [judged.blind_spot] if judged.blind_spot else [check.blind_spot, judged.left_out]
+    check = replace(check, blind_spot="; ".join(filter(None, reasons)))
+    if judged.blind_spot or not seeks_stall or ended.lab_ns < STUCK_NS:
+        return check
+    events = run.events()
+    late_pauses_ns = events[-1].at_ns - STUCK_NS if has_late_pause(events) else None
+    return replace(check, stall=find_stall(events), late_pauses_ns=late_pauses_ns)
+
+
+def _with_fields(
+    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded]
+) -> tuple[WrittenTrace, RuleCheck]:
+    """Judge each group; return the worst by its messages, and what the fields of all show."""
+    if run.unseen.reason:
+        return run.judge_groups(), RuleCheck()
+    if not sources:
+        why = "the lab does not compile with the code that raftkit adds to record fields"
+        return run.judge_groups(), RuleCheck(blind_spot=why)
+    judged, steps, blind_spot = [], [], ""
+    for group in run.layout.groups:
+        events: list[Event] = []
+        written = run.judge_group(group, events)
+        found, left_out = find_wrong_steps(
+            written, as_stored(events), partial(recording_of, reader.raft, sources, written)
+        )
+        judged.append(written)
+        steps += found
+        blind_spot = blind_spot or left_out
+    firsts: dict[str, Failure] = {}
+    for step in sorted(steps, key=lambda each: each.findings.rule_broken_ns or 0):
+        firsts.setdefault(step.variant, step)
+    return worst_of(judged), RuleCheck(wrong_steps=tuple(firsts.values()), blind_spot=blind_spot)

@@ -1,0 +1,75 @@
+"""Reads the taps that the runs of one package's tests leave behind."""
+
+from collections.abc import Callable
+from functools import cached_property
+
+from raftkit.contract import Location, has_make
+from raftkit.errors import RaftkitError
+from raftkit.model import Limits, Result, RunMode
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.labs import is_service, raft_beside
+from raftkit.runner.gotest.notes import SHARED_FILE
+from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.names import LabNames
+from raftkit.runner.gotest.tracing.tapped_run import Setting, TappedRun
+from raftkit.runner.request import RunRequest
+from raftkit.worlds.go import built_edition
+
+
+class NoTrace(RaftkitError):
+    """A run cannot be traced. The message says why."""
+
+
+class TapReader:
+    """Knows what the taps do not say: the lab's edition, and the meaning of its messages. Threads may share it."""
+
+    def __init__(self, package: Package, mode: RunMode, limits: Limits) -> None:
+        self._package, self._mode, self._limits = package, mode, limits
+
+    @cached_property
+    def raft(self) -> Location:
+        """The Raft that is tested, or lies below the tested service."""
+        raft = raft_beside(self._package)
+        if raft is None or not has_make(raft.path.parent):
+            raise NoTrace("its module has no Raft with a function Make")
+        return raft
+
+    @cached_property
+    def has_service(self) -> bool:
+        return is_service(self._package)
+
+    @cached_property
+    def _is_loose(self) -> bool:
+        return built_edition(self.raft, isolate=self._mode.isolate).allows_loose_applies
+
+    @cached_property
+    def names(self) -> LabNames:
+        """What the names in the lab's messages mean."""
+        mode, raft = RunMode(isolate=self._mode.isolate), str(self.raft.path)
+        return LabNames(
+            RunRequest(suite="", test="", implementation=raft, seed=0, limits=self._limits, mode=mode)
+        )
+
+    def read(self, ended: ProcessResult, result: Result, statement: Callable[[str, int], str]) -> TappedRun:
+        """Read a run whose folder still exists. ``statement`` returns the text at a place in the test's source.
+
+        Raises:
+            NoTrace: The taps are not complete, or show no server.
+        """
+        run = taps.read_taps(ended.output.with_name(SHARED_FILE))
+        if not run or type(run[-1]) is not taps.Ended:
+            raise NoTrace("the run is too long for a trace")
+        setting = Setting(
+            result=result,
+            schedule=self._mode.schedule,
+            has_service=self.has_service,
+            is_loose=self._is_loose,
+            names=self.names.translator,
+            learning_error=self.names.error,
+            statement=statement,
+        )
+        tapped = TappedRun(run, setting)
+        if not tapped.layout.servers:
+            raise NoTrace("raftkit saw no server start, neither through Make nor through labrpc")
+        return tapped

@@ -1,0 +1,338 @@
+"""A tapped run, read: its trace, what the oracles say of each Raft group, and the recording of the watched one."""
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from math import inf
+from pathlib import Path
+from typing import NamedTuple
+
+from raftkit.cluster.network import NameTranslator
+from raftkit.model import NotJudged, Result, schedules
+from raftkit.runner.failures import traced_reason
+from raftkit.runner.gotest.complaints import kind_meant
+from raftkit.runner.gotest.traceable import is_broken_rule
+from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.events import EventWriter, SnapshotOffer, TraceView
+from raftkit.runner.gotest.tracing.judging import Judge, Objection
+from raftkit.runner.gotest.tracing.layout import Group, Instance, RunLayout, title_of
+from raftkit.runner.gotest.tracing.unseen import UnseenParts
+from raftkit.runner.side_runs.recording_parts import RecordedPart
+from raftkit.support.text import sanitize_line
+from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
+
+_RENEWED = "the test replaced a group by a new one of the same name"
+_KILLED = "a killed Raft was still connected, and went on working"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Setting:
+    """What is known of a run besides its taps. See :class:`TraceView` for most attributes.
+
+    Attributes:
+        names: Makes what translates the names in the lab's messages.
+        learning_error: Says why names could not be learned, if that is so.
+    """
+
+    result: Result
+    schedule: int
+    has_service: bool
+    is_loose: bool
+    names: Callable[[], NameTranslator]
+    statement: Callable[[str, int], str]
+    learning_error: Callable[[], str] = str
+
+
+class Blindness(NamedTuple):
+    """The line from which correct servers may seem to break rules, and why."""
+
+    line: int
+    reason: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WrittenTrace:
+    """A trace of a whole run, or of one of its groups.
+
+    Attributes:
+        group: Its only group; or of several, the one whose Raft has crashed or broken a rule.
+        last_server: Whose goroutine has ended the test, if that is one of its servers.
+        objection: The first broken rule. It may be ``wrong_apply``.
+        blind_spot: Why a rule may be broken although no oracle objects; mostly empty.
+        blindness: From where on it proves nothing about the steps of a server.
+        instances: How often the run has called Make, in all groups.
+        checked_lines: Up to where the rules on fields read it.
+    """
+
+    group: Group | None
+    instances: int
+    lines: int
+    checked_lines: int
+    blindness: Blindness | None
+    digest: str
+    objection: Objection | None
+    wrong_apply: Objection | None
+    wrong_indexes: dict[int, Objection]
+    not_judged: tuple[NotJudged, ...]
+    blind_spot: str
+    parts: list[RecordedPart]
+    incarnations: dict[int, tuple[int, int]]
+    offers: list[SnapshotOffer]
+    last_server: int | None
+    learned: tuple[str, ...]
+
+    @property
+    def left_out(self) -> str:
+        """The blind spot, or else the checks that have skipped only some messages; mostly empty."""
+        skipped = (
+            f"{each.instead}, so these checks skip it: {', '.join(each.oracles)}" for each in self.not_judged
+        )
+        return self.blind_spot or "; ".join(skipped)
+
+    def is_blind_at(self, line: int) -> bool:
+        """Whether a step that looks wrong at this line may be right."""
+        return self.blindness is not None and self.blindness.line <= line
+
+
+class TappedRun:
+    """The taps of one run."""
+
+    def __init__(self, run: Sequence[taps.Tap], setting: Setting) -> None:
+        self.unseen = UnseenParts(run, setting.schedule)
+        self._run, self._setting = self.unseen.run, setting
+        self.layout = RunLayout(self._run)
+
+    def place_at(self, at_ns: int) -> taps.Reached | None:
+        """Return where the test was at a time."""
+        places = (tap for tap in reversed(self._run) if type(tap) is taps.Reached)
+        return next((place for place in places if place.at_ns <= at_ns), None)
+
+    @property
+    def goroutines(self) -> list[taps.FinalStack]:
+        """The goroutines at the end of a service's test."""
+        return [tap for tap in self._run if type(tap) is taps.FinalStack]
+
+    @cached_property
+    def _commands(self) -> set[str] | None:
+        """What a service has given to Start; see :class:`Judge`."""
+        if not self._setting.has_service:
+            return None
+        return {repr(tap.command) for tap in self._run if type(tap) is taps.StartReturned and tap.accepted}
+
+    @property
+    def _last_instance(self) -> Instance | None:
+        return self.layout.instances.get(getattr(self._run[-1], "server", -1))
+
+    def write(self, file: Path, *, has_crashed: bool) -> WrittenTrace:
+        """Write the whole trace. Each of several groups is judged alone, and the worst one counts."""
+        groups = self.layout.groups
+        if len(groups) <= 1 and not (groups and self.layout.others):
+            return self._write(file, groups[0] if groups else None, is_alone=False)
+        whole = self._write(file, None, is_alone=False)
+        if has_crashed and (last := self._last_instance):
+            return replace(whole, group=last.group)
+        worst = self.judge_groups()
+        group = worst.group if worst.objection else None
+        return replace(
+            whole,
+            group=group,
+            objection=worst.objection,
+            wrong_apply=worst.wrong_apply,
+            wrong_indexes=worst.wrong_indexes,
+            not_judged=worst.not_judged,
+            blind_spot=worst.blind_spot,
+        )
+
+    def judge_groups(self) -> WrittenTrace:
+        """Judge each group alone, without writing a file, and return the worst."""
+        return worst_of(map(self.judge_group, self.layout.groups))
+
+    def judge_group(self, group: Group, checked: list[Event] | None = None) -> WrittenTrace:
+        """Judge one group. ``checked`` gets at least those of its events that the rules on fields read."""
+        return self._write(None, group, is_alone=True, checked=checked)
+
+    def events(self) -> list[Event]:
+        """Return the events of all machines, unjudged."""
+        events: list[Event] = []
+        self._write(None, None, is_alone=False, listener=events.append)
+        return events
+
+    def write_group(self, file: Path, group: Group) -> WrittenTrace:
+        """Write the trace of one group. It has the clerks only if they have no other servers."""
+        return self._write(file, group, is_alone=len(group) < len(self.layout.servers))
+
+    def _write(
+        self,
+        file: Path | None,
+        group: Group | None,
+        *,
+        is_alone: bool,
+        listener: Callable[[Event], None] | None = None,
+        checked: list[Event] | None = None,
+    ) -> WrittenTrace:
+        setting, layout, result = self._setting, self.layout, self._setting.result
+        view = TraceView(
+            servers=group or layout.servers,
+            clerks=0 if is_alone else layout.clerks,
+            has_service=setting.has_service,
+            is_loose=setting.is_loose,
+            is_complete=schedules.KILLED_SERVERS_SPEAK.is_in(setting.schedule),
+            follows_killed=schedules.KILLED_RAFTS_APPLY.is_in(setting.schedule),
+            names=setting.names(),
+            statement=setting.statement,
+        )
+        trace = Trace(file) if file else UnwrittenTrace()
+        if listener:
+            trace.subscribe(listener)
+        writer = EventWriter(layout, view, trace)
+        if checked is not None:
+            trace.subscribe(lambda event: None if writer.watched_lines else checked.append(event))
+        judge = self._judge(trace, view, group, writer) if group else None
+        writer.on_killed_answer = judge.take_killed_answer if judge else None
+        try:
+            trace.emit(self._began(view, has_groups=group is None or is_alone))
+            writer.write(self._run)
+            reason = traced_reason(result.failure) if result.failure else ""
+            trace.emit(TestEnded(self._run[-1].at_ns, result.verdict.value, reason))
+        finally:
+            trace.close()
+        last = self._last_instance
+        renewed = writer.renewed_line or inf
+        blindness = _blindness(writer, judge)
+        seen_lines = (blindness.line if blindness else trace.lines) - 1
+        wrong_message = _before(judge.wrong_message, seen_lines + 1) if judge else None
+        wrong_apply = _before(judge.wrong_apply, renewed) if judge else None
+        wrong_indexes = judge.wrong_indexes if judge else {}
+        objections = filter(None, (wrong_message, wrong_apply))
+        return WrittenTrace(
+            group=group,
+            instances=len(layout.instances),
+            checked_lines=min(seen_lines, writer.watched_lines or seen_lines),
+            blindness=blindness,
+            lines=trace.lines,
+            digest=trace.digest,
+            objection=min(objections, key=lambda each: each.line, default=None),
+            wrong_apply=wrong_apply,
+            wrong_indexes={index: each for index, each in wrong_indexes.items() if each.line < renewed},
+            not_judged=judge.not_judged if judge else (),
+            blind_spot=self._blind_spot(judge, writer, blindness) if judge else "",
+            parts=writer.parts,
+            incarnations=writer.incarnations,
+            offers=writer.offers,
+            last_server=view.servers.index(last.name) if last and last.name in view.servers else None,
+            learned=view.names.learned_meanings,
+        )
+
+    def _judge(self, trace: Trace, view: TraceView, group: Group, writer: EventWriter) -> Judge:
+        result = self._setting.result
+        complaint = None if is_broken_rule(result) else result.failure
+        # Such a complaint shows that this tester minds the order, whatever its edition.
+        is_blamed = complaint is not None and kind_meant(complaint) == "AppliedOutOfOrder"
+        return Judge(
+            trace,
+            len(group),
+            checks_order=(is_blamed and not self.unseen.reason) or self._shows_order(view),
+            not_judged_by=self.unseen.blind_oracles,
+            is_loose=view.is_loose and not is_blamed,
+            commands=self._commands,
+            killed_senders=writer.killed_senders,
+            indexes=self._command_indexes(group),
+            schedule=self._setting.schedule,
+        )
+
+    def _command_indexes(self, group: Group) -> list[int]:
+        """Those that a service has got, and those that the last leader has promised. Others may have been replaced."""
+        members = {number for number, each in self.layout.instances.items() if each.group == group}
+        taken = {tap.index for tap in self._run if type(tap) is taps.TookCommand and tap.server in members}
+        starts = [
+            tap
+            for tap in self._run
+            if type(tap) is taps.StartReturned and tap.accepted and tap.server in members
+        ]
+        last_term = max((tap.term for tap in starts), default=0)
+        return sorted(taken.union(tap.index for tap in starts if tap.term == last_term))
+
+    @cached_property
+    def _has_snapshots(self) -> bool:
+        return any(type(tap) is taps.SaveReturned and tap.snapshot_bytes for tap in self._run)
+
+    def _shows_order(self, view: TraceView) -> bool:
+        """Whether the trace has each step of a service. Until 2020, every lab had its own way to pass a snapshot."""
+        if self.layout.has_own_messages or self.unseen.hides_restored_snapshots:
+            return False
+        if (
+            not view.is_loose
+            and self._has_snapshots
+            and schedules.UNSEEN_BY_TAPS.is_in(self._setting.schedule)
+        ):
+            # Only a call of Snapshot, under that name, tells at which index a restarted service begins.
+            return any(type(tap) is taps.Snapshotting for tap in self._run)
+        shows_snapshots = self.layout.has_snapshot_messages or not self._has_snapshots
+        return not view.is_loose or (view.is_complete and shows_snapshots)
+
+    def _blind_spot(self, judge: Judge, writer: EventWriter, blindness: Blindness | None) -> str:
+        reasons = [self.unseen.reason]
+        if unread := judge.blind_spots:
+            # See Judge.wrong_message: one kind of message that cannot be read silences them all.
+            names = dict.fromkeys(name for each in unread for name in each.oracles)
+            checks = "all checks of messages" if judge.has_unreadable_messages else ", ".join(names)
+            reasons += [
+                f"raftkit cannot read all messages of this Raft ({unread[0].instead}), so it leaves out {checks}",
+                self._setting.learning_error(),
+            ]
+        if any(reasons):
+            return sanitize_line("; ".join(filter(None, reasons)))
+        if writer.renewed_line:
+            return _RENEWED
+        if blindness and blindness.line <= writer.last_active_line:
+            return blindness.reason
+        if writer.has_unshown_offer:
+            return "a service got an old snapshot, and may have installed it"
+        if judge.has_unchecked_gap:
+            return "a service skipped indexes, perhaps by a snapshot that raftkit cannot see"
+        return ""
+
+    def _began(self, view: TraceView, *, has_groups: bool) -> TestBegan:
+        result, kinds = self._setting.result, set(map(type, self._run))
+        groups = [group for group in self.layout.groups if has_groups and group[0] in view.servers]
+        has_versions = any(type(tap) is taps.Called and len(tap.arguments) == 3 for tap in self._run)
+        return TestBegan(
+            0,
+            SCHEMA_VERSION,
+            result.id,
+            result.part,
+            result.seed,
+            len(view.servers),
+            "reliable",
+            "snapshots" if taps.Snapshotting in kinds else "plain",
+            schedule=self._setting.schedule,
+            clerks=view.clerks,
+            data_model=("versions" if has_versions else "append") if view.clerks else "",
+            groups=tuple((title_of(group), len(group)) for group in groups),
+        )
+
+
+def worst_of(groups: Iterable[WrittenTrace]) -> WrittenTrace:
+    """Return the group that has most clearly gone wrong, or else one that could not be judged in full."""
+    return min(
+        groups,
+        key=lambda each: (
+            not each.wrong_apply,
+            each.objection.at_ns if each.objection else inf,
+            not each.blind_spot,
+            not each.not_judged,
+        ),
+    )
+
+
+def _blindness(writer: EventWriter, judge: Judge | None) -> Blindness | None:
+    reasons = [
+        (writer.renewed_line, _RENEWED),
+        (writer.killed_line, _KILLED),
+        (judge.killed_line if judge else None, _KILLED),
+    ]
+    return min((Blindness(line, reason) for line, reason in reasons if line), default=None)
+
+
+def _before(objection: Objection | None, line: float) -> Objection | None:
+    return objection if objection and objection.line < line else None

@@ -1,0 +1,478 @@
+"""Makes the second, tapped run of a failed test, and explains the failure by it.
+
+The recording is used only if the second run ends at the same time as the first, and prints as many lines from the
+same places. Their text may differ, because a lab may print pointers. For a service that hangs, it is enough that the
+same calls got stuck at the same times.
+"""
+
+import re
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from hashlib import sha256
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from raftkit.contract import Location
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import read_text
+from raftkit.errors import ContractError, MachineFault
+from raftkit.explain.watched.service import with_service_fields
+from raftkit.field_rules.recording.records import Recording
+from raftkit.model import (
+    SHOWN_UP_TO,
+    WRONG_STEP,
+    Failure,
+    FailureLocation,
+    Layer,
+    Limits,
+    Result,
+    RunMode,
+    seconds,
+)
+from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.deciding_run import SeedRunner
+from raftkit.runner.gotest.go_test_output import read_output, readable_output, without_dump
+from raftkit.runner.gotest.labs import is_service
+from raftkit.runner.gotest.nil_raft import NIL_RAFT
+from raftkit.runner.gotest.notes import Note
+from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
+from raftkit.runner.gotest.tapped_build import build_with_taps
+from raftkit.runner.gotest.traceable import early_stops, is_broken_rule
+from raftkit.runner.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft, explained_rule
+from raftkit.runner.gotest.tracing.fewer_pauses import with_pause
+from raftkit.runner.gotest.tracing.field_check import has_step
+from raftkit.runner.gotest.tracing.layout import Group, title_of
+from raftkit.runner.gotest.tracing.recordings import recording_of
+from raftkit.runner.gotest.tracing.services import explained_in_service, shows_hang, with_raft_blamed
+from raftkit.runner.gotest.tracing.stacks import final_stacks
+from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
+from raftkit.runner.gotest.tracing.tapped_run import TappedRun, WrittenTrace
+from raftkit.support.explaining_limits import (
+    EXPLAINING_LIMITS,
+    PastLimits,
+    limits_text,
+    within_limits,
+)
+from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE, states_file
+from raftkit.support.text import shorten
+from raftkit.trace import Event, TestBegan, read_trace
+from raftkit.trace.run_history import RunHistory
+from raftkit.worlds.go import (
+    NO_SERVERS,
+    go_reader,
+    own_goroutines,
+)
+from raftkit.worlds.messages import SourceLoaded
+
+COMPARED_BYTES = 1 << 26
+LONGEST_STATEMENT = 100
+_PLACE = re.compile(r"(\.go:\d+)")
+
+
+@dataclass(frozen=True)
+class _SecondRun:
+    """A tapped run whose trace is written.
+
+    Attributes:
+        stack: That of its crash, or empty.
+        stop_ns: When it was stopped, if that was before the first run's end.
+    """
+
+    tapped: TappedRun
+    stack: str
+    written: WrittenTrace
+    events: list[Event]
+    stop_ns: int | None
+
+    @property
+    def end_ns(self) -> int:
+        return self.events[-1].at_ns
+
+    @cached_property
+    def history(self) -> RunHistory:
+        """For a failure above Raft. Raft's explainer reads the calls itself, up to the event that it explains."""
+        return RunHistory(self.events)
+
+
+_Repeat = Callable[[str, int | None], tuple[TappedRun, str]]
+"""Makes a tapped run that records the statements of some servers, and perhaps stops early."""
+
+
+class Tracer:
+    """Explains the failures of one package's tests. Threads may share it; the first builds what is missing.
+
+    Args:
+        program: The program that has failed. The tapped one lies beside it, and has its limits and its isolation.
+        shows_source: Whether the trace and the failure may quote lines of the test.
+        recorded: In a replay, the first event of the recorded trace. The new trace shows the same machines: earlier
+            versions kept only one group whenever its Raft had broken a rule.
+        limits: What raftkit itself may use for one failure. A recorded trace is repeated whatever that costs.
+    """
+
+    def __init__(
+        self,
+        package: Package,
+        program: GoTestProgram,
+        mode: RunMode,
+        *,
+        shows_source: bool = True,
+        recorded: TestBegan | None = None,
+        limits: Limits = EXPLAINING_LIMITS,
+    ) -> None:
+        self._package, self._program, self._mode = package, program, mode
+        self._shows_source, self._recorded = shows_source, recorded
+        self._limits = limits
+        self._building = threading.Lock()
+        self._tapped: dict[Layer, Path | NoTrace] = {}  # by the layer that the program records
+        self._sources: dict[Layer, tuple[SourceLoaded, ...]] = {}
+        self._lines: dict[str, list[str]] = {}
+
+    def explain(
+        self, result: Result, folder: Path, should_stop: Callable[[], bool], first_outline: str = ""
+    ) -> Result:
+        """Return a result with a trace in its folder and a cause; or as it was, with a warning that says why.
+
+        Without ``first_outline``, the folder has the first run's output. For a run that has passed, an oracle's
+        objection becomes a warning.
+
+        Raises:
+            RunCancelled: ``should_stop`` said so.
+        """
+        try:
+            first_outline = first_outline or saved_outline(folder)
+            search = partial(self._explain, result, first_outline, folder / TRACE_FILE, should_stop)
+            traced = search() if self._recorded else within_limits(search, self._limits)
+            if traced.slow_ns and traced.verdict.is_failure:
+                return with_pause(traced, SeedRunner(self._package, self._program, self._mode, should_stop))
+            return traced
+        except PastLimits:
+            why = f"explaining it needs more than {limits_text(self._limits)}"
+        except NoTrace as error:
+            why = str(error)
+        except (RunCancelled, KeyboardInterrupt):
+            _remove_trace(folder)  # else `raftkit why` would take the failure for explained
+            raise
+        except MachineFault as fault:
+            why = fault.message
+        except Exception as error:  # the lab may have forged the taps, and no verdict must depend on them
+            why = (
+                f"raftkit could not read its second run ({type(error).__name__}: {shorten(str(error), 100)})"
+            )
+        _remove_trace(folder)
+        note = "no source is shown, because this seed could not be recorded; the warning says why"
+        failure = result.failure and replace(result.failure, watch_note=note)
+        return replace(
+            result,
+            failure=failure,
+            warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"),
+        )
+
+    def _explain(
+        self, result: Result, first_outline: str, file: Path, should_stop: Callable[[], bool]
+    ) -> Result:
+        repeat = partial(self._repeat, result, first_outline, should_stop)
+        if result.failure and result.failure.kind == WRONG_STEP:
+            return self._explain_step(result, file, repeat)
+        if is_broken_rule(result):
+            return self._explain_rule(result, file, repeat)
+        if flood := result.failure and result.failure.findings.flood:
+            beginning = self._whole_run(result, file, repeat, [flood.began_ns])
+            if explained := before_flood(self._explained_by(beginning, result, file, repeat), flood):
+                return explained
+        run = self._whole_run(result, file, repeat, [*early_stops(result), None])
+        return self._explained_by(run, result, file, repeat)
+
+    def _explain_step(self, result: Result, file: Path, repeat: _Repeat) -> Result:
+        """Record the statements of the stretch in whose fields a check has found a wrong step."""
+        assert result.failure is not None
+        stop_ns = next(iter(early_stops(result)), None)
+        tapped, stack = repeat("all", stop_ns)
+        for group in tapped.layout.groups:
+            written = tapped.write_group(file, group)
+            run = _SecondRun(tapped, stack, written, list(read_trace(file)), stop_ns)
+            recording_until = partial(self._recording, written)
+            if len(tapped.layout.groups) == 1 or has_step(
+                result.failure, written, run.events, recording_until
+            ):
+                return self._explained_rule(result, run, file)
+        raise NoTrace("a second run of its seed did not take the same wrong step")
+
+    def _explain_rule(self, result: Result, file: Path, repeat: _Repeat) -> Result:
+        """Trace a run up to its broken rule; or to its end, if only later events show how to read that step."""
+        assert result.failure is not None
+        for stop_ns in (*early_stops(result), None):
+            run = self._whole_run(result, file, repeat, [stop_ns])
+            group, objection = run.written.group, run.written.objection
+            if group and objection and objection.at_ns == result.failure.findings.rule_broken_ns:
+                break
+        else:
+            raise NoTrace("a second run of its seed did not break the same rule")
+        if self._reader.has_service or len(run.tapped.layout.groups) > 1:
+            run = _group_run(run, group, file, repeat)
+        return self._explained_rule(result, run, file)
+
+    def _explained_rule(self, result: Result, run: _SecondRun, file: Path) -> Result:
+        return explained_rule(
+            self._with_trace(result, run, file),
+            run.written,
+            run.events,
+            partial(self._recording, run.written),
+            self._files(self._raft),
+            has_service=self._reader.has_service,
+        )
+
+    def _explained_by(self, run: _SecondRun, result: Result, file: Path, repeat: _Repeat) -> Result:
+        has_service = is_service(self._package)
+        above = (
+            self._above_raft(result, run)
+            if result.failure and (has_service or not run.written.group)
+            else None
+        )
+        is_in_raft = not has_service or bool(above and above.blame and above.blame.layer is Layer.RAFT)
+        was_whole = self._recorded is not None and len(self._recorded.groups) > 1
+        group = run.written.group if is_in_raft and not was_whole else None
+        if group and (has_service or len(run.tapped.layout.groups) > 1):
+            run = _group_run(run, group, file, repeat)
+        if self._recorded and self._recorded.groups and not group:
+            run = _as_recorded(run, self._recorded, file)
+        traced, events = self._with_trace(result, run, file), run.events
+        if result.failure is None:
+            return replace(traced, warnings=(*result.warnings, *_objections(run.written)))
+        if result.failure.variant == NIL_RAFT:
+            return replace(traced, failure=result.failure)
+        if run.tapped.unseen.reason and not has_service and not run.written.objection:
+            # The explainer would take what the trace lacks for the cause, as in "S0 has never applied index 1".
+            warning = f"{result.id} has no cause: {run.written.blind_spot}"
+            return replace(traced, warnings=(*result.warnings, warning))
+        if group is None:
+            if above and has_service and (recording := self._service_recording(run)):
+                above = with_service_fields(above, recording, run.history, file)
+            return replace(traced, failure=above)
+        traced = explained_in_raft(
+            traced,
+            run.written,
+            events,
+            partial(self._recording, run.written),
+            self._files(self._raft),
+            above.index if above else None,
+        )
+        return with_raft_blamed(traced, above, events) if above else traced
+
+    def _whole_run(self, result: Result, file: Path, repeat: _Repeat, stops: list[int | None]) -> _SecondRun:
+        """Trace all machines, up to the first of these times at which a hang shows, or else up to the last."""
+        # A service's tests are long, and most of its failures need no line of Raft.
+        watched = "all"
+        if self._reader.has_service:
+            watched = NO_SERVERS if is_broken_rule(result) else ""
+        for stop_ns in stops:
+            tapped, stack = repeat(watched, stop_ns)
+            written = tapped.write(file, has_crashed=self._is_in_raft(stack))
+            run = _SecondRun(tapped, stack, written, list(read_trace(file)), stop_ns)
+            if (
+                stop_ns is None
+                or stop_ns == stops[-1]
+                or run.end_ns < stop_ns
+                or shows_hang(result, run.history)
+            ):
+                break
+        return run
+
+    def _is_in_raft(self, stack: str) -> bool:
+        return any(f"{self._raft.path.parent}/" in line for line in stack.split("\n")[:2])
+
+    def _above_raft(self, result: Result, run: _SecondRun) -> Failure:
+        stacks = final_stacks(
+            run.tapped,
+            run.history,
+            self._package.root,
+            self._raft.path.parent,
+            go_reader(self._package.root, isolate=self._mode.isolate),
+            shows_source=self._shows_source,
+        )
+        failure = explained_in_service(
+            self._with_place(result, run),
+            run.written,
+            run.history,
+            stacks,
+            has_raft=bool(run.tapped.layout.groups),
+        )
+        if run.stop_ns and run.end_ns >= run.stop_ns:
+            note = f"{SHOWN_UP_TO}{seconds(run.stop_ns)}; the call was still open at the limit"
+            return replace(failure, watch_note=note)
+        return failure
+
+    def _with_trace(self, result: Result, run: _SecondRun, file: Path) -> Result:
+        error = self._reader.names.error()
+        return replace(
+            self._with_place(result, run),
+            trace_file=str(file),
+            trace_digest=run.written.digest,
+            events=run.written.lines,
+            warnings=(*result.warnings, error) if run.written.not_judged and error else result.warnings,
+            not_judged=tuple(replace(each, language="Go") for each in run.written.not_judged),
+        )
+
+    def _with_place(self, result: Result, run: _SecondRun) -> Result:
+        if (failure := result.failure) is None:
+            return result
+        broken_ns = failure.findings.rule_broken_ns  # the test has gone on after that
+        where = self._where(result, run.tapped, run.end_ns if broken_ns is None else broken_ns)
+        return replace(result, failure=replace(failure, where=where, details=run.stack or failure.details))
+
+    def _repeat(
+        self,
+        result: Result,
+        first_outline: str,
+        should_stop: Callable[[], bool],
+        watched: str,
+        stop_ns: int | None,
+    ) -> tuple[TappedRun, str]:
+        """Make a tapped run; return it, and the stack of its crash. If no Raft is watched, the service is."""
+        program = replace(self._program, watched=watched, stop_ns=stop_ns, has_pauses=bool(result.slow_ns))
+        if not watched:
+            with suppress(NoTrace):  # a trace without the service's fields is better than none
+                return self._run(
+                    replace(program, path=self._build(Layer.SERVICE)), result, first_outline, should_stop
+                )
+        return self._run(replace(program, path=self._build(Layer.RAFT)), result, first_outline, should_stop)
+
+    def _run(
+        self, program: GoTestProgram, result: Result, first_outline: str, should_stop: Callable[[], bool]
+    ) -> tuple[TappedRun, str]:
+        with TemporaryDirectory(
+            prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
+        ) as scratch:
+            ended = program.run_test(result.id, result.seed, Path(scratch), should_stop)
+            if difference := _difference(result, first_outline, ended, is_cut=program.stop_ns is not None):
+                raise NoTrace(
+                    f"a second run of its seed, in which raftkit records the messages, {difference}"
+                )
+            tapped = self._reader.read(ended, result, self._statement)
+            has_crashed = result.failure is not None and result.failure.kind in CRASHES
+            dump = read_output(ended.output).dump if has_crashed else ""
+        return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
+
+    def _build(self, layer: Layer) -> Path:
+        if layer is Layer.RAFT and self._program.tapped and self._program.sources:  # the checks' build
+            self._sources[layer] = self._program.sources
+            return self._program.tapped
+        with self._building:
+            if layer not in self._tapped:
+                try:
+                    self._tapped[layer], self._sources[layer] = build_with_taps(
+                        self._package,
+                        self._mode,
+                        self._raft,
+                        self._program.path.parent,
+                        layer,
+                        reuse=not self._mode.isolate,
+                    )
+                except ContractError as error:
+                    said = shorten(" ".join(error.found.split()), 200)
+                    self._tapped[layer] = NoTrace(
+                        f"the lab does not compile with the code that raftkit adds to record messages: {said}"
+                    )
+        if isinstance(tapped := self._tapped[layer], NoTrace):
+            raise tapped
+        return tapped
+
+    @cached_property
+    def _reader(self) -> TapReader:
+        return TapReader(self._package, self._mode, self._program.limits)
+
+    @property
+    def _raft(self) -> Location:
+        return self._reader.raft
+
+    def _files(self, raft: Location) -> list[GoFile]:
+        return go_reader(self._package.root, isolate=self._mode.isolate).package(raft.path.parent)
+
+    def _statement(self, file: str, line: int) -> str:
+        if file not in self._lines:
+            path = self._package.folder / Path(file).name
+            self._lines[file] = (
+                read_text(path).split("\n") if self._shows_source and file.endswith(".go") else []
+            )
+        text = "".join(self._lines[file][line - 1 : line]).strip().removesuffix("{").strip()
+        return shorten(text, LONGEST_STATEMENT)
+
+    def _where(self, result: Result, run: TappedRun, at_ns: int) -> FailureLocation | None:
+        if (place := run.place_at(at_ns)) is None:
+            return None
+        file, text = (
+            str(self._package.folder / Path(place.file).name),
+            self._statement(place.file, place.line),
+        )
+        return FailureLocation(suite=file, line=place.line, test=result.id, step=text, at_ns=at_ns)
+
+    def _service_recording(self, run: _SecondRun) -> Recording | None:
+        if len(run.written.incarnations) < run.written.instances:
+            return None  # the replay of an old trace, which has only one group
+        return self._recording(run.written, run.written.lines - 1, Layer.SERVICE)
+
+    def _recording(
+        self, written: WrittenTrace, last_line: int, layer: Layer = Layer.RAFT
+    ) -> Recording | None:
+        return recording_of(self._raft, self._sources.get(layer, ()), written, last_line)
+
+
+def _group_run(whole: _SecondRun, group: Group, file: Path, repeat: _Repeat) -> _SecondRun:
+    """Repeat a run, and record the statements of one group's Raft."""
+    members = [number for number, each in whole.tapped.layout.instances.items() if each.group == group]
+    tapped, stack = repeat(f",{','.join(map(str, members))},", whole.stop_ns)
+    # A group's name has the address of its network, which may differ between two runs of one seed.
+    written = tapped.write_group(file, tapped.layout.instances[members[0]].group)
+    return _SecondRun(tapped, stack, written, list(read_trace(file)), whole.stop_ns)
+
+
+def _as_recorded(run: _SecondRun, recorded: TestBegan, file: Path) -> _SecondRun:
+    """Write the trace of only one group, if the recorded trace has only that."""
+    for group in () if recorded.clerks else run.tapped.layout.groups:
+        if [title_of(group)] == [name for name, _ in recorded.groups]:
+            return replace(run, written=run.tapped.write_group(file, group))
+    return run
+
+
+def _remove_trace(folder: Path) -> None:
+    for file in (folder / TRACE_FILE, states_file(folder / TRACE_FILE)):
+        file.unlink(missing_ok=True)
+
+
+def _difference(first: Result, first_outline: str, second: ProcessResult, *, is_cut: bool) -> str:
+    """How a second run differs from the first; empty if it ends at the same nanosecond, with the same lines."""
+    if second.strike:
+        return f"was stopped at a limit ({second.strike})"
+    if is_cut:  # then the stuck calls are compared, which must begin at the same nanoseconds
+        return "" if second.note(Note.END) == "TIMEOUT" else "ended at another time"
+    is_same_verdict = second.note(Note.END).startswith("PASS") == (first.failure is None)
+    if second.lab_ns != first.lab_ns or not (is_same_verdict or is_broken_rule(first)):
+        return "ended at another time"
+    is_same = first_outline == outline(readable_output(second.output, COMPARED_BYTES))
+    return "" if is_same else "printed other lines"
+
+
+def outline(output: str) -> str:
+    """Return a digest of what two runs of one seed must have in common of their output.
+
+    That is the number of lines, and the places that they name, such as that of ``t.Fatal``. The text itself may differ:
+    an address, in hexadecimal or decimal, or the path of a page.
+    """
+    pieces = _PLACE.split(without_dump(output))
+    line_counts, places = [text.count("\n") for text in pieces[::2]], pieces[1::2]
+    return sha256(repr((line_counts, places)).encode()).hexdigest()
+
+
+def saved_outline(folder: Path) -> str:
+    """Return the outline of the output in a run's folder."""
+    return outline((folder / OUTPUT_FILE).read_bytes().decode("utf-8", "replace"))
+
+
+def _objections(written: WrittenTrace) -> list[str]:
+    broken: Failure | None = written.objection.failure if written.objection else None
+    return (
+        [f"a rule of Raft is broken ({broken.kind}): {broken.summary}: {broken.observed}"] if broken else []
+    )

@@ -1,0 +1,60 @@
+"""The checked runs that a hunt makes after a seed has passed; ``raftkit/runs/batch/second_runs`` chooses them.
+
+They are made as ``--oracles all`` or ``--oracles all --harsh`` would make them. What fails there is a finding.
+"""
+
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftkit.model import WRONG_STEP, Result
+from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
+from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.second_runs import CheckPlan
+
+EVENTS_AN_RPC = 4
+"""It is sent, delivered, replied to and answered."""
+BYTES_AN_EVENT = 1_000
+"""Reading a request with a long log is the work of many events."""
+RPCS_A_SECOND = 200
+"""Assumed if the tester prints no numbers, as before 2018. Figure 8 on the unreliable network has about that many."""
+
+
+def check_seed(runner: SeedRunner, plan: CheckPlan, passed: Result) -> Iterator[CheckedRun]:
+    """Make the further runs of a seed that has passed."""
+    for check in plan.checks_after(passed.seed, estimate_events(passed)):
+        is_same_run = (check.seed, check.has_pauses) == (passed.seed, runner.built_for.harsh)
+        if is_same_run and not runner.program.tapped:
+            continue
+        mode, began = replace(runner.built_for, checks_rules=True, harsh=check.has_pauses), time.monotonic()
+        with runner.starting(passed.id, check.seed) as start:
+            run = runner.decide(start, mode, has_passed=True, checks_fields=check.checks_fields)
+        yield CheckedRun(
+            seed=None if check.seed == passed.seed else check.seed,
+            has_pauses=check.has_pauses,
+            has_oracles=bool(runner.program.tapped),
+            broke=other_finding(run),
+            wrong_steps=tuple(map(FailureSignature.of, run.check.wrong_steps)) if run.check else (),
+            blind_spot=run.check.blind_spot if run.check else "",
+            wall_seconds=round(time.monotonic() - began, 6),
+        )
+
+
+def other_finding(run: GoTestRun) -> FailureSignature | None:
+    """Return what a checked run has shown beside its wrong steps.
+
+    After a wrong step, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
+    rightly refuses the next ones. An oracle's objection stays, and joins the step's finding if it has the same line.
+    """
+    if run.ending is None or run.failure is None or run.failure.kind == WRONG_STEP:
+        return None
+    is_of_oracle = run.failure.findings.rule_broken_ns is not None
+    may_be_harm = run.check and run.check.wrong_steps and not is_of_oracle
+    return None if may_be_harm else run.ending.signature(run.ended.lab_ns)
+
+
+def estimate_events(result: Result) -> int:
+    """A plain run has no trace, so this goes by the numbers that the tester has printed."""
+    rpcs = result.rpcs or round(RPCS_A_SECOND * result.lab_seconds)
+    return EVENTS_AN_RPC * rpcs + result.bytes // BYTES_AN_EVENT

@@ -1,0 +1,55 @@
+"""What a batch or a replay needs before its first run: the test program, and a description of each test."""
+
+from pathlib import Path
+
+from raftkit.course.editions import shared_name
+from raftkit.model import Clock, OracleSet, schedules
+from raftkit.report.terminal import say
+from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.select import part_of
+from raftkit.runner.gotest.tapped_build import build_tapped
+from raftkit.runner.recipe import Recipe
+from raftkit.runs.batch.second_runs import CheckPlan
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.shown_build import shown_build
+from raftkit.support.text import sanitize_line
+from raftkit.worlds.go import go_test_remarks, limits_for, setting_notes
+from raftkit.worlds.sandbox import isolation_here
+
+
+def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
+    """Build a package's tests for the limits and the mode of a run."""
+    say((f"warning: {sanitize_line(note)}", "yellow") for note in setting_notes(package.root))
+    if run.mode.isolate and (warning := isolation_here().warning):
+        say([(f"warning: {warning}", "yellow")])
+    with shown_build(package.root, run.mode):
+        program = build_tests(package, run.mode, folder.resolve())
+        tapped, sources = build_tapped(package, run.mode, program) if _needs_oracles(run) else (None, ())
+        remarks = go_test_remarks(package.source(isolate=run.mode.isolate))
+    if not schedules.GO_TEST_REMARKS.is_in(run.mode.schedule):
+        remarks = tuple(remark for remark in remarks if remark.kind == "VetFinding")
+    return GoTestProgram(
+        program,
+        run.mode.clock,
+        limits_for(run.limits, run.mode),
+        run.mode.isolate,
+        (str(package.root),),
+        remarks=remarks,
+        tapped=tapped,
+        sources=sources,
+    )
+
+
+def _needs_oracles(run: BatchSpec | Recipe) -> bool:
+    mode = run.mode
+    seeks_evidence = mode.harsh and mode.oracles is OracleSet.ALL and mode.clock is Clock.VIRTUAL
+    return (
+        mode.checks_rules or seeks_evidence or (isinstance(run, BatchSpec) and CheckPlan.of(run) is not None)
+    )
+
+
+def planned_test(test: str, package: Package) -> PlannedTest:
+    """Describe a test. One without a part in its name belongs to a part that is named after the lab."""
+    part = part_of(test) or shared_name(package.folder.name)
+    return PlannedTest(name=test, id=test, command=test, suite="", part=part, title=test, servers=0, cost=1.0)

@@ -1,0 +1,246 @@
+"""Runs a saved run of a lab's own test again: for ``raftkit replay``, or to give it the trace that it lacks."""
+
+import os
+import shlex
+import shutil
+from contextlib import closing, suppress
+from dataclasses import replace
+from itertools import zip_longest
+from pathlib import Path
+
+import msgspec
+
+from raftkit.errors import NoSuchRun
+from raftkit.model import Clock, Result, Verdict
+from raftkit.model.exit_codes import Exit
+from raftkit.report.lab_output import ending, heading
+from raftkit.report.reported_result import next_line
+from raftkit.report.terminal import open_screen, print_error, say
+from raftkit.runner.child.client import never_cancel
+from raftkit.runner.child.watchdog import harness_limits
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.go_test_output import without_dump
+from raftkit.runner.gotest.history_pages import NOT_KEPT
+from raftkit.runner.gotest.labs import find_package, names_a_lab
+from raftkit.runner.gotest.select import list_tests, select_tests
+from raftkit.runner.gotest.traceable import can_be_traced
+from raftkit.runner.gotest.tracing.tracer import Tracer
+from raftkit.runner.recipe import Recipe, SavedFailure, load_failure, use_recorded_go
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.run_folder import write_run_folder, write_timeline
+from raftkit.runs.batch.task import BatchTask
+from raftkit.runs.gotest.preparation import build_program, planned_test
+from raftkit.runs.gotest.worker import GoTestWorker
+from raftkit.runs.options import gotest_options, one_test_limits
+from raftkit.runs.past.replay import (
+    ReplayPlan,
+    changes_since,
+    compared,
+    replay_file,
+    replayable_recipe,
+    unchanged_text,
+)
+from raftkit.runs.past.replay_text import passing_lines, replay_lines
+from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE, impls_dir, relative_path
+from raftkit.support.processes.scratch_folder import ScratchFolder
+from raftkit.support.text import sanitize_line
+from raftkit.trace import TestBegan, TraceError, read_trace
+
+REPLAY_FILE = "replay.txt"
+"""The output of the last replay, beside the one that was recorded."""
+SHOWN_CHARACTERS = 200
+AGAIN = "again"
+
+
+def plan_gotest_replay(folder: Path, impl: str | None) -> tuple[ReplayPlan, Package]:
+    """Look up the run in a folder, and its package: in ``impl``, or else in the lab that ran.
+
+    Raises:
+        RaftkitError: The run cannot be repeated, or the lab is gone.
+    """
+    kept = load_failure(folder)
+    recipe = replayable_recipe(kept, folder)
+    tested = recipe.implementation
+    changes = [f"this is another implementation: {impl}"] if impl else changes_since(tested)
+    name = Path(tested.spec).name
+    package = find_package(
+        impl or tested.spec, impls=impls_dir(), lab=name if impl and names_a_lab(name) else ""
+    )
+    changes += (other_go := use_recorded_go(tested, str(package.folder)))
+    request = RunRequest(
+        suite="",
+        test=kept.id,
+        implementation=str(package.folder),
+        seed=kept.seed,
+        limits=recipe.limits,
+        mode=recipe.mode,
+    )
+    named = os.path.relpath(package.folder)
+    plan = ReplayPlan(kept=kept, named=named, request=request, changes=changes, has_other_go=bool(other_go))
+    return plan, package
+
+
+def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -> int:
+    """Run the test of a folder again with its seed, limits and schedule, and return the exit code.
+
+    Args:
+        impl: Another copy of the lab; by default the one that ran, as it is now.
+
+    Raises:
+        RaftkitError: The run cannot be repeated, or the lab is gone or does not compile.
+    """
+    plan, package = plan_gotest_replay(folder, impl)
+    kept, named, changes = plan.kept, plan.named, plan.changes
+    recipe = replayable_recipe(kept, folder)
+    if no_isolate:
+        recipe = replace(recipe, mode=replace(recipe.mode, isolate=False))
+        plan = replace(plan, request=replace(plan.request, mode=recipe.mode))
+    with closing(ScratchFolder()) as scratch:
+        result, tracer = _run_again(package, kept, recipe, scratch.path, _first_event(folder))
+        if (folder / TRACE_FILE).is_file() and (result.verdict is Verdict.PASSED or can_be_traced(result)):
+            result = tracer.explain(result, scratch.path / AGAIN, never_cancel)
+        if result.trace_file:
+            result = replace(result, trace_file=str(shutil.copyfile(result.trace_file, replay_file(folder))))
+            done = compared(plan, result, folder / TRACE_FILE)
+            say(replay_lines(done, is_brief=done.passes_now and open_screen().width is not None))
+            return Exit.PASSED if done.is_repeated else Exit.FAILED
+        before = read_saved_output(folder / OUTPUT_FILE)
+        now = read_saved_output(scratch.path / AGAIN / OUTPUT_FILE)
+    say([(sanitize_line(f"raftkit: {named}   {kept.id}, seed {kept.seed}"), "bold")])
+    say((f"note: {sanitize_line(change)}", "") for change in changes)
+    difference = _first_difference(before, now)
+    say([(heading(result.part, result.title), ""), (ending(result), "")])
+    # Earlier versions took the tester's log.Fatal for a crash.
+    was_fatal = (kept.failure or {}).get("kind") == "ProcessDied" and result.verdict is Verdict.FAILED
+    if not difference and (was_fatal or (result.verdict.value, result.reason) == (kept.verdict, kept.reason)):
+        logs = shlex.join(["raftkit", "logs", relative_path(str(folder))])
+        say([(f"    {sanitize_line(result.reason)}", ""), ("", "")])
+        say([(f"REPEATED  the same output: {sanitize_line(logs)}", "bold green")])
+        return Exit.PASSED
+    say([(f"    was: {sanitize_line(kept.reason or kept.verdict)}", "")])
+    say([(f"    now: {sanitize_line(result.reason) or 'passed'}", ""), ("", "")])
+    with suppress(OSError):
+        (folder / REPLAY_FILE).write_text(now, "utf-8")
+        difference += [f"more: {shlex.join(['raftkit', 'logs', relative_path(str(folder / REPLAY_FILE))])}"]
+    say((sanitize_line(line), "") for line in difference)
+    if (
+        changes
+        and not plan.has_other_go
+        and result.verdict is Verdict.PASSED
+        and kept.verdict != Verdict.PASSED
+    ):
+        again = [
+            "gotest",
+            result.id,
+            "--impl",
+            named,
+            *gotest_options(one_test_limits(recipe.limits), recipe.mode),
+            "-n",
+            "100",
+        ]
+        say(
+            [
+                (next_line("other seeds", again), ""),
+                *passing_lines(kept, is_other_run=plan.is_of_finding),
+            ]
+        )
+    else:
+        why = "" if changes else f"  {unchanged_text(kept)}: does the lab read files, or print addresses?"
+        say([(f"NOT REPEATED{why}", "bold red")])
+    return Exit.FAILED
+
+
+def trace_saved(folder: Path) -> None:
+    """Add the trace and the cause to a saved run that has neither yet, if its lab is as it was.
+
+    A folder that has been moved is left alone: it may come from another person, and its result names the code to run.
+    """
+    kept, trace = load_failure(folder), folder.absolute() / TRACE_FILE
+    is_open = (
+        kept.trace_file
+        and os.path.realpath(kept.trace_file) == os.path.realpath(trace)
+        and not trace.exists()
+    )
+    recipe = kept.recipe
+    if not (is_open and recipe and recipe.mode.clock is Clock.VIRTUAL and os.access(folder, os.W_OK)):
+        return
+    if changes := changes_since(recipe.implementation) or use_recorded_go(recipe.implementation):
+        print_error(sanitize_line(f"note: {kept.id} is not run again for its trace: {changes[0]}"))
+        return
+    with closing(ScratchFolder()) as scratch:
+        result = run_traced(kept, recipe, scratch.path, trace.parent)
+    if (result.verdict.value, result.reason) == (kept.verdict, kept.reason):
+        with suppress(OSError):
+            write_run_folder(folder, result, recipe, kept.repeat)
+            write_timeline(folder)
+
+
+def run_traced(kept: SavedFailure, recipe: Recipe, scratch: Path, folder: Path | None = None) -> Result:
+    """Make a run again, and then trace it: into the folder that has its first output, or else below ``scratch``."""
+    package = find_package(recipe.implementation.spec, impls=impls_dir())
+    result, tracer = _run_again(package, kept, recipe, scratch)
+    with closing(open_screen()) as screen:
+        screen.live(lambda: f"running {sanitize_line(kept.id)} again, for its trace")
+        return tracer.explain(result, folder or scratch / AGAIN, never_cancel)
+
+
+def _run_again(
+    package: Package, kept: SavedFailure, recipe: Recipe, scratch: Path, recorded: TestBegan | None = None
+) -> tuple[Result, Tracer]:
+    """Make the run, with its folder in ``scratch``."""
+    program = build_program(package, recipe, scratch)
+    (test,) = select_tests(list_tests(program), [kept.id], package)
+    task = BatchTask(
+        implementation=str(package.folder),
+        test=msgspec.structs.replace(planned_test(test, package), part=kept.part),  # a rubric names its own
+        seed=recipe.seed,
+        limits=recipe.limits,
+        mode=recipe.mode,
+        folder=str(scratch / AGAIN),
+        keep="all",
+    )
+    result = GoTestWorker(package, program, never_cancel).make(task).result
+    assert result is not None
+    if recorded and result.failure:
+        # Earlier versions knew neither of these, and traced a hang or a flood up to the test's end.
+        stored, evidence = (kept.failure or {}).get("evidence") or {}, result.failure.findings
+        evidence = replace(
+            evidence,
+            progress=evidence.progress if stored.get("progress") else None,
+            flood=evidence.flood if stored.get("flood") else None,
+        )
+        result = replace(result, failure=replace(result.failure, evidence=evidence))
+    where = (kept.failure or {}).get("where")  # the trace of a grading quotes no test
+    return result, Tracer(
+        package,
+        program,
+        recipe.mode,
+        shows_source=not where or bool(where.get("step")),
+        recorded=recorded,
+        limits=harness_limits(recipe.limits),
+    )
+
+
+def _first_event(folder: Path) -> TestBegan | None:
+    with suppress(TraceError):
+        return next((each for each in read_trace(folder / TRACE_FILE) if type(each) is TestBegan), None)
+    return None
+
+
+def read_saved_output(file: Path) -> str:
+    """Return what a test has printed, with its own line ends."""
+    try:
+        return file.read_bytes().decode("utf-8", "replace")
+    except OSError as error:
+        raise NoSuchRun(f"{file} cannot be read: {error.strerror}") from None
+
+
+def _first_difference(before: str, now: str) -> list[str]:
+    """The first line that differs, in both outputs; nothing if they are the same."""
+    before, now = (without_dump(text).replace(NOT_KEPT, "") for text in (before, now))
+    pairs = zip_longest(before.split("\n"), now.split("\n"), fillvalue="(the output ends)")
+    for number, (first, second) in enumerate(pairs, 1):
+        if first != second:
+            shown = (f"  before  {first[:SHOWN_CHARACTERS]}", f"  now     {second[:SHOWN_CHARACTERS]}")
+            return [f"line {number} of the output differs", *shown]
+    return []
