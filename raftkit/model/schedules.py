@@ -100,7 +100,7 @@ SHARED_NETWORK_PACKAGES = ScheduleChange(5)
 HELD_REQUESTS = ScheduleChange(5)
 """A follower may refuse a request whose thread was held between making and sending it."""
 
-# Schedule 6
+# Schedule 6, release 1.4.0
 
 FIELD_FINDINGS = ScheduleChange(6)
 """``test`` and ``stress`` check the fields of passing runs. With ``--fail-on-remarks``, a finding fails the command."""
