@@ -1,6 +1,7 @@
 """``raftkit docs``: the manual, in the terminal."""
 
 import sys
+from itertools import zip_longest
 from typing import Annotated
 
 import typer
@@ -35,17 +36,13 @@ def docs(
     page as Markdown.
     """
     from raftkit.report.pager import paged
-    from raftkit.support.manual import examples, pages, read_page
+    from raftkit.support.manual import examples, read_page
 
     if example := examples().get(page.removeprefix("docs/")):
         sys.stdout.write(example.read_text("utf-8"))
         return
     if not page:
-        for name, file in pages().items():
-            title = file.read_text("utf-8").partition("\n")[0].removeprefix("# ")
-            if name != "readme":  # the last line names it, so that the list fits on one screen
-                print_text(f"{name:<17}{title}")
-        print_text("raftkit docs PAGE shows a page, or the readme. Begin with: raftkit docs tutorial")
+        _list_pages()
         return
     file, text = read_page(page)
     if size := terminal_size(sys.stdout):
@@ -54,3 +51,21 @@ def docs(
         text = laid_out(text, file, min(size.columns, WIDEST))
     with paged(True) as write:
         write(text)
+
+
+def _list_pages() -> None:
+    """The reference has two columns, so that the list fits on one screen."""
+    from raftkit.support.manual import titles
+
+    print_text("Guides")
+    for name, title in titles("guides").items():
+        print_text(f"  {name:<16}{title}")
+    for heading, folder in (("Reference", "reference"), ("About raftkit", ".")):
+        print_text(heading)
+        entries = list(titles(folder).items())
+        half = (len(entries) + 1) // 2
+        left = [f"  {name:<11}{title}" for name, title in entries[:half]]
+        right = [f"{name:<17}{title}" for name, title in entries[half:]]
+        for first, second in zip_longest(left, right, fillvalue=""):
+            print_text(f"{first:<38}{second}".rstrip())
+    print_text("raftkit docs PAGE shows a page, or the readme. Begin with: raftkit docs tutorial")

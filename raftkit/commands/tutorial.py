@@ -1,4 +1,4 @@
-"""The lab of docs/tutorial.md: raftkit's own Go lab, with one common bug planted in it."""
+"""The lab of docs/guides/tutorial.md: raftkit's own Go lab, with one common bug planted in it."""
 
 import shutil
 from pathlib import Path

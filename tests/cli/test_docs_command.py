@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
+import yaml
 from raftkit_source import nodes_of
 
 import raftkit
@@ -22,7 +23,8 @@ def shown(capsys: pytest.CaptureFixture[str], *arguments: str) -> str:
 
 def test_the_list_of_pages_fits_on_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
     lines = shown(capsys).splitlines()
-    assert [line.split()[0] for line in lines[:-1]] == sorted(p.stem for p in ROOT.glob("docs/**/*.md"))
+    listed = re.findall(r"  ([a-z-]+)  +[A-Z]", "\n".join(lines))
+    assert sorted(listed) == sorted(page.stem for page in ROOT.glob("docs/**/*.md"))
     assert "readme" in lines[-1]
     assert len(lines) < 24
     assert max(map(len, lines)) <= 80
@@ -98,8 +100,24 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
         read_page(name)
 
 
-def test_a_renamed_section_opens_by_its_old_name() -> None:
-    assert read_page("results#watched-runs") == read_page("results#instrumented-runs")
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("results#watched-runs", "results#instrumented-runs"),
+        ("docs/results.md#upgrade-raftkit", "install#upgrade-raftkit"),
+        ("go#findings", "findings"),
+    ],
+)
+def test_a_moved_section_opens_by_its_old_name(old: str, new: str) -> None:
+    assert read_page(old) == read_page(new)
+
+
+def test_every_section_of_a_release_still_opens() -> None:
+    """If you rename or move a section, add it to ``MOVED_SECTIONS``."""
+    released = yaml.safe_load(Path(__file__).with_name("released_sections.yaml").read_text())
+    for page, names in released.items():
+        for name in names:
+            assert read_page(f"{page}#{name}")[1].startswith("#")
 
 
 def test_an_example_is_printed_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:

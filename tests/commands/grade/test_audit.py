@@ -224,7 +224,8 @@ def test_a_cheat_gains_most_where_all_runs_must_pass(tmp_path: Path) -> None:
 
 def test_the_manual_has_the_computed_odds(tmp_path: Path) -> None:
     manual = (Path(__file__).parents[3] / "docs/reference/grading.md").read_text()
-    rubric = rubric_of(tmp_path, manual.split("```yaml\n")[1].split("```")[0])
+    guide = (Path(__file__).parents[3] / "docs/guides/teacher.md").read_text()
+    rubric = rubric_of(tmp_path, guide.split("```yaml\n")[1].split("```")[0])
     for row in audit_summary(rubric, USUAL_SHARE).odds:
         assert f"| {row.forged_runs} | {row.most_points:g} | {100 * row.least_chance:g} % |" in manual
 

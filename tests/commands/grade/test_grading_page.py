@@ -1,4 +1,4 @@
-"""docs/reference/grading.md: its rubrics are rubrics, and its options exist."""
+"""The guide and the reference on grading: their rubrics are rubrics, and their options exist."""
 
 import re
 from pathlib import Path
@@ -12,7 +12,8 @@ from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission
 
-PAGE = (Path(__file__).parents[3] / "docs/reference/grading.md").read_text()
+DOCS = Path(__file__).parents[3] / "docs"
+PAGE = (DOCS / "guides/teacher.md").read_text() + (DOCS / "reference/grading.md").read_text()
 RUBRICS = re.findall(r"```yaml\n(title:.*?)```", PAGE, re.DOTALL)
 (DECISIONS,) = re.findall(r"```yaml\n(1003.*?)```", PAGE, re.DOTALL)
 MINE = "part: mine\ntests:\n  TestMine: {servers: 3, steps: [check_one_leader]}\n"

@@ -10,7 +10,8 @@ from test_rubric import SMALLEST, WRONG
 
 from raftkit.commands.grade.rubric._editor_schema import FILE, rendered, schema
 
-PAGE = (Path(__file__).parents[3] / "docs/reference/grading.md").read_text()
+DOCS = Path(__file__).parents[3] / "docs"
+PAGE = (DOCS / "guides/teacher.md").read_text() + (DOCS / "reference/grading.md").read_text()
 ONLY_THE_READER = {
     "unknown-part", "backwards", "falling", "for-nothing", "limit", "anchor", "unknown-test", "more-than-the-part",
     "nothing-left", "twice", "gone",

@@ -12,7 +12,7 @@ ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/reference/seeds.md").read_text()
 LIGHTER = (
     (r"explore( 2A --faults 2| 2D)?(?= --impl)", "explore 2B"),
-    (r"chaos -n 200", "chaos --seeds 1 --nemesis lossy"),
+    (r"chaos -n 100", "chaos --seeds 1 --nemesis lossy"),
     (r"chaos --until-fail --servers 5", "chaos --seeds 1 --servers 5"),
     (r"test chaos", "test TestFigure7Chaos"),
     (r"(stress|bisect .*\.py) (2C TestBackup2B|TestBackup2B|2[ABC]|TestPersist12C)", r"\1 TestBasicAgree2B"),

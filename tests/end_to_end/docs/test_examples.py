@@ -22,13 +22,25 @@ PAGES = {
     for page in [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").rglob("*.md"))]
     if page.name not in GENERATED
 }
-RUN_HERE = ("debugging.md", "go.md", "isolation.md", "race.md", "results.md", "suites.md")
+RUN_HERE = (
+    "debugging.md",
+    "engineer.md",
+    "go-student.md",
+    "go.md",
+    "install.md",
+    "isolation.md",
+    "python-student.md",
+    "race.md",
+    "results.md",
+    "suites.md",
+)
 """Pages whose commands run below."""
 READ_BY = {
     "CONTRIBUTING.md": "end_to_end/wheel/test_wheel.py",
     "README.md": "end_to_end/docs/test_pages.py",
     "contract.md": "end_to_end/docs/test_pages.py",
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
+    "engineer.md": "end_to_end/docs/test_guides.py",
     "findings.md": "cli/test_field_findings.py",
     "found.md": "worlds/go/test_go_libraries.py",
     "grading.md": "commands/grade/test_grading_page.py",
@@ -36,8 +48,10 @@ READ_BY = {
     "library.md": "worlds/program/test_adapter.py",
     "linearizability.md": "linearizability/test_linearizability_page.py",
     "protocol.md": "worlds/program/test_program_labs.py",
+    "python-student.md": "end_to_end/docs/test_guides.py",
     "seeds.md": "commands/stress/test_seeds_page.py",
     "suites.md": "suite/test_suite_schema.py",
+    "teacher.md": "end_to_end/docs/test_guides.py",
     "tutorial.md": "end_to_end/docs/test_tutorial.py",
 }
 """Tests that run the other examples of a page, or those that name a lab of its reader's."""
@@ -49,20 +63,21 @@ LIGHTER = (
         "TestBasicAgree3B",
     ),  # it needs a failure and its fix; tests/cli/test_last_failed.py has both
     ("(test|stress) 3[ABC]", r"\1 TestBasicAgree3B"),
-    ("-n [12]00$", "-n 2"),
-    ("^raftkit test$", "raftkit test TestBasicAgree3B"),
+    ("-n 100$", "-n 2"),
+    ("^raftkit test(?=$| --profile)", "raftkit test TestBasicAgree3B"),
     ("^raftkit (why|timeline|debug|replay)", r"raftkit \1 FAILED"),
-    ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
+    ("stress 2B", "stress TestBasicAgree2B"),
+    ("chaos -n 2", "chaos --seeds 1 --nemesis lossy"),
     ("stress 2A 2B (.*) -n 50", r"stress TestBasicAgree2B \1 -n 2"),
     ("test 2[AB]", "test TestBasicAgree2B"),
 )
 CODE = re.compile(r"^```(\w*)\n(.*?)^```", re.DOTALL | re.MULTILINE)
 
 
-def commands(page: str) -> Iterator[str]:
+def commands(page: str, languages: tuple[str, ...] = ("sh", "console")) -> Iterator[str]:
     """Yield the raftkit commands in the page's shell blocks."""
     for language, block in CODE.findall(PAGES[page]):
-        for line in block.splitlines() if language in ("sh", "console") else ():
+        for line in block.splitlines() if language in languages else ():
             command = line.removeprefix("$ ").partition(" > ")[0].strip()
             if command.startswith("raftkit "):
                 yield command
@@ -113,17 +128,23 @@ def run(folder: Path, command: str) -> "subprocess.CompletedProcess[str]":
     return run_raftkit(*shlex.split(command)[1:], cwd=folder, input="c\n" * 9)
 
 
+def lighter_commands() -> list[tuple[str, str]]:
+    """Return each command once, with less to do, after the folder in which it runs. Other tests compare quoted output."""
+    found = []
+    for page in RUN_HERE:
+        for command in commands(page, ("sh",)):
+            for pattern, text in LIGHTER:
+                command = re.sub(pattern, text, command)
+            if "raftkit logs " not in command:
+                found.append(("go" if page.startswith("go") else ".", command))
+    return list(dict.fromkeys(found))
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("page", "command"),
-    [(page, command) for page in RUN_HERE for command in commands(page) if "raftkit logs " not in command],
-)
-def test_the_command_runs(folder: Path, page: str, command: str) -> None:
-    """With less to do, and on the failure of before."""
-    for pattern, text in LIGHTER:
-        command = re.sub(pattern, text, command)
+@pytest.mark.parametrize(("lab", "command"), lighter_commands())
+def test_the_command_runs(folder: Path, lab: str, command: str) -> None:
     command = command.replace("FAILED", str(folder / "failed"))
-    done = run(folder / "go" if page == "go.md" else folder, command)
+    done = run(folder / lab, command)
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
 
 

@@ -47,7 +47,7 @@ def run(folder: Path, command: str, expected: int) -> str:
 
 def lighter(command: str) -> str:
     """The same command with less to do."""
-    command = command.replace("stress 2C -n 1000", "stress TestPersist32C -n 4")
+    command = command.replace("stress 2C -n 100", "stress TestPersist32C -n 4")
     return "raftkit test 2A" if command == "raftkit test" else command
 
 

@@ -54,6 +54,7 @@ COMMANDS = [
     ("new --tutorial flaky", 0, "docs tutorial"),
     ("docs", 0, "Go labs"),
     ("docs readme", 0, "# raftkit"),
+    ("docs go#test-harder", 0, "## Test harder"),
     ("docs go#editions", 0, "## Editions"),
     ("doctor", 0, "/.venv/"),
     ("runs", 0, "FAIL"),

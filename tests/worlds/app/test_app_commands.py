@@ -12,6 +12,7 @@ from app_runs import EXAMPLES, changed_example
 from raftkit_command import run_raftkit
 
 from raftkit.report.app_notes import COVERED
+from raftkit.support.manual import read_page
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
@@ -80,9 +81,7 @@ def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
 
 
 def test_the_page_shows_an_adapter_that_runs_and_what_it_prints(tmp_path):
-    page = (
-        (impls_dir().parent / "docs/reference/library.md").read_text().split("\n## Apps")[1].split("\n## ")[0]
-    )
+    _, page = read_page("engineer#connect-an-app")
     adapter, session = re.findall(r"^```\w+\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
     command, *shown = session.splitlines()
     (changed_example(tmp_path / "impls/apps/with_grpc", "with_grpc", {}) / "raftkit_adapter.py").write_text(
