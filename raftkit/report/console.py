@@ -67,13 +67,23 @@ def table(results: Sequence[Result], planned: Planned) -> list[str]:
             [each for each in results if each.part == part],
             planned.get(part, 0),
         )
-        for part in dict.fromkeys(result.part for result in results)
+        for part in _parts(results)
     ]
     if len(rows) > 1:
         rows.append(("all", list(results), sum(planned.values())))
     width = max([len("part"), *(len(name) for name, _, _ in rows)])
     header = f"{'part':<{width}}  {'passed':>9}  {'virtual s':>9}  {'real s':>7}  {'CPU s':>7}"
     return [header, *(_row(name.ljust(width), own, count) for name, own, count in rows)]
+
+
+def _parts(results: Sequence[Result]) -> list[str]:
+    """Return the course's parts in its order, and then the others as they ran.
+
+    Go runs tests in the order of their files' names, so 2B can run before 2A.
+    """
+    parts = dict.fromkeys(result.part for result in results)
+    numbered = sorted(part for part in parts if part[:1].isdigit())
+    return [*numbered, *(part for part in parts if part not in numbered)]
 
 
 def _row(name: str, results: Sequence[Result], planned: int) -> str:

@@ -18,7 +18,7 @@ from raftkit.model import (
     Result,
     Verdict,
 )
-from raftkit.report.console import Console, log_line, topic_style
+from raftkit.report.console import Console, log_line, table, topic_style
 from raftkit.report.ending import CommandEnding, RunVerdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
@@ -250,3 +250,9 @@ def test_messages_are_told_whatever_published_labs_call_their_fields() -> None:
 def test_servers_have_the_names_of_their_columns(text: str, shown: str) -> None:
     """A story says ``S1``, so the failure above it does, too."""
     assert short_server_names(text) == shown
+
+
+def test_the_table_lists_the_parts_in_the_order_of_the_course() -> None:
+    ran = ["2B", "2C", "2A", "2D", "storm", "chaos"]
+    _, *rows = table([result(part=part) for part in ran], {})
+    assert [row.split()[0] for row in rows] == ["2A", "2B", "2C", "2D", "storm", "chaos", "all"]
