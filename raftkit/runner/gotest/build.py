@@ -19,7 +19,6 @@ from raftkit.runner.gotest.one_process import SOURCE, put_in_one_process
 from raftkit.runner.gotest.timing import add_timing
 from raftkit.support.machine_faults import require_programs
 from raftkit.worlds.go import (
-    NOT_OPTIMIZED,
     BuildInputs,
     GoSource,
     Replacements,
@@ -76,14 +75,14 @@ def build_tests(
     add_taps: AddTaps | None = None,
     *,
     reuse: bool = True,
-    optimize: bool = True,
+    flags: Sequence[str] = (),
     for_debugger: bool = False,
 ) -> Path:
     """Build the tests of any lab's package into a program in ``folder``, and return the program.
 
     The schedule is built into the program, so a run needs only its seed. It has no effect in real time. With ``reuse``,
-    raftkit's cache keeps the program, for as long as the lab is unchanged. A program that runs only for a moment is
-    ready sooner without ``optimize``.
+    raftkit's cache keeps the program, for as long as the lab is unchanged. ``flags`` go to Go's command, after the
+    usual ones.
 
     Raises:
         ContractError: The compiler's words, or there is no toolchain that can do it.
@@ -100,7 +99,7 @@ def build_tests(
         toolchain = survey.toolchain
         seen, module = survey.overlay(folder)
         options = ["-modfile", str(module), *_options(mode, package, survey, seen, add_taps)]
-        options += [*[NOT_OPTIMIZED] * (not optimize), *debugger_flags(toolchain) * for_debugger]
+        options += [*flags, *debugger_flags(toolchain) * for_debugger]
         tests = _TestBuild(package, mode, survey, seen, options, has_taps=bool(add_taps))
         tests.program.unlink(missing_ok=True)
         if reuse:

@@ -12,7 +12,7 @@ from raftkit.report.terminal import say
 from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
 from raftkit.support.text import sanitize_line, shorten
-from raftkit.worlds.go import Replacements, Survey, put_taps
+from raftkit.worlds.go import Replacements, Survey, put_taps, recorder_flags
 from raftkit.worlds.messages import SourceLoaded
 
 
@@ -75,5 +75,7 @@ def build_with_taps(
             seen, survey, files, raft, records=layer is not None, watches_service=layer is Layer.SERVICE
         )
 
-    built = build_tests(package, mode, Path(mkdtemp(prefix="tapped-", dir=parent)), add_taps, reuse=reuse)
+    folder = Path(mkdtemp(prefix="tapped-", dir=parent))
+    flags = recorder_flags(package.root, raft.path.parent) if layer is Layer.RAFT else []
+    built = build_tests(package, mode, folder, add_taps, reuse=reuse, flags=flags)
     return built, tuple(sources)

@@ -10,7 +10,7 @@ from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
-from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags
+from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags, recorder_flags
 from raftkit.worlds.go._go_command import build_progress, build_settings, cache, require_c_compiler, run_go
 from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
@@ -98,6 +98,7 @@ __all__ = [
     "put_probes",
     "put_slow_places",
     "put_taps",
+    "recorder_flags",
     "refusal",
     "require_c_compiler",
     "requirements",

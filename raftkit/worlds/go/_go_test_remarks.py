@@ -12,7 +12,7 @@ from raftkit.worlds.go._toolchain import has_raised_go_line
 
 LONGEST_QUOTE = 280
 """Four rows of the screen."""
-_FINDING = re.compile(r"(?P<file>\S.*?\.(?:go|s)):(?P<line>\d+):(?:\d+:)? (?P<text>.*)")
+_COMPLAINT = re.compile(r"(?P<file>\S.*?\.(?:go|s)):(?P<line>\d+):(?:\d+:)? (?P<text>.*)")
 _TOO_NEW = re.compile(r" requires go[\d.]+ or later \(module is ")
 _ADVICE_BY_WORDS = {
     "-lang was set": "raise the go line of go.mod; if your course grades with its own go.mod, do without that feature",
@@ -21,11 +21,11 @@ _ADVICE_BY_WORDS = {
 _USUAL_ADVICE = "run go test in the package's folder, and correct what it reports"
 
 
-def read_findings(said: str, root: Path) -> list[str]:
-    """Return the findings of vet about the lab's files in the output of a build, each as ``raft/raft.go:12: text``."""
+def read_vet_complaints(said: str, root: Path) -> list[str]:
+    """Return vet's complaints about the lab's files in the output of a build, each as ``raft/raft.go:12: text``."""
     # The compiler's errors stand under `# lab/raft`. Above those of vet, Go adds the line `# [lab/raft]`.
     sections = re.findall(r"^# \[.*((?:\n(?!# ).*)*)", said, re.MULTILINE)
-    found = filter(None, map(_FINDING.fullmatch, "".join(sections).split("\n")))
+    found = filter(None, map(_COMPLAINT.fullmatch, "".join(sections).split("\n")))
     # raftkit raises a version as old as `go 1.15`, for which vet does not look for functions that are too new.
     return [
         f"{each['file']}:{each['line']}: {each['text']}"
@@ -34,11 +34,11 @@ def read_findings(said: str, root: Path) -> list[str]:
     ]
 
 
-def vet_remark(findings: Sequence[str]) -> Remark:
-    """Word the first finding, and count the others."""
-    (place, _, text), others = findings[0].partition(": "), len(findings) - 1
+def vet_remark(complaints: Sequence[str]) -> Remark:
+    """Word the first complaint, and count the others."""
+    (place, _, text), others = complaints[0].partition(": "), len(complaints) - 1
     more = (
-        f" ({pluralize(others, 'more finding')}, the next at {findings[1].partition(': ')[0]})"
+        f" ({pluralize(others, 'more mistake')}, the next at {complaints[1].partition(': ')[0]})"
         if others
         else ""
     )

@@ -3,6 +3,9 @@
 raftkit builds with a go.mod of its own, and ``raftkit test`` also with its own tester. So it runs a lab that calls
 ``min`` under ``go 1.15``, or lacks go.sum, for which a course would give no points. ``go test -c`` with the lab's own
 files and the user's settings finds that, and chooses the checks of ``go vet`` itself. It runs none of the lab's code.
+
+Most labs have no such mistake, and ``go vet`` alone shows that in a third of the time: it reads the same go.mod and
+checks the same types, but neither compiles nor links the package. If it objects, ``go test -c`` has the last word.
 """
 
 import os
@@ -21,8 +24,8 @@ from raftkit.model import Clock, Remark
 from raftkit.worlds.go._build import run_build
 from raftkit.worlds.go._cache import own_source
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
-from raftkit.worlds.go._go_command import build_settings, cache, locked
-from raftkit.worlds.go._go_test_remarks import read_findings, refusal_remark, vet_remark
+from raftkit.worlds.go._go_command import build_settings, cache, locked, run_go
+from raftkit.worlds.go._go_test_remarks import read_vet_complaints, refusal_remark, vet_remark
 from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
@@ -30,7 +33,7 @@ from raftkit.worlds.go._refusals import lacks_module
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._toolchain import toolchain_for, workspace_places
+from raftkit.worlds.go._toolchain import Toolchain, toolchain_for, workspace_places
 
 _OF_OTHER_FILES = {"modfile", "overlay", "gcflags", "toolexec"}
 """With one of these in GOFLAGS, the user's ``go test`` may accept what Go refuses here."""
@@ -40,6 +43,8 @@ _NOT_THE_LABS_FAULT = re.compile(
     re.MULTILINE,
 )
 """Plain ``go test`` would download that module or that Go, and has neither a sandbox nor an overlay."""
+_BEYOND_VET = re.compile(r"//go:(?!build)|^func\b[^{\n]*[^{(,\s]\s*?$", re.MULTILINE)
+"""Only the compiler checks a directive such as ``//go:embed``, and that a function has a body."""
 
 
 def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:
@@ -73,18 +78,21 @@ def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Re
 def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[Remark, ...]:
     remarks, compile_tests = [], partial(_compile, survey, is_for_gotest=is_for_gotest)
     if _can_build_as_the_user(survey):
-        if not (said := compile_tests(*_build_of_the_user(survey, vet))):
+        if vet == "-vet=" and _is_cleared_by_vet(survey, is_for_gotest=is_for_gotest):
             return ()
-        if findings := read_findings(said, survey.root):
-            return (vet_remark(findings),)
+        seen, options, settings = _build_of_the_user(survey, "plain")
+        if not (said := compile_tests(seen, [vet, *options], settings)):
+            return ()
+        if complaints := read_vet_complaints(said, survey.root):
+            return (vet_remark(complaints),)
         if not (_NOT_THE_LABS_FAULT.search(said) or _is_only_for_raftkit(survey, said)):
             remarks.append(refusal_remark(said, survey.toolchain.version))
     if vet == "-vet=off":
         return tuple(remarks)
     # Go has not come as far as vet. With raftkit's go.mod it may.
     seen, mod = survey.overlay(survey.folder)
-    if findings := read_findings(compile_tests(seen, [vet, "-modfile", str(mod)], {}), survey.root):
-        remarks.append(vet_remark(findings))
+    if complaints := read_vet_complaints(compile_tests(seen, [vet, "-modfile", str(mod)], {}), survey.root):
+        remarks.append(vet_remark(complaints))
     return tuple(remarks)
 
 
@@ -104,17 +112,39 @@ def _can_build_as_the_user(survey: Survey) -> bool:
     )
 
 
+def _is_cleared_by_vet(survey: Survey, *, is_for_gotest: bool) -> bool:
+    """Whether ``go vet`` proves that ``go test`` would accept the package."""
+    toolchain, checks = survey.toolchain, _usual_checks(survey.toolchain)
+    if survey.isolate or toolchain.plain_flags or not checks:
+        return False
+    texts = (read_text(Path(file)) for file in survey.inputs.states if file.endswith(".go"))
+    if any(map(_BEYOND_VET.search, texts)) or source_files(survey.package, "*.s"):
+        return False
+    seen, options, settings = _build_of_the_user(survey, "vet")
+    _, flags = _build_flags(survey, seen, is_for_gotest=is_for_gotest)
+    arguments = [*flags, *options, _package_argument(survey)]
+    survey.list_build(["-test", *arguments], seen, settings)
+    return run_go([toolchain.go, "vet", *checks, *arguments], survey.root, settings) == (0, "")
+
+
+def _usual_checks(toolchain: Toolchain) -> list[str]:
+    """Return the checks that ``go test`` asks of vet, such as ``-printf``. Only Go's source lists them."""
+    text = read_text(toolchain.root / "src/cmd/go/internal/test/test.go")
+    table = text.partition("var defaultVetFlags = []string{")[2].partition("\n}")[0]
+    return re.findall(r'^\t"(-[^"]+)",', table, re.MULTILINE)
+
+
 def _is_only_for_raftkit(survey: Survey, said: str) -> bool:
     """Whether a package has no tests, and lacks what raftkit supplies: an adapter has no labrpc, and no Persister."""
     lacks_a_part = lacks_module(said) or "undefined" in said or not (survey.root / "go.mod").is_file()
     return lacks_a_part and not source_files(survey.package, "*_test.go")
 
 
-def _build_of_the_user(survey: Survey, vet: str) -> tuple[Replacements, list[str], dict[str, str]]:
-    """Return the files, options and variables of the user's own ``go test``."""
-    toolchain, folder = survey.toolchain, survey.folder / "plain"
+def _build_of_the_user(survey: Survey, step: str) -> tuple[Replacements, list[str], dict[str, str]]:
+    """Return the files, options and variables of the user's own ``go test``. Each step has its own folder."""
+    toolchain, folder = survey.toolchain, survey.folder / step
     folder.mkdir()
-    settings, options = survey.module_settings | {"GOFLAGS": toolchain.plain_flags}, [vet]
+    settings, options = survey.module_settings | {"GOFLAGS": toolchain.plain_flags}, list[str]()
     if not survey.isolate:
         settings |= {name: toolchain.settings.get(name, "") for name in ("GO111MODULE", "GOPATH")}
     if toolchain.flags.get("mod") == "mod" and (survey.root / "go.mod").is_file():
@@ -129,17 +159,24 @@ def _compile(
     survey: Survey, seen: Replacements, options: list[str], settings: dict[str, str], *, is_for_gotest: bool
 ) -> str:
     """Compile and vet the package's tests; return what Go says if it refuses them."""
-    toolchain, clock = survey.toolchain, _use_compiled_library(survey, seen)
-    if is_for_gotest and clock is Clock.VIRTUAL:
-        share_gob_engines(seen, toolchain, race=False)  # gotest has compiled this gob already
-    command = [
-        *(toolchain.go, "test", "-c"),
-        *(*program_flags(toolchain, clock), NOT_OPTIMIZED, "-overlay", str(seen.save()), *options),
-        *("-o", str(survey.folder / "tests"), f"./{survey.package.relative_to(survey.root).as_posix()}"),
-    ]
+    toolchain, program = survey.toolchain, str(survey.folder / "tests")
+    clock, flags = _build_flags(survey, seen, is_for_gotest=is_for_gotest)
+    command = [toolchain.go, "test", "-c", *flags, *options, "-o", program, _package_argument(survey)]
     library = seen.below(toolchain.root / "src") if survey.isolate else None
     code, said = run_build(command, survey, seen, clock, library, settings=settings)
     return seen.with_original_paths(said, survey.root) if code else ""
+
+
+def _package_argument(survey: Survey) -> str:
+    return f"./{survey.package.relative_to(survey.root).as_posix()}"
+
+
+def _build_flags(survey: Survey, seen: Replacements, *, is_for_gotest: bool) -> tuple[Clock, list[str]]:
+    """Return the clock and the flags with which a build finds Go's library compiled."""
+    clock = _use_compiled_library(survey, seen)
+    if is_for_gotest and clock is Clock.VIRTUAL:
+        share_gob_engines(seen, survey.toolchain, race=False)  # gotest has compiled this gob already
+    return clock, [*program_flags(survey.toolchain, clock), NOT_OPTIMIZED, "-overlay", str(seen.save())]
 
 
 def _use_compiled_library(survey: Survey, seen: Replacements) -> Clock:

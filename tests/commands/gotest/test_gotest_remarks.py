@@ -6,7 +6,7 @@ from xml.etree import ElementTree as xml
 import pytest
 from packages import gotest, make_package, needs_go, results
 
-from raftkit.worlds.go._go_test_remarks import read_findings
+from raftkit.worlds.go._go_test_remarks import read_vet_complaints
 
 pytestmark = [needs_go, pytest.mark.slow]
 
@@ -84,7 +84,7 @@ def test_a_finding_of_the_checks_that_go_test_runs_is_a_remark(tmp_path):
     ],
 )
 def test_what_comes_from_the_compiler_or_from_raftkits_changes_is_no_finding(tmp_path, said, count):
-    assert len(read_findings(said, make_package(tmp_path, "") / "src")) == count
+    assert len(read_vet_complaints(said, make_package(tmp_path, "") / "src")) == count
 
 
 def test_tests_that_the_time_left_out_have_not_passed(lab):

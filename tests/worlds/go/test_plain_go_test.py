@@ -19,6 +19,7 @@ LAB = {"go.mod": GO_MOD, "raft/raft.go": "package raft\n", "raft/raft_test.go": 
 TOO_NEW = {"raft/least.go": "package raft\nvar least = min(1, 2)\n"}
 MISPRINTS = {"raft/debug.go": 'package raft\nimport "fmt"\nfunc show() { fmt.Printf("%d", "text") }\n'}
 REQUIRES = {"go.mod": f"{GO_MOD}require a.org/b v1.0.0\n", "raft/b.go": 'package raft\nimport _ "a.org/b"\n'}
+EMBEDS = {"raft/text.go": 'package raft\nimport _ "embed"\n//go:embed raft.go\nvar text string\n'}
 GO_SUM = "".join(f"a.org/b v1.0.0{file} h1:{'A' * 43}=\n" for file in ("", "/go.mod"))
 IN_GOPATH = {
     "go.mod": None,
@@ -50,6 +51,9 @@ def remarks_on(tmp_path, monkeypatch):
         (TOO_NEW, "", "raft/least.go:2:13: built-in min requires go1.21"),
         (TOO_NEW | {"raft/raft_test.go": None}, "GOFLAGS=-json -x -race", "min requires go1.21"),
         ({"raft/raft_test.go": "package raft\nvar _ = gone\n"}, "", "undefined: gone"),
+        ({"raft/raft_test.go": "package raft\nfunc TestVote() {}\n"}, "", "wrong signature"),
+        ({"raft/raft_test.go": "package raft\nfunc later()\n"}, "", "missing function body"),
+        (EMBEDS, "", "go:embed requires go1.16"),
         ({"go.mod": f"{GO_MOD}requir x\n"}, "", "unknown directive"),
         ({"go.mod": f"{GO_MOD}godebug nothing=1\n"}, "", "godebug"),
         (REQUIRES, "", "missing go.sum entry"),
@@ -90,6 +94,16 @@ def test_a_refusal_is_quoted(remarks_on, files, stored, words):
 )
 def test_no_refusal_is_made_up(remarks_on, files, stored):
     assert remarks_on(files, stored) == ()
+
+
+def test_a_sound_lab_is_not_compiled_a_second_time(tmp_path, monkeypatch):
+    """This also fails if a new release of Go lists the checks of ``go test`` in another way."""
+    monkeypatch.setattr(
+        "raftkit.worlds.go._plain_go_test.run_build", lambda *_, **__: pytest.fail("compiled")
+    )
+    monkeypatch.delenv("GOFLAGS", raising=False)
+    root = copy_lab(tmp_path) / "src"
+    assert go_test_remarks(GoSource(root / "raft", root, "6.824", with_tests=True, isolate=False)) == ()
 
 
 def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(remarks_on, tmp_path_factory, monkeypatch):

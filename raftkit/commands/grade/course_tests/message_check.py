@@ -24,7 +24,7 @@ from raftkit.runner.gotest.select import part_of
 from raftkit.runner.gotest.tracing.taps import read_taps
 from raftkit.runs.batch.task import RunTask
 from raftkit.support.processes.scratch_folder import ScratchFolder
-from raftkit.worlds.go import Replacements, Survey, put_taps
+from raftkit.worlds.go import NOT_OPTIMIZED, Replacements, Survey, put_taps
 
 TESTS_OF_A_PART = 2
 """The second is repeated only if no follower has applied a command in the first."""
@@ -94,7 +94,9 @@ def check_messages(
 
     scratch = ScratchFolder()
     try:
-        built = build_tests(package, mode, scratch.path.resolve(), add_taps, reuse=False, optimize=False)
+        built = build_tests(
+            package, mode, scratch.path.resolve(), add_taps, reuse=False, flags=[NOT_OPTIMIZED]
+        )
         program = GoTestProgram(built, Clock.VIRTUAL, task.limits, mode.isolate, hidden, watched="")
         return _repeat(program, runs, should_stop)
     except ContractError:
