@@ -1,7 +1,7 @@
 """Which failures of a lab's own tests a second, tapped run can explain, and what that costs.
 
 If a Raft sends over 1,000 RPCs a second until its test fails, the second run ends where that flood begins, provided
-that this part shows a wrong step.
+that the test has only waited in vain or counted RPCs, and that this part shows a wrong step.
 
 When a test of a service hangs, the second run usually ends two virtual seconds after the stuck call began, or after
 the tester's last change to the network. A call counts as stuck if, at the test's time limit, it has taken 20 s, or at
@@ -9,11 +9,16 @@ least 2 s and twice as long as any call that returned.
 """
 
 from raftkit.model import MS, SECOND, Clock, Result
+from raftkit.model.evidence import Flood
+from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
+from raftkit.runner.gotest.complaints import kind_meant
 
 TRACED_KINDS = ("TestFailed", "Panic", "FatalError", "ProcessDied", "TestLimitExceeded")
 """Other failures name their line themselves, or end at a moment of real time."""
 TRACE_FACTOR = 6
 """A tapped run and its explanation take about this many times the processor time of the first run."""
+FLOOD_FACTOR = 25
+"""The same for a whole flood, whose first run does little but send what the second must record."""
 AFTER_HANG_NS = (2 * SECOND, 20 * SECOND)
 """How long the second run of a hang goes on. The longer time is for a clerk whose requests have not arrived by then:
 labrpc takes up to 7 s to fail a request to a server that is down."""
@@ -45,9 +50,23 @@ def early_stops(result: Result) -> list[int]:
     return [stop for after in AFTER_HANG_NS if (stop := progress.settled_ns + after) < result.lab_ns]
 
 
+def explaining_flood(result: Result) -> Flood | None:
+    """Return the flood of RPCs in which a test has failed, if that can be the reason.
+
+    A flood can hold up an agreement, but it makes no server apply a wrong command. That step may come much later.
+    """
+    if (failure := result.failure) is None:
+        return None
+    kind = kind_meant(failure)
+    is_symptom = failure.kind == "TestLimitExceeded" or is_overdue(kind) or has_trait(kind, Trait.TRAFFIC)
+    return failure.findings.flood if is_symptom else None
+
+
 def tracing_seconds(result: Result) -> float:
     """Return about how much processor time the second run and its explanation take."""
-    if flood := result.failure and result.failure.findings.flood:
+    if flood := explaining_flood(result):
         return TRACE_FACTOR * result.cpu_seconds * flood.rpcs_before / flood.rpcs
+    if result.failure and result.failure.findings.flood:
+        return FLOOD_FACTOR * result.cpu_seconds
     stops = early_stops(result)
     return TRACE_FACTOR * result.cpu_seconds * (stops[0] / result.lab_ns if stops else 1)

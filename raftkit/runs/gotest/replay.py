@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.errors import NoSuchRun
-from raftkit.model import Clock, Result, Verdict
+from raftkit.model import SHOWN_UP_TO, Clock, Result, Verdict
 from raftkit.model.exit_codes import Exit
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
@@ -204,10 +204,11 @@ def _run_again(
     if recorded and result.failure:
         # Earlier versions knew neither of these, and traced a hang or a flood up to the test's end.
         stored, evidence = (kept.failure or {}).get("evidence") or {}, result.failure.findings
+        is_cut = str((kept.failure or {}).get("watch_note")).startswith(SHOWN_UP_TO)
         evidence = replace(
             evidence,
             progress=evidence.progress if stored.get("progress") else None,
-            flood=evidence.flood if stored.get("flood") else None,
+            flood=evidence.flood if stored.get("flood") and is_cut else None,
         )
         result = replace(result, failure=replace(result.failure, evidence=evidence))
     where = (kept.failure or {}).get("where")  # the trace of a grading quotes no test

@@ -41,7 +41,7 @@ from raftkit.runner.gotest.nil_raft import NIL_RAFT
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
 from raftkit.runner.gotest.tapped_build import build_with_taps
-from raftkit.runner.gotest.traceable import early_stops, is_broken_rule
+from raftkit.runner.gotest.traceable import early_stops, explaining_flood, is_broken_rule
 from raftkit.runner.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft, explained_rule
 from raftkit.runner.gotest.tracing.fewer_pauses import with_pause
 from raftkit.runner.gotest.tracing.field_check import has_step
@@ -179,10 +179,13 @@ class Tracer:
             return self._explain_step(result, file, repeat)
         if is_broken_rule(result):
             return self._explain_rule(result, file, repeat)
-        if flood := result.failure and result.failure.findings.flood:
+        if flood := explaining_flood(result):
             beginning = self._whole_run(result, file, repeat, [flood.began_ns])
             if explained := before_flood(self._explained_by(beginning, result, file, repeat), flood):
                 return explained
+        if self._recorded and result.failure and (flood := result.failure.findings.flood):
+            # The recorded trace ends there, because an earlier version has found a cause in that part.
+            return self._with_trace(result, self._whole_run(result, file, repeat, [flood.began_ns]), file)
         run = self._whole_run(result, file, repeat, [*early_stops(result), None])
         return self._explained_by(run, result, file, repeat)
 
