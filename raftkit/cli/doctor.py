@@ -32,7 +32,7 @@ docker run --rm -it -v "$PWD":/raftkit:ro -v ~/6.5840:/lab \\
 """
 
 
-class FindingStatus(StrEnum):
+class DoctorStatus(StrEnum):
     """How a thing stands."""
 
     OK = "ok"
@@ -46,7 +46,7 @@ class DoctorLine:
     """One line of the report."""
 
     what: str
-    state: FindingStatus
+    state: DoctorStatus
     found: str
     cure: str = ""
     command: str = ""
@@ -55,16 +55,16 @@ class DoctorLine:
 
 def doctor() -> int:
     """Show what is installed, and how to install what is missing."""
-    findings = [finding for look in LOOKS for finding in look()]
-    width = max(len(finding.what) for finding in findings)
-    for finding in findings:
-        print_text(f"{finding.state:<8}{finding.what:<{width}}  {finding.found}".rstrip())
-        if finding.cure:
-            print_text(f"{'':<8}{'':<{width}}  to fix this: {finding.cure}")
-    for finding in findings:
-        if finding.command:
-            print(f"\n{finding.command}")  # not wrapped: a shell must be able to read it
-    broken = [finding.what for finding in findings if finding.state is FindingStatus.BROKEN]
+    lines = [line for look in LOOKS for line in look()]
+    width = max(len(line.what) for line in lines)
+    for line in lines:
+        print_text(f"{line.state:<8}{line.what:<{width}}  {line.found}".rstrip())
+        if line.cure:
+            print_text(f"{'':<8}{'':<{width}}  to fix this: {line.cure}")
+    for line in lines:
+        if line.command:
+            print(f"\n{line.command}")  # not wrapped: a shell must be able to read it
+    broken = [line.what for line in lines if line.state is DoctorStatus.BROKEN]
     print_text(f"\nBROKEN: {', '.join(broken)}" if broken else "\nraftkit works here.")
     return Exit.FAULT if broken else Exit.PASSED
 
@@ -72,10 +72,10 @@ def doctor() -> int:
 def _python() -> list[DoctorLine]:
     version = platform.python_version()
     if sys.version_info < OLDEST_PYTHON:
-        return [DoctorLine("Python", FindingStatus.BROKEN, version, "install Python 3.11 or newer")]
+        return [DoctorLine("Python", DoctorStatus.BROKEN, version, "install Python 3.11 or newer")]
     return [
         DoctorLine(
-            "Python", FindingStatus.OK, f"{version} ({platform.python_implementation()}, {python_build()})"
+            "Python", DoctorStatus.OK, f"{version} ({platform.python_implementation()}, {python_build()})"
         )
     ]
 
@@ -96,10 +96,10 @@ def _packages() -> list[DoctorLine]:
         )
         return [
             DoctorLine(
-                "packages", FindingStatus.MISSING, where, "in a checkout, run `make lab` or `pip install .`"
+                "packages", DoctorStatus.MISSING, where, "in a checkout, run `make lab` or `pip install .`"
             )
         ]
-    findings = []
+    lines = []
     for requirement in requirements:
         if "extra ==" in requirement or ("sys_platform !=" in requirement and sys.platform in requirement):
             continue
@@ -107,21 +107,21 @@ def _packages() -> list[DoctorLine]:
         for mark in "<>=!~ ":
             name = name.split(mark)[0]
         try:
-            findings.append(DoctorLine(name, FindingStatus.OK, metadata.version(name)))
+            lines.append(DoctorLine(name, DoctorStatus.OK, metadata.version(name)))
         except metadata.PackageNotFoundError:
-            findings.append(DoctorLine(name, FindingStatus.BROKEN, "not installed", f"pip install {name}"))
-    return findings
+            lines.append(DoctorLine(name, DoctorStatus.BROKEN, "not installed", f"pip install {name}"))
+    return lines
 
 
 def _yaml() -> list[DoctorLine]:
     import yaml
 
     if yaml.__with_libyaml__:
-        return [DoctorLine("libyaml", FindingStatus.OK, "suites are read by fast C code")]
+        return [DoctorLine("libyaml", DoctorStatus.OK, "suites are read by fast C code")]
     return [
         DoctorLine(
             "libyaml",
-            FindingStatus.MISSING,
+            DoctorStatus.MISSING,
             "suites are read more slowly",
             "install a PyYAML wheel that has libyaml",
         )
@@ -141,10 +141,8 @@ def _data() -> list[DoctorLine]:
 
 def _folder(what: str, folder: Path, needed: str) -> DoctorLine:
     if (folder / needed).is_file():
-        return DoctorLine(what, FindingStatus.OK, str(folder))
-    return DoctorLine(
-        what, FindingStatus.BROKEN, f"{folder / needed} does not exist", "install raftkit again"
-    )
+        return DoctorLine(what, DoctorStatus.OK, str(folder))
+    return DoctorLine(what, DoctorStatus.BROKEN, f"{folder / needed} does not exist", "install raftkit again")
 
 
 def _machine() -> list[DoctorLine]:
@@ -152,7 +150,7 @@ def _machine() -> list[DoctorLine]:
     return [
         DoctorLine(
             "cores",
-            FindingStatus.OK,
+            DoctorStatus.OK,
             f"{cores}, so up to {cores} tests run at the same time (-j changes this)",
         )
     ]
@@ -168,12 +166,12 @@ def _runs_folder() -> list[DoctorLine]:
         return [
             DoctorLine(
                 "traces",
-                FindingStatus.MISSING,
+                DoctorStatus.MISSING,
                 reason,
                 "run raftkit in a folder in which you can write, or add --trace DIR",
             )
         ]
-    return [DoctorLine("traces", FindingStatus.OK, "the traces of failures are saved in .raftkit/runs/")]
+    return [DoctorLine("traces", DoctorStatus.OK, "the traces of failures are saved in .raftkit/runs/")]
 
 
 def _work_folders() -> list[DoctorLine]:
@@ -199,12 +197,12 @@ def _work_folder(what: str, find: Callable[[], Path], variable: str) -> DoctorLi
             subprocess.run([program], check=True)
     except (MachineFault, OSError, subprocess.CalledProcessError) as error:
         fault = fault_of(error) or MachineFault(str(error), advice=f"set {variable} to another folder")
-        return DoctorLine(what, FindingStatus.BROKEN, fault.message, fault.advice)
+        return DoctorLine(what, DoctorStatus.BROKEN, fault.message, fault.advice)
     free = shutil.disk_usage(folder).free
     if free < BUILD_BYTES:
         found = f"{folder} has {free >> 20} MiB left, and building a Go lab may need {BUILD_BYTES >> 20} MiB"
-        return DoctorLine(what, FindingStatus.MISSING, found, FREE_SPACE)
-    return DoctorLine(what, FindingStatus.OK, f"{folder}, with {free / 2**30:.1f} GiB left")
+        return DoctorLine(what, DoctorStatus.MISSING, found, FREE_SPACE)
+    return DoctorLine(what, DoctorStatus.OK, f"{folder}, with {free / 2**30:.1f} GiB left")
 
 
 def _memory() -> list[DoctorLine]:
@@ -213,7 +211,7 @@ def _memory() -> list[DoctorLine]:
     from raftkit.runner.machine_check import lack_of_memory
 
     fault = lack_of_memory(Limits())
-    return [DoctorLine("memory", FindingStatus.MISSING, fault.message, fault.advice)] if fault else []
+    return [DoctorLine("memory", DoctorStatus.MISSING, fault.message, fault.advice)] if fault else []
 
 
 def _limits() -> list[DoctorLine]:
@@ -223,7 +221,7 @@ def _limits() -> list[DoctorLine]:
     if sample_of(os.getpid()) is not None:
         return []
     found = "--cpu-limit and --memory-limit have no effect, because this system has no /proc"
-    return [DoctorLine("limits", FindingStatus.MISSING, found, "use Linux")]
+    return [DoctorLine("limits", DoctorStatus.MISSING, found, "use Linux")]
 
 
 def _isolation() -> list[DoctorLine]:
@@ -231,19 +229,19 @@ def _isolation() -> list[DoctorLine]:
     from raftkit.worlds.sandbox import Level, isolation_here
 
     here = isolation_here()
-    state = FindingStatus.OK if here.level is Level.SEALED else FindingStatus.MISSING
+    state = DoctorStatus.OK if here.level is Level.SEALED else DoctorStatus.MISSING
     return [DoctorLine("--isolate", state, str(here.level), "; ".join(here.reasons))]
 
 
 def _dask() -> list[DoctorLine]:
     """What --dask needs."""
     try:
-        return [DoctorLine("--dask", FindingStatus.OK, f"distributed {metadata.version('distributed')}")]
+        return [DoctorLine("--dask", DoctorStatus.OK, f"distributed {metadata.version('distributed')}")]
     except metadata.PackageNotFoundError:
         return [
             DoctorLine(
                 "--dask",
-                FindingStatus.MISSING,
+                DoctorStatus.MISSING,
                 "tests can run only on this machine",
                 "pip install distributed",
             )
@@ -260,22 +258,22 @@ def _go() -> list[DoctorLine]:
         toolchain = toolchain_for(root) if root else find_toolchain()
         check_toolchain(toolchain)
     except ContractError as error:
-        return [DoctorLine("Go labs", FindingStatus.MISSING, error.message, error.advice or error.wanted)]
+        return [DoctorLine("Go labs", DoctorStatus.MISSING, error.message, error.advice or error.wanted)]
     except MachineFault as fault:
-        return [DoctorLine("Go labs", FindingStatus.BROKEN, fault.message, fault.advice)]
+        return [DoctorLine("Go labs", DoctorStatus.BROKEN, fault.message, fault.advice)]
     chosen = f"{toolchain.version} ({toolchain.go}), because {why_chosen(toolchain, root)}"
-    found = [DoctorLine("Go labs", FindingStatus.OK, f"this lab gets {chosen}" if root else chosen)]
+    found = [DoctorLine("Go labs", DoctorStatus.OK, f"this lab gets {chosen}" if root else chosen)]
     found += [_delve()]
     if shutil.which("go") is None:
         where = "not on PATH; raftkit does not need that, but your shell does"
         command = f'For go and gofmt, run:\nexport PATH="$PATH":{shlex.quote(os.path.dirname(toolchain.go))}'
-        found += [DoctorLine("go, gofmt", FindingStatus.MISSING, where, command=command)]
+        found += [DoctorLine("go, gofmt", DoctorStatus.MISSING, where, command=command)]
     if sys.platform != "darwin":
         return found
     caveat = "Go labs build for macOS, but have never been run on a Mac"
     return [
         *found,
-        DoctorLine("macOS", FindingStatus.UNTRIED, caveat, command=_USE_LINUX + CONTAINER_COMMAND),
+        DoctorLine("macOS", DoctorStatus.UNTRIED, caveat, command=_USE_LINUX + CONTAINER_COMMAND),
     ]
 
 
@@ -292,10 +290,10 @@ def _delve() -> DoctorLine:
     from raftkit.worlds.go.delve import NoDelve, find_delve
 
     try:
-        return DoctorLine("Go debugger", FindingStatus.OK, str(find_delve(find_toolchain())))
+        return DoctorLine("Go debugger", DoctorStatus.OK, str(find_delve(find_toolchain())))
     except NoDelve as error:
         command = f"To debug a Go lab, run:\n{error.advice}"
-        return DoctorLine("Go debugger", FindingStatus.MISSING, error.message, command=command)
+        return DoctorLine("Go debugger", DoctorStatus.MISSING, error.message, command=command)
 
 
 def _developers() -> list[DoctorLine]:
@@ -306,9 +304,9 @@ def _developers() -> list[DoctorLine]:
         return []
     missing = [name for name in ("deno", "hypothesis", "jsonschema", "mypy", "ruff") if not _is_there(name)]
     if not missing:
-        return [DoctorLine("make check", FindingStatus.OK, "deno, hypothesis, jsonschema, mypy, ruff")]
+        return [DoctorLine("make check", DoctorStatus.OK, "deno, hypothesis, jsonschema, mypy, ruff")]
     cure = shlex.join(["pip", "install", "-e", f"{suites_dir().parent}[dev]"])
-    return [DoctorLine("make check", FindingStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
+    return [DoctorLine("make check", DoctorStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
 
 
 def _is_there(name: str) -> bool:

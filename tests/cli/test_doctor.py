@@ -7,7 +7,7 @@ from importlib import metadata
 import pytest
 
 from raftkit.cli import doctor
-from raftkit.cli.doctor import DoctorLine, FindingStatus
+from raftkit.cli.doctor import DoctorLine, DoctorStatus
 from raftkit.commands.tutorial import write_tutorial_lab
 from raftkit.support.installation import pasteable
 
@@ -15,7 +15,7 @@ from raftkit.support.installation import pasteable
 @pytest.mark.parametrize("look", doctor.LOOKS, ids=lambda look: look.__name__.strip("_"))
 def test_all_is_well_here(look):
     """Where raftkit's own tests run, nothing is broken."""
-    assert [finding.what for finding in look() if finding.state is FindingStatus.BROKEN] == []
+    assert [finding.what for finding in look() if finding.state is DoctorStatus.BROKEN] == []
 
 
 def test_a_missing_package_breaks_raftkit(monkeypatch, capsys):
@@ -66,7 +66,7 @@ def test_an_old_python_breaks_raftkit(monkeypatch):
     """It says which is needed."""
     monkeypatch.setattr(doctor.sys, "version_info", (3, 10, 0))
     (finding,) = doctor._python()
-    assert (finding.state, finding.cure) == (FindingStatus.BROKEN, "install Python 3.11 or newer")
+    assert (finding.state, finding.cure) == (DoctorStatus.BROKEN, "install Python 3.11 or newer")
 
 
 def test_an_unwritable_folder_is_told(monkeypatch):
@@ -77,14 +77,14 @@ def test_an_unwritable_folder_is_told(monkeypatch):
 
     monkeypatch.setattr(doctor.tempfile, "TemporaryFile", refuse)
     (finding,) = doctor._runs_folder()
-    assert finding.state is FindingStatus.MISSING
+    assert finding.state is DoctorStatus.MISSING
     assert "Read-only file system" in finding.found
 
 
 def test_what_a_feature_lacks_is_no_breakage(monkeypatch, capsys):
     """Missing is not broken."""
     monkeypatch.setattr(
-        doctor, "LOOKS", (lambda: [DoctorLine("Go", FindingStatus.MISSING, "no toolchain", "install go")],)
+        doctor, "LOOKS", (lambda: [DoctorLine("Go", DoctorStatus.MISSING, "no toolchain", "install go")],)
     )
     assert doctor.doctor() == 0
     assert capsys.readouterr().out == (
