@@ -8,6 +8,7 @@ from pathlib import Path
 from raftkit.contract._raft_class import is_test
 from raftkit.contract._walk import walk
 from raftkit.course.go.text import read_text
+from raftkit.course.import_statements import read_imports
 
 APP_ADAPTER_FILE = "raftkit_adapter.py"
 """The name of a new adapter. It must not hide a project's ``raft.py``, or its package ``raft``."""
@@ -17,20 +18,17 @@ TRANSPORTS = {
     **dict.fromkeys(("flask", "fastapi", "starlette", "uvicorn", "aiohttp", "http.server"), "HTTP"),
 }
 """What an app speaks that imports one of these."""
-_BASE_CLASS = re.compile(
-    r"^[ \t]*(?:from|import) raftkit\.contract(?:\.| import )app_adapter\b", re.MULTILINE
-)
 _CLUSTER_SIZE = re.compile(r"^[ \t]+cluster_size(?: *: *int)? *= *(\d{1,3})\b", re.MULTILINE)
 _SAVES = re.compile(r"^[ \t]+saves(?: *:[^=\n]+)? *= *(True|False)\b", re.MULTILINE)
-_IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b|import[ \t]+([\w., \t]+))", re.MULTILINE)
 
 
 def is_app_adapter(file: Path) -> bool:
     """Whether a file imports ``AppAdapter``."""
-    return (
-        file.suffix == ".py"
-        and _BASE_CLASS.search(read_text(file).lstrip("\ufeff").replace("\r", "\n")) is not None
-    )
+    text = read_text(file) if file.suffix == ".py" else ""
+    imports = (
+        read_imports(text) if "app_adapter" in text else []
+    )  # every run asks, and few files are adapters
+    return any(each.parts[:3] == ["raftkit", "contract", "app_adapter"] for each in imports)
 
 
 def declared_cluster_size(adapter: Path) -> int | None:
@@ -53,9 +51,7 @@ def app_files(project: Path, suffixes: tuple[str, ...] = (".py",)) -> Iterator[P
 
 def imported_names(text: str) -> set[str]:
     """Return the modules that a text imports, and their packages: ``http.server`` and ``http``."""
-    names = {
-        name for line in _IMPORT.findall(text) for name in re.findall(r"(?:^|,)\s*([\w.]+)", "".join(line))
-    }
+    names = {each.module for each in read_imports(text)}
     return names | {name.partition(".")[0] for name in names}
 
 

@@ -3,8 +3,9 @@
 import ast
 import re
 import warnings
-from functools import lru_cache
 from pathlib import Path
+
+from raftkit.course.import_statements import read_imports
 
 LARGEST_BYTES = 1 << 20
 """A longer file is not read: it cannot have been written by hand."""
@@ -47,19 +48,8 @@ def is_generated(file: Path) -> bool:
 
 def modules_imported_by(file: Path) -> set[str]:
     """The first names of all modules that a file imports: ``log`` for ``import log.entries``."""
-    return set(_imported_modules(_read(file)))
-
-
-@lru_cache(maxsize=16)  # a grading asks several times for each file of a class
-def _imported_modules(text: bytes) -> set[str]:
-    tree = _parse(text)
-    names = set()
-    for node in ast.walk(tree) if tree else ():
-        if isinstance(node, ast.Import):
-            names |= {alias.name.partition(".")[0] for alias in node.names}
-        elif isinstance(node, ast.ImportFrom):
-            names |= {node.module.partition(".")[0]} if node.module else {alias.name for alias in node.names}
-    return names
+    imports = read_imports(_read(file).decode(errors="replace"))
+    return {first for each in imports for first in each.parts[:1]}
 
 
 def parse_python(file: Path) -> ast.Module | None:

@@ -1,8 +1,7 @@
 """Finds the files that a Raft in Python may import, without running or parsing it.
 
-A file with a syntax error still has imports, and a hostile one must not reach Python's parser here. So each word of an
-import statement counts as a possible module: ``from parts import log`` leads to ``parts.py``, ``parts/log.py`` and
-``log.py``. That may find a file too many.
+Each word of an import counts as a possible module: ``from parts import log`` leads to ``parts.py``, ``parts/log.py``
+and ``log.py``. That may find a file too many.
 """
 
 import json
@@ -17,13 +16,10 @@ from urllib.parse import unquote, urlparse
 
 from raftkit.contract.languages import MOST_FILES, python_files
 from raftkit.course.go.text import read_text
+from raftkit.course.import_statements import ImportedName, read_imports
 
 MOST_PLACES = 20_000
 """Paths that are tried for one implementation. A Raft with twenty imports has about a hundred."""
-_IMPORT = re.compile(
-    r"(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import\b[ \t]*(\([\w\s,]*|[\w \t,.]*)", re.MULTILINE
-)
-"""``import log``, ``try: import log``, or ``from .log import (Entry, Log)``, also over several lines."""
 _COMPUTES_NAMES = re.compile(r"\b(?:import_module|__import__|spec_from_file_location|runpy|exec\()")
 
 
@@ -33,11 +29,12 @@ def imported_files(
     """Return these files and all that they may import from ``roots``, and the paths where more may appear."""
     found, files, roots = dict.fromkeys(main_files), list(main_files), list(roots)
     for file in islice(files, MOST_FILES):  # it grows
-        code = read_text(file).lstrip("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
-        code = re.sub(r"#.*", "", code).replace("\\\n", " ")
+        text = read_text(file)
+        code = re.sub(r"#[^\r\n]*", "", text)
         if "sys.path" in code:
             roots += [folder for folder in _named_folders(file, code) if folder not in roots]
-        for path in islice(_candidates(file, code, roots), max(0, MOST_PLACES - len(found))):
+        candidates = _candidates(file, code, read_imports(text), roots)
+        for path in islice(candidates, max(0, MOST_PLACES - len(found))):
             if path not in found and may_read(path):
                 found[path] = None
                 files += [path] if os.path.isfile(path) else []
@@ -57,11 +54,11 @@ def library_folders() -> list[Path]:
     return folders
 
 
-def _candidates(file: Path, code: str, roots: list[Path]) -> Iterator[Path]:
+def _candidates(file: Path, code: str, imports: list[ImportedName], roots: list[Path]) -> Iterator[Path]:
     yield file.with_name("__init__.py")
-    for module, names in dict.fromkeys(_IMPORT.findall(code)):
-        dots = len(module) - len(module.lstrip("."))
-        words = [word for word in re.findall(r"\w+", f"{module} {names}") if word != "raftkit"]
+    for imported in imports:
+        dots = imported.level
+        words = [word for word in imported.parts if word != "raftkit"]
         for top in file.parents[dots - 1 : dots] if dots else roots:
             for folder in _descend(top, words):
                 for word in words:

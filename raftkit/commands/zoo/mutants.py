@@ -24,6 +24,7 @@ from dataclasses import dataclass
 from difflib import get_close_matches
 from pathlib import Path
 
+from raftkit.course.import_statements import read_imports
 from raftkit.errors import RaftkitError
 
 HARMS = ("safety", "liveness", "performance", "resources")
@@ -100,7 +101,7 @@ def read_mutants(folder: Path, names: Sequence[str] = ()) -> list[Mutant]:
         raise ZooError(
             f"{folder} has no Python files\n  try: --mutants DIR, a folder of wrong implementations"
         )
-    imported = {name for tree in trees.values() for name in _imports(tree)}
+    imported = {name for path in trees for name in _imports(path)}
     helpers = [path for path in trees if path.stem in imported]
     mutants = {path.stem: path for path in trees if path not in helpers}
     if unknown := [name for name in names if name not in mutants]:
@@ -115,9 +116,7 @@ def _imported_text(path: Path, trees: dict[Path, ast.Module]) -> bytes:
     """Return the files of its folder that a mutant imports, directly or not."""
     found, waiting = set[Path](), [path]
     while waiting:
-        new = {path.parent / f"{name}.py" for name in _imports(trees[waiting.pop()])}.intersection(
-            trees
-        ) - found
+        new = {path.parent / f"{name}.py" for name in _imports(waiting.pop())}.intersection(trees) - found
         found |= new
         waiting += new
     return b"".join(each.read_bytes() for each in sorted(found))
@@ -145,15 +144,8 @@ def _parse(path: Path) -> ast.Module:
         raise ZooError(f"{path} cannot be read: {error}") from None
 
 
-def _imports(tree: ast.Module) -> set[str]:
-    """Return the modules that a file imports at its top level."""
-    names: set[str] = set()
-    for node in tree.body:
-        if isinstance(node, ast.Import):
-            names.update(alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-            names.add(node.module)
-    return names
+def _imports(path: Path) -> set[str]:
+    return {each.module for each in read_imports(path.read_text("utf-8", "replace"))}
 
 
 def _statements(tree: ast.Module) -> bytes:

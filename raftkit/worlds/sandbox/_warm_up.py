@@ -1,6 +1,5 @@
 """What the zygote does beforehand, so that the worlds forked from it need not: imports and compilation."""
 
-import ast
 import contextlib
 import hashlib
 import os
@@ -8,11 +7,11 @@ import resource
 import time
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from itertools import product
 from pathlib import Path
 from stat import S_ISREG
 
 from raftkit.contract import Location, app_files, is_app_adapter
+from raftkit.course.import_statements import read_imports
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source, forget_code
 from raftkit.worlds.inline import InlineWorld
@@ -128,17 +127,9 @@ def _read(path: str) -> bytes | None:
 
 def imported_files(path: str, source: bytes, roots: Sequence[str]) -> Iterator[str]:
     """Yield the files in ``roots``, and beside a file that imports from its own package, that its imports may mean."""
-    for node in ast.walk(ast.parse(source)):
-        if isinstance(node, ast.Import):
-            names, places = [alias.name for alias in node.names], roots
-        elif isinstance(node, ast.ImportFrom):
-            names = [f"{node.module or ''}.{alias.name}".lstrip(".") for alias in node.names]
-            names += [node.module] if node.module else []
-            places = [str(Path(path).parents[node.level - 1])] if node.level else roots
-        else:
-            continue
-        for place, name in product(places, names):
-            parts = name.split(".")
+    for imported in read_imports(source.decode(errors="replace")):
+        level, parts = imported.level, imported.parts
+        for place in map(str, Path(path).parents[level - 1 : level]) if level else roots:
             for end in range(1, len(parts) + 1):
                 module = os.path.join(place, *parts[:end])
                 yield from filter(os.path.isfile, (f"{module}/__init__.py", f"{module}.py"))

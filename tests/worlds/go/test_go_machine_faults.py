@@ -61,7 +61,7 @@ def test_on_a_full_disk_only_a_complaint_about_a_line_is_the_labs(tmp_path, monk
 @pytest.mark.skipif(not hasattr(os, "ST_NOEXEC"), reason="only Linux says how a folder is mounted")
 def test_gotest_and_doctor_name_the_variable_for_a_noexec_folder(tmp_path, monkeypatch, capsys):
     pytest.importorskip("go")
-    assert [line.state for line in doctor._work_folders()].count(doctor.FindingStatus.BROKEN) == 0
+    assert [line.state for line in doctor._work_folders()].count(doctor.DoctorStatus.BROKEN) == 0
     (folder := tmp_path / "noexec").mkdir()
     statvfs = os.statvfs
     monkeypatch.setattr("tempfile.tempdir", str(folder))
@@ -74,4 +74,4 @@ def test_gotest_and_doctor_name_the_variable_for_a_noexec_folder(tmp_path, monke
     assert run(["gotest", "--impl", str(impls_dir() / "go/2022")]) == Exit.FAULT
     assert "set TMPDIR" in capsys.readouterr().err
     temporary, _ = doctor._work_folders()
-    assert (temporary.state, temporary.cure[:10]) == (doctor.FindingStatus.BROKEN, "set TMPDIR")
+    assert (temporary.state, temporary.cure[:10]) == (doctor.DoctorStatus.BROKEN, "set TMPDIR")

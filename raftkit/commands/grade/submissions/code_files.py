@@ -12,6 +12,7 @@ from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_harness, with_imported
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.text import built_files, head_of, outlines, read_text, source_files
+from raftkit.course.import_statements import read_imports
 from raftkit.errors import ContractError
 
 MOST_BYTES = 2 << 20
@@ -96,9 +97,11 @@ def _named_in(file: Path) -> Iterator[str]:
         (head,) = outlines({file: head_of(read_text(file))})
         yield from (path.rpartition("/")[2] for path in head.imported_paths)
         return
+    for imported in read_imports(read_text(file)):
+        yield from imported.parts
     for node in ast.walk(tree) if (tree := parse_python(file)) else ():
         match node:
-            case ast.alias(name=text) | ast.ImportFrom(module=str(text)) | ast.Constant(value=str(text)):
+            case ast.Constant(value=str(text)):
                 yield from () if " " in text else re.split(r"[./]", text)
 
 

@@ -11,6 +11,8 @@ from raftkit.commands.grade.submissions.code_files import code_files
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import parse_python
 from raftkit.course.go.syntax import GoFile, GoName
+from raftkit.course.go.text import read_text
+from raftkit.course.import_statements import read_imports
 from raftkit.support.text import shorten
 from raftkit.worlds.go import go_reader
 
@@ -60,8 +62,8 @@ def _in_python(files: Sequence[Path]) -> Iterator[Change]:
     own = {name for file in files for name in (file.stem, file.parent.name)}
     for file in files:
         nodes = list(ast.walk(tree)) if (tree := parse_python(file)) else []
-        imports = (alias for node in nodes if isinstance(node, ast.Import) for alias in node.names)
-        modules = {alias.asname or alias.name for alias in imports if alias.name not in own}
+        imports = (each for each in read_imports(read_text(file)) if not each.source)
+        modules = {each.alias or each.name for each in imports if each.name not in own}
         for node in nodes:
             match node:
                 case ast.Attribute(value=ast.Name(id=module), ctx=ast.Store()) if module in modules:
