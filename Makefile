@@ -24,7 +24,8 @@ help:
 	@echo "make schema  write what is made from the code: schemas, docs/reference/steps.md, docs/reference/commands.md, docs/reference/events.md, docs/reference/findings.md"
 
 PIP     := $(BIN)/python -m pip install --disable-pip-version-check --no-compile
-INSTALL := $(if $(shell command -v uv),uv pip install --python $(BIN)/python,$(PIP)) --quiet --editable
+UV      ?= $(shell command -v uv)
+INSTALL := $(if $(UV),"$(UV)" pip install --python $(BIN)/python,$(PIP)) --quiet --editable
 
 $(BIN)/pip:
 	$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "raftkit needs Python 3.11 or newer: make PYTHON=python3.12 lab")'
@@ -45,10 +46,12 @@ lab: $(VENV)/$(if $(HAS_GO),.with-go,.raftkit)
 	$(BIN)/raftkit test 2A 2B 2C 2D --impl $(IMPL)
 
 test: $(VENV)/.with-test
+	$(BIN)/python tests/compile_ahead.py
 	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow"
 
 # Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
 test-slow: $(VENV)/.with-dev
+	$(BIN)/python tests/compile_ahead.py
 	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 -m slow
 
 test-all: test test-slow

@@ -42,10 +42,10 @@ NOT_IMPORTED = ("__main__", ".dask", ".inline.app", ".worlds.sandbox.")
 class _Forks:
     """The process that is forked, and the line to it."""
 
-    def __init__(self, environment: dict[str, str]) -> None:
+    def __init__(self, launcher: Path, environment: dict[str, str]) -> None:
         self.cpu_seconds = 0.0
         self._link, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        command = [sys.executable, "-P", __file__, str(theirs.fileno())]
+        command = [sys.executable, "-P", launcher, str(theirs.fileno())]
         self._process = subprocess.Popen(
             command, pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL, env=os.environ | environment
         )
@@ -79,8 +79,8 @@ class _Forks:
             self._link.settimeout(None)
 
 
-_forks: dict[bool, _Forks] = {}
-"""By whether its commands fork their runner children."""
+_forks: dict[tuple[Path, bool], _Forks] = {}
+"""By its launcher, and by whether its commands fork their runner children."""
 
 
 def commands_cpu_seconds() -> float:
@@ -100,14 +100,18 @@ def run_raftkit(
     input: str = "",
     timeout: float = 600,  # the first command with --race builds Go's library, which can take minutes
     meanwhile: Callable[[int], None] = lambda pid: None,
+    launcher: Path = Path(__file__),
 ) -> "subprocess.CompletedProcess[str]":
-    """Run ``raftkit`` with these arguments to its end; ``meanwhile`` gets its process id as soon as it has begun."""
+    """Run ``raftkit`` with these arguments to its end; ``meanwhile`` gets its process id as soon as it has begun.
+
+    A ``launcher`` is a program that changes something in raftkit, and then calls :func:`serve_forks`.
+    """
     words = [str(argument) for argument in arguments]
     # Some commands start Python again with a fixed hash seed, and can then fork their runner children.
     is_forking = bool(words) and words[0] in FORKING_COMMANDS
     hash_seed = {"PYTHONHASHSEED": "0"} if is_forking else {}
-    if is_forking not in _forks:
-        _forks[is_forking] = _Forks(hash_seed)
+    if (launcher, is_forking) not in _forks:
+        _forks[launcher, is_forking] = _Forks(launcher, hash_seed)
     told = {
         "arguments": words,
         "folder": str(cwd or Path.cwd()),
@@ -121,7 +125,7 @@ def run_raftkit(
         given.write(input)
         given.seek(0)
         try:
-            code = _forks[is_forking].run(
+            code = _forks[launcher, is_forking].run(
                 told, [given.fileno(), out.fileno(), err.fileno()], timeout, meanwhile
             )
         except TimeoutError:
@@ -174,9 +178,14 @@ def _import_everything() -> None:
     gc.enable()
 
 
-if __name__ == "__main__":
+def serve_forks() -> None:
+    """Return once for each command, in a fork that has the command's arguments in ``sys.argv``."""
     _import_everything()
     _serve(socket.socket(fileno=int(sys.argv[1])))
+
+
+if __name__ == "__main__":
+    serve_forks()
 
     from raftkit.cli import main
 

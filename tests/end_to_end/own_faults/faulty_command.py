@@ -1,4 +1,4 @@
-"""Runs ``raftkit`` and gives it one fault at one point: ``python faulty_command.py FOLDER FAULT POINT NTH ARGUMENTS...``.
+"""A launcher for ``run_raftkit`` that gives it one fault at one point: ``ARGUMENTS... FOLDER FAULT POINT NTH``.
 
 A *point* is the start of a program, the writing of a file, or the beginning of some work that follows a verdict.
 Python's audit events show the first two, so raftkit needs no code for this. Forked children inherit the hook.
@@ -32,9 +32,16 @@ NOTICE_SECONDS = 0.6
 
 
 class Injector:
-    def __init__(self, folder, fault, point, nth):
+    def arm(self, folder, fault, point, nth):
+        """Choose the fault of the command that runs in this process."""
+        from raftkit.runs.batch.progress import RunProgress
+
         self.folder, self.fault, self.point, self.nth = Path(folder), fault, point, int(nth)
         self.command = os.getpid()
+        if self.fault == "end of --for":
+            real = RunProgress.seconds.fget
+            RunProgress.seconds = property(lambda progress: real(progress) + 100_000 * self.has_struck)
+        sys.addaudithook(self.on_audit_event)
 
     def passes(self, point):
         with open(self.folder / "points", "a") as points:
@@ -96,21 +103,23 @@ class Injector:
         setattr(owner, function, at_point)
 
     def install(self):
-        from raftkit.runs.batch.progress import RunProgress
-
+        """Wrap the functions, before other modules import them by name."""
         for point, names in AFTER_VERDICT.items():
             for name in names:
                 self.wrap(name, point)
         self.wrap("raftkit.runs.batch.journal:Journal.append", "write a line of the journal")
         self.wrap("raftkit.runner.child.client:RunnerClient.run", "start a test")
-        if self.fault == "end of --for":
-            real = RunProgress.seconds.fget
-            RunProgress.seconds = property(lambda progress: real(progress) + 100_000 * self.has_struck)
-        sys.addaudithook(self.on_audit_event)
 
 
 if __name__ == "__main__":
+    injector = Injector()
+    injector.install()
+
+    sys.path.append(str(Path(__file__).parents[2]))
+    from raftkit_command import serve_forks
+
     from raftkit.cli import main
 
-    Injector(*sys.argv[1:5]).install()
-    main(sys.argv[5:])
+    serve_forks()
+    injector.arm(*sys.argv[-4:])
+    main(sys.argv[1:-4])

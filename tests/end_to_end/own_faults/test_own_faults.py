@@ -8,8 +8,6 @@ true one. ``OWN_FAULTS_SEED=7 pytest tests/end_to_end/own_faults -rP`` draws oth
 import json
 import os
 import shutil
-import subprocess
-import sys
 from collections import Counter
 from contextlib import suppress
 from dataclasses import dataclass
@@ -20,6 +18,7 @@ from random import Random
 import psutil
 import pytest
 from faulty_command import AFTER_VERDICT
+from raftkit_command import run_raftkit
 from waiting import wait_for
 
 from raftkit.errors import ContractError
@@ -88,24 +87,16 @@ def run(folder, arguments, fault="", point="", nth=0):
     notes.mkdir()
     (notes / "points").touch()
     (folder / "report.json").unlink(missing_ok=True)
-    with open(notes / "printed", "w+") as printed:
-        process = subprocess.Popen(
-            [sys.executable, "-P", LAUNCHER, notes, fault, point, str(nth), *arguments.split()],
-            cwd=folder,
-            env=os.environ | {"PYTHONHASHSEED": "0"},  # so that children are forks, as in a user's command
-            stdout=printed,
-            stderr=printed,
-        )
+
+    def kill_when_due(pid):
         if fault == "killed child":
-            wait_for(
-                lambda: (
-                    process.poll() is not None or ((notes / "struck").exists() and kill_child(process.pid))
-                )
-            )
-        code = process.wait(timeout=600)
+            wait_for(lambda: not psutil.pid_exists(pid) or ((notes / "struck").exists() and kill_child(pid)))
+
+    words = [*arguments.split(), notes, fault, point, str(nth)]
+    done = run_raftkit(*words, cwd=folder, meanwhile=kill_when_due, launcher=LAUNCHER)
     points = (notes / "points").read_text().splitlines()
     verdicts = read_verdicts(folder, arguments.split()[0])
-    return Ending(code, verdicts, points, (notes / "struck").exists(), (notes / "printed").read_text())
+    return Ending(done.returncode, verdicts, points, (notes / "struck").exists(), done.stdout + done.stderr)
 
 
 def kill_child(pid):
