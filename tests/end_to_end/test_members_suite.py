@@ -19,6 +19,11 @@ from raftkit.trace import TransferAsked, read_trace
 
 SUITE = suites_dir() / "members.yaml"
 DESIGNS = ("complete/raft.py", "sound/changes_by_joint_consensus.py", "sound/changes_when_it_applies.py")
+READS = suites_dir() / "reads.yaml"
+SHARING_STORMS = {
+    SUITE: [*DESIGNS[1:], "sound/lets_new_servers_catch_up.py", "sound/refuses_to_remove_its_leader.py"],
+    READS: ["sound/reads_only_with_a_lease.py", "sound/lets_new_servers_catch_up.py"],
+}
 CAUSES = [
     ("changes_before_it_commits", "ChangeInNewTerm", "change_before_commit"),
     ("keeps_an_overwritten_change", "OverwrittenChange", "overwritten_change_kept"),
@@ -58,6 +63,15 @@ def run(
     )
 
 
+def share_of(suite: Path, design: str) -> list[str]:
+    """Return all written tests of a suite. The complete Raft gets all drawn storms, and other designs share them."""
+    tests = load_suite(suite).tests
+    drawn = [test.id for test in tests if test.drawn]
+    if design in SHARING_STORMS[suite]:
+        drawn = drawn[SHARING_STORMS[suite].index(design) :: len(SHARING_STORMS[suite])]
+    return [test.id for test in tests if not test.drawn] + drawn
+
+
 def suite_text(steps: str, keys: str = "voters: [0, 1, 2]") -> str:
     return f"part: mine\ntests:\n  TestIt:\n    servers: 5\n    {keys}\n    steps: [{steps}]\n"
 
@@ -70,7 +84,7 @@ def run_steps(folder: Path, steps: str, implementation: str = DESIGNS[0]) -> Res
 @pytest.mark.slow
 @pytest.mark.parametrize("design", DESIGNS)
 def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
-    results = {test.id: run(design, test.id) for test in load_suite(SUITE).tests}
+    results = {test: run(design, test) for test in share_of(SUITE, design)}
     ends = {name: (each.verdict, each.not_judged, each.remarks) for name, each in results.items()}
     assert ends == dict.fromkeys(results, (Verdict.PASSED, (), ()))
 
@@ -87,7 +101,8 @@ def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
     ],
 )
 def test_a_design_that_delays_changes_passes_what_applies_to_it(design: str, avoided: set[str]) -> None:
-    results = [run(f"sound/{design}.py", test.id) for test in load_suite(SUITE).tests]
+    file = f"sound/{design}.py"
+    results = [run(file, test) for test in share_of(SUITE, file)]
     assert [
         each.reason for each in results if not each.verdict.is_fine or each.not_judged or each.remarks
     ] == []
@@ -97,10 +112,9 @@ def test_a_design_that_delays_changes_passes_what_applies_to_it(design: str, avo
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("design", ["reads_only_with_a_lease", "lets_new_servers_catch_up"])
+@pytest.mark.parametrize("design", SHARING_STORMS[READS])
 def test_a_sound_design_passes_the_reads_that_it_offers(design: str) -> None:
-    reads = suites_dir() / "reads.yaml"
-    results = [run(f"sound/{design}.py", test.id, suite=reads) for test in load_suite(reads).tests]
+    results = [run(design, test, suite=READS) for test in share_of(READS, design)]
     assert {each.reason.partition(":")[0] for each in results} <= {"", "NotOffered"}
     assert [each.id for each in results if each.not_judged or each.remarks] == []
 

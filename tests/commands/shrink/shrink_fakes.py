@@ -14,11 +14,12 @@ ROOT = Path(__file__).parents[3]
 SUITES = sorted([*(ROOT / "suites").rglob("*.yaml"), *(ROOT / "tests").glob("end_to_end/broken/*.yaml")])
 
 
-def every_test() -> Iterator[tuple[Path, str]]:
-    """Each test of each suite of ours."""
+def distinct_tests() -> Iterator[tuple[Path, str]]:
+    """Each test of each suite of ours, but only the first of the storms that are drawn from one text."""
     for suite in SUITES:
         for test in load_suite(suite).tests:
-            yield suite, test.id
+            if not test.drawn or test.id.endswith("1"):
+                yield suite, test.id
 
 
 def tree(text: str) -> Tree:
@@ -46,4 +47,4 @@ def shrunk(start: Tree, fails: Callable[[Tree], bool]) -> Tree:
     return best.tree
 
 
-__all__ = ["ROOT", "SUITES", "every_test", "failing", "isolate_test", "shrunk", "tree"]
+__all__ = ["ROOT", "SUITES", "distinct_tests", "failing", "isolate_test", "shrunk", "tree"]

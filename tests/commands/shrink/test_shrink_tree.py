@@ -7,7 +7,7 @@ from typing import get_args
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from shrink_fakes import SUITES, every_test, failing, isolate_test, shrunk, tree
+from shrink_fakes import SUITES, distinct_tests, failing, isolate_test, shrunk, tree
 
 from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.size import NETWORKS, SERVICES, duration_text, faults_of, servers_of, steps_of
@@ -67,8 +67,8 @@ def test_any_tree_that_is_written_reads_as_it_was(made: dict[str, Tree]) -> None
 # -- cuts ----------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(("suite", "test"), [pytest.param(*each, id=each[1]) for each in every_test()])
-def test_most_cuts_of_every_test_are_smaller_suites(suite: Path, test: str) -> None:
+@pytest.mark.parametrize(("suite", "test"), [pytest.param(*each, id=each[1]) for each in distinct_tests()])
+def test_most_cuts_of_a_test_are_smaller_suites(suite: Path, test: str) -> None:
     """Those that are none are left aside: an unknown variable, a field that is missing, a time that got no less."""
     start = failing(isolate_test(suite, test, SCHEDULE), step="2")
     worth = [is_smaller(candidate, start) for cut in CUTS.values() for candidate in islice(cut(start), 4)]

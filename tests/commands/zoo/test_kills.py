@@ -83,7 +83,16 @@ def cheapest(mutant: Mutant) -> tuple[Column, Detection] | None:
 
 
 KILLS = [(mutant, *kill) for mutant in MUTANTS if (kill := cheapest(mutant))]
-SAME_FOR_ALL = sorted({(column.name, caught.test, caught.seeds) for _, column, caught in KILLS})
+CONVICTING = {(column.name, caught.test, caught.seeds) for _, column, caught in KILLS}
+
+
+def is_acquitted_elsewhere(column: str, test: str, seed: int) -> bool:
+    """test_named_scenarios.py and test_members_suite.py make these very runs of the control."""
+    is_named_scenario = column == "chaos" and test != "TestChaos"
+    return seed == 1 and (is_named_scenario or test.endswith("Members"))
+
+
+SAME_FOR_ALL = sorted(run for run in CONVICTING if not is_acquitted_elsewhere(*run))
 
 
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)

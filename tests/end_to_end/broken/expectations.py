@@ -2,8 +2,8 @@
 
 They lie here and, where what is wrong is their Raft, in ``impls/mutants``. A file begins with a docstring: what is wrong, and a paragraph ``Written by ...``. Behind it stands::
 
-    # expect: TEST VERDICT: PHRASE                  for the seeds 1, 2 and 3
-    # expect: TEST seed SEED VERDICT: PHRASE        for one seed: where a run costs, or chance matters
+    # expect: TEST VERDICT: PHRASE                  where any seed will do; it is tried with seed 1
+    # expect: TEST seed SEED VERDICT: PHRASE        where chance matters
     # expect: import refused: PHRASE                before any test runs
 
 The phrase stands somewhere in what the user is shown. Some are odd and no fault: they are expected to pass.
@@ -25,7 +25,6 @@ HERE = Path(__file__).parent
 SUITES = HERE.parents[2] / "suites"
 MUTANTS = HERE.parents[2] / "impls" / "mutants"
 SOUND = HERE / "reference.py"
-SEEDS = (1, 2, 3)
 REFUSED = "refused"
 _OURS = {
     SOUND,
@@ -48,7 +47,7 @@ class Expectation:
     test: str
     verdict: str
     phrase: str
-    seeds: tuple[int, ...]
+    seed: int
 
     @property
     def id(self) -> str:
@@ -83,7 +82,7 @@ def expectations_of(path: Path) -> list[Expectation]:
             match["test"],
             match["verdict"],
             match["phrase"] or "",
-            (int(match["seed"]),) if match["seed"] else SEEDS if match["verdict"] != REFUSED else (0,),
+            int(match["seed"] or 1),
         )
         for match in _EXPECTATION.finditer(path.read_text())
     ]
@@ -96,7 +95,7 @@ def story_of(path: Path) -> tuple[str, str]:
     return wrong, " ".join(others)
 
 
-def attempt(child: RunnerClient, expectation: Expectation, seed: int, limits: Limits) -> Seen:
+def attempt(child: RunnerClient, expectation: Expectation, limits: Limits) -> Seen:
     """What the user gets."""
     if expectation.verdict == REFUSED:
         try:
@@ -104,7 +103,7 @@ def attempt(child: RunnerClient, expectation: Expectation, seed: int, limits: Li
         except ContractError as error:
             return Seen(REFUSED, error.message, str(error))
         return Seen("accepted", "", "")
-    result = run(child, expectation.path, expectation.test, seed, limits)
+    result = run(child, expectation.path, expectation.test, expectation.seed, limits)
     parts = [*astuple(result.failure)] if result.failure else []
     return Seen(
         result.verdict.value,

@@ -88,7 +88,7 @@ def timed(expectation: Expectation) -> tuple[Seen, float]:
     run(child, SOUND, "TestInitialElection2A", 1, Limits())  # it is warm from here on
     sample = child.start().sample()
     before = _spent_by_children()
-    seen = attempt(child, expectation, expectation.seeds[0], Limits())
+    seen = attempt(child, expectation, Limits())
     child.close()
     return seen, max(0.0, _spent_by_children() - before - (sample.cpu_seconds if sample else 0.0))
 

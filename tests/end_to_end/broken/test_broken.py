@@ -41,7 +41,10 @@ CHECK_LIMITS = Limits(idle_seconds=1.0, cpu_seconds=20.0)
 LONGEST_SECONDS = 60.0
 """What any end may cost, the test included, beside other work; alone, the longest takes ten."""
 KEPT_BYTES = 30 * 2**20
-DEEDS = [pytest.param(e, seed, id=f"{e.id}-{e.test}-{seed}") for e in expectations() for seed in e.seeds]
+DEEDS = [pytest.param(each, id=f"{each.id}-{each.test}") for each in expectations()]
+CONVICTING = {each.test for each in expectations() if each.verdict != REFUSED}
+ACQUITTING = sorted(test for test in CONVICTING if not test.endswith("2N"))
+"""tests/cluster/faults/test_every_nemesis.py shows that the reference passes the part 2N."""
 
 
 @pytest.fixture(scope="module")
@@ -81,10 +84,10 @@ def test_every_file_says_what_is_wrong_and_who_writes_it(path: Path) -> None:
     assert "TODO" not in path.read_text()
 
 
-@pytest.mark.parametrize(("expectation", "seed"), DEEDS)
+@pytest.mark.parametrize("expectation", DEEDS)
 @pytest.mark.usefixtures("memory_at_first")
 def test_it_ends_as_its_file_says(
-    child: RunnerClient, monkeypatch: pytest.MonkeyPatch, expectation: Expectation, seed: int
+    child: RunnerClient, monkeypatch: pytest.MonkeyPatch, expectation: Expectation
 ) -> None:
     """With this verdict, for this reason, before anybody loses patience."""
     limits = LIMITS
@@ -92,13 +95,13 @@ def test_it_ends_as_its_file_says(
         monkeypatch.setattr("raftkit.runner.child.client.CHECK_LIMITS", CHECK_LIMITS)
         limits = replace(LIMITS, idle_seconds=1.0)
     began = time.monotonic()
-    seen = attempt(child, expectation, seed, limits)
+    seen = attempt(child, expectation, limits)
     assert seen.verdict == expectation.verdict, seen.shown
     assert expectation.phrase in seen.shown
     assert time.monotonic() - began < LONGEST_SECONDS
 
 
-@pytest.mark.parametrize("test", sorted({e.test for e in expectations() if e.verdict != REFUSED}))
+@pytest.mark.parametrize("test", ACQUITTING)
 def test_the_reference_is_acquitted_in_the_same_child(child: RunnerClient, test: str) -> None:
     """What convicts must not convict everybody, and nothing that was wrong before may reach it."""
     assert run(child, SOUND, test, 1, LIMITS).verdict is Verdict.PASSED

@@ -20,11 +20,13 @@ HERE = Path(__file__).parent
 VARIANTS = sorted({*HERE.glob("*.py")} - {*HERE.glob("test_*.py"), HERE / "reference.py"})
 DEAR = {"TestFigure8Unreliable2C", "TestReliableChurn2C"}
 """Half of the whole lab's cost; ``raftkit stress --impl tests/end_to_end/sound/NAME.py`` runs them too."""
+MILDER = {"TestSnapshotInstall2D", "TestSnapshotInstallCrash2D"}
+"""Two other tests have the same steps on an unreliable network."""
 LAB = [
     (path, test.id)
     for path in sorted(suites_dir().glob("2?.yaml"))
     for test in load_suite(path).tests
-    if test.id not in DEAR
+    if test.id not in DEAR | MILDER
 ]
 UNREADABLE = {
     "answers_in_its_own_words": {

@@ -132,9 +132,9 @@ def test_an_aimed_storm_convicts_the_bug(bug, part, name, kinds, seeds):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("design", "part"), [("reference", "swarm"), ("complete", "members")])
-def test_a_correct_design_passes_the_aimed_storms_without_a_remark(design, part):
-    results = [run(impls_dir() / design, test) for test in storms(part, "TestAimed")]
+def test_the_reference_passes_the_aimed_storms_without_a_remark():
+    """test_members_suite.py has those of the part members."""
+    results = [run(impls_dir() / "reference", test) for test in storms("swarm", "TestAimed")]
     assert {(each.verdict, each.remarks) for each in results} == {(Verdict.PASSED, ())}
 
 

@@ -29,6 +29,8 @@ COMMANDS = [
     (f"test {ELECTION} --impl skeleton --seed 1 -j 1", 1, "expected one leader, got none"),
     (f"test {ELECTION} --impl {{go}} --seed 1 -j 1", 0, "PASS  1 passed"),
     (f"gotest {ELECTION} --impl {{go}} --seed 1", 0, "PASS  1 passed"),
+    ("test 2A --impl reference --seed 1", 0, "PASS  3 passed"),
+    ("test --sed 1", 4, "No such option"),
     ("stress --resume hunt -j 1", 1, "1 run done already"),
     ("chaos --impl reference --seeds 1 --servers 2 --workload plain --nemesis lossy -j 1", 0, "PASS"),
     ("chaos show 1", 0, "TestChaos:"),

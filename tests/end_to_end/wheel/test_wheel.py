@@ -23,44 +23,19 @@ def installed(wheel: Path) -> Path:
 
 
 def raftkit(
-    installed: Path, folder: Path, *arguments: str, path: tuple[Path, ...] = ()
+    installed: Path, folder: Path, *arguments: str
 ) -> subprocess.CompletedProcess[str]:
-    """Run the command from the wheel's files, in another folder; packages in ``path`` go first."""
-    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(map(str, (installed, *path)))}
+    """Run the command from the wheel's files, in another folder."""
+    environment = {**os.environ, "PYTHONPATH": str(installed)}
     return subprocess.run(
         [sys.executable, "-m", "raftkit", *arguments],
         cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=300,
     )  # fmt: skip
 
 
-@pytest.mark.parametrize("versions", ["lowest", "newest"])
-def test_the_reference_passes_with_the_lowest_and_the_newest_dependencies(installed, tmp_path, versions):
-    """From another folder, in which suites and implementations are found in the package."""
-    packages = tmp_path / versions
-    pip = [
-        sys.executable,
-        "-m",
-        "pip",
-        "install",
-        "--quiet",
-        "--no-deps",
-        "--no-compile",
-        "--target",
-        packages,
-    ]
-    subprocess.run([*pip, *_dependencies(versions)], check=True, capture_output=True, timeout=300)
-    done = raftkit(installed, tmp_path, "test", "2A", "--seed", "1", path=(packages,))
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "PASS  3 passed" in done.stdout
-
-
-def _dependencies(versions: str) -> list[str]:
-    """What raftkit requires: the lowest release that it allows, or whichever pip finds."""
+def _lowest_dependencies() -> list[str]:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-    lowest = versions == "lowest"
-    return [
-        requirement.replace(">=", "==") if lowest else requirement for requirement in project["dependencies"]
-    ]
+    return [requirement.replace(">=", "==") for requirement in project["dependencies"]]
 
 
 def test_an_autograder_can_be_made(installed, tmp_path):
@@ -112,11 +87,8 @@ def test_the_wheel_names_its_dependencies(installed):
     assert "raftkit = raftkit.pytest_plugin" in entry_points
 
 
-@pytest.mark.parametrize("versions", ["lowest", "newest"])
-def test_the_main_job_runs_with_the_lowest_and_the_newest_dependencies(
-    wheel: Path, tmp_path: Path, versions: str
-) -> None:
-    """In an empty environment and another folder; packages come from wherever pip is told to look."""
+def test_the_main_job_runs_with_the_lowest_dependencies(wheel: Path, tmp_path: Path) -> None:
+    """In an empty environment and another folder. test_installed_commands.py has the newest ones."""
     python, environment = tmp_path / "environment/bin/python", {**os.environ}
     environment.pop("PYTHONPATH", None)
 
@@ -127,7 +99,7 @@ def test_the_main_job_runs_with_the_lowest_and_the_newest_dependencies(
 
     run(sys.executable, "-m", "venv", "--without-pip", python.parents[1])
     pip = [sys.executable, "-m", "pip", "--python", python, "install", "--quiet", "--no-compile"]
-    done = run(*pip, wheel, *_dependencies(versions))
+    done = run(*pip, wheel, *_lowest_dependencies())
     assert done.returncode == 0, done.stderr
     done = run(python.with_name("raftkit"), "test", "2A", "--seed", "1")
     assert done.returncode == 0, done.stdout + done.stderr

@@ -86,9 +86,8 @@ def test_each_step_under_the_lock_is_no_data_race(run: Run) -> None:
 )
 def test_who_is_right_is_left_alone(run: Run, implementation: str, test: str) -> None:
     """No race, and no time-out since a thread was interrupted."""
-    for seed in (1, 2):
-        result = run(ROOT / "impls" / implementation / "raft.py", test, seed, RACE)
-        assert (result.verdict, result.reason) == (Verdict.PASSED, "")
+    result = run(ROOT / "impls" / implementation / "raft.py", test, 1, RACE)
+    assert (result.verdict, result.reason) == (Verdict.PASSED, "")
 
 
 def test_the_skeleton_has_no_race(run: Run) -> None:

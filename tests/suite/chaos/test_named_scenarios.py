@@ -73,7 +73,7 @@ def run(test: Test, implementation: str, seed: int = 1) -> Result:
 def test_a_sound_implementation_comes_through_and_is_struck(test: str) -> None:
     """A pass counts: every fault bit, and what the scenario is about happened."""
     result = run(SCENARIOS[test], "reference")
-    assert result.verdict is Verdict.PASSED, result.reason
+    assert (result.verdict, result.remarks) == (Verdict.PASSED, ()), result.reason
 
 
 def test_servers_may_take_their_time_to_start(tmp_path: Path) -> None:

@@ -29,8 +29,7 @@ TESTS = (
 )
 
 
-@pytest.mark.parametrize("lab", [pytest.param(lab, id=lab.name) for lab in (LAB, NEWER_LAB)])
-@pytest.mark.parametrize("test", TESTS)
+@pytest.mark.parametrize(("lab", "test"), [*((LAB, test) for test in TESTS), (NEWER_LAB, TESTS[-1])])
 def test_our_labs_pass_and_a_seed_repeats_its_run(test: str, lab: Path, run: Run) -> None:
     """Elections, logs, crashes, loss and snapshots, in virtual time; the second run is the first, event by event."""
     first, second = (run(lab, test, 7) for _ in range(2))

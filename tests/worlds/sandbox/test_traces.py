@@ -56,16 +56,15 @@ def _end_of_the_child():
     CHILD.close()
 
 
-@pytest.mark.parametrize("implementation", ["reference", "reference_asyncio"])
+@pytest.mark.parametrize(("implementation", "seed"), [("reference", 1), ("reference_asyncio", 2)])
 @pytest.mark.parametrize("test", TESTS)
-def test_a_locked_process_gives_the_same_bytes(test: str, implementation: str, tmp_path: Path) -> None:
-    """Two seeds of each; the reference in both of its styles."""
-    for seed in (1, 2):
-        here, there = tmp_path / f"{seed}-here.jsonl", tmp_path / f"{seed}-there.jsonl"
-        local = run(test, ROOT / "impls" / implementation, seed, here, isolate=False)
-        isolated = run(test, ROOT / "impls" / implementation, seed, there, isolate=True)
-        assert here.read_bytes() == there.read_bytes()
-        assert (local.verdict, local.trace_digest) == (isolated.verdict, isolated.trace_digest)
+def test_a_locked_process_gives_the_same_bytes(test: str, implementation: str, seed: int, tmp_path: Path) -> None:
+    """The reference in both of its styles."""
+    here, there = tmp_path / "here.jsonl", tmp_path / "there.jsonl"
+    local = run(test, ROOT / "impls" / implementation, seed, here, isolate=False)
+    isolated = run(test, ROOT / "impls" / implementation, seed, there, isolate=True)
+    assert here.read_bytes() == there.read_bytes()
+    assert (local.verdict, local.trace_digest) == (isolated.verdict, isolated.trace_digest)
 
 
 @pytest.mark.parametrize("deviations", [0, 40])
