@@ -7,13 +7,15 @@ VENV   := .venv
 BIN    := $(VENV)/bin
 IMPL   ?= impls/reference
 SEEDS  ?= 1..50
+TESTS  ?= --seed 1
 
-.PHONY: help lab test test-slow test-all check bench bench-go isolation repeats stress zoo schema clean
+.PHONY: help lab test test-slow test-all coverage check bench bench-go isolation repeats stress zoo schema clean
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
 	@echo "make test-slow  the other tests, which are marked slow"
 	@echo "make test-all   both: all tests, as CI runs them"
+	@echo "make coverage   which branches the tests take; needs Python 3.14 or newer"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md and the README's times"
 	@echo "make bench-go  only the table for Go labs"
@@ -55,6 +57,15 @@ test-slow: $(VENV)/.with-dev
 	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 -m slow
 
 test-all: test test-slow
+
+# `make coverage TESTS=tests/oracles` measures only some tests.
+coverage: export COVERED_ROOT := $(CURDIR)
+coverage: $(VENV)/.with-dev
+	@$(BIN)/python -c 'import sys; sys.exit(sys.version_info < (3, 14) and "This needs Python 3.14 or newer: make clean, then make PYTHON=python3.14 coverage")'
+	$(BIN)/python tests/compile_ahead.py
+	rm -rf build/coverage
+	COVERAGE_PROCESS_START="$(CURDIR)/tests/branches/coverage.ini" $(BIN)/python -m pytest -n 2 --dist loadfile $(TESTS); \
+	code=$$?; $(BIN)/python tests/branches/branch_report.py && exit $$code
 
 check: $(VENV)/.with-dev
 	$(BIN)/ruff check .

@@ -38,6 +38,12 @@ LIBRARIES = (
 NOT_IMPORTED = ("__main__", ".dask", ".inline.app", ".worlds.sandbox.")
 """Parts of the names of modules that are programs, or that need an optional package."""
 
+if "COVERAGE_PROCESS_START" in os.environ:
+    from coverage import Coverage
+
+    # This writes out what has been measured so far. Otherwise each fork would write all of it again.
+    os.register_at_fork(before=Coverage.current().get_data)
+
 
 class _Forks:
     """The process that is forked, and the line to it."""
