@@ -26,7 +26,7 @@ from raftkit.model.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go import find_toolchain
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.same_path]
 
 SEED = os.environ.get("OWN_FAULTS_SEED", "1")
 LAUNCHER = Path(__file__).with_name("faulty_command.py")
@@ -159,9 +159,18 @@ def objections(ended, truth, fault, point):
         yield f"work after the verdicts has changed the exit code to {ended.code}"
 
 
-@pytest.mark.parametrize("is_correct", [False, True], ids=["failing", "correct"])
-@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize(
+    ("command", "is_correct"),
+    [
+        *(pytest.param(command, False, id=f"{command}-failing") for command in COMMANDS),
+        *(pytest.param(command, True, id=f"{command}-correct") for command in ("test", "gotest")),
+    ],
+)
 def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
+    """The failing lab also passes a test, so the correct one adds only the exit code of a pass.
+
+    ``stress`` ends by the same code as ``gotest``, and the exit code of ``grade`` does not depend on the lab.
+    """
     if command in ("gotest", "grade"):
         need_go()
     make_labs(tmp_path, is_correct=is_correct)
