@@ -5,6 +5,7 @@ import os
 import signal
 import sysconfig
 from collections.abc import Generator, Iterator
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -65,6 +66,24 @@ def _raftkit_on_path(tmp_path_factory: pytest.TempPathFactory) -> None:
     for name in ("raftkit", "dask"):
         (folder / name).symlink_to(os.path.join(sysconfig.get_path("scripts"), name))
     os.environ["PATH"] = f"{folder}{os.pathsep}{os.environ['PATH']}"
+
+
+@pytest.fixture
+def same_path(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """An empty folder that has the same path in each test.
+
+    Go keeps compiled packages by their folder. So of a lab in this one, it compiles only what the test has changed.
+    """
+    folder = tmp_path_factory.getbasetemp() / "same"
+    folder.mkdir()
+    yield folder
+    folder.rename(tmp_path_factory.mktemp("same") / "files")
+
+
+@pytest.fixture
+def tmp_path(tmp_path: Path, request: pytest.FixtureRequest) -> Path:
+    """pytest's own, unless the test has the mark ``same_path``."""
+    return request.getfixturevalue("same_path") if request.node.get_closest_marker("same_path") else tmp_path
 
 
 @pytest.fixture

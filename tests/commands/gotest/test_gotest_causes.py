@@ -16,7 +16,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.trace import Logged, read_trace
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 KEEPS = 'if index <= rf.log.last() && (bug == "keeps" || rf.log.term(index) == entry.Term) {'
 BREACH = 's.cfg.breach = fmt.Sprintf("server %d ", s.server) + fmt.Sprintf(format, values...)'

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from packages import gotest, make_package, needs_go, results
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 
 @dataclass(frozen=True)

@@ -14,7 +14,7 @@ from raftkit.report.short_failure import cause_and_code
 from raftkit.support.stored_texts import read_failure
 from raftkit.trace import RpcDelivered, RpcSent, read_trace
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 NAMED_SERVERS = (
     ("labrpc/end.go", "target  int", "target  interface{}"),

@@ -12,7 +12,7 @@ from raftkit.cli.commands import run
 from raftkit.runs.batch.live_page import LivePage
 from raftkit.runs.past.lookup import find_failure
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 ONE_PANIC_IN_TWO_TESTS = [
     ("replication.go", "PrevLogIndex > rf.log.last() {", "PrevLogIndex > rf.log.last()+1 {")

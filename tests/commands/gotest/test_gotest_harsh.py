@@ -10,7 +10,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.trace import RpcDelivered, RpcSent, read_trace
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 RAFT = """package raft
 

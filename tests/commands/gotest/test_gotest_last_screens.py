@@ -8,7 +8,7 @@ import pytest
 from packages import LAB, gotest, make_package, needs_go, results
 from raftkit_command import run_raftkit
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 HANDLER = "reply *AppendEntriesReply) {\n"
 CHANGES = [

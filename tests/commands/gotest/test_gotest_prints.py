@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from packages import LAB, make_package, needs_go, results
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 PRINTS = {
     "Unfinished": 'fmt.Print("no line break")',

@@ -11,6 +11,7 @@ from raftkit_command import run_raftkit
 
 pytestmark = [
     pytest.mark.slow,
+    pytest.mark.same_path,
     needs_go,
     pytest.mark.skipif(not (shutil.which("gcc") or shutil.which("clang")), reason="no C compiler here"),
 ]

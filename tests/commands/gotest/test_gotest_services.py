@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from packages import LAB, needs_go, results
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 TESTS = """package kvraft
 

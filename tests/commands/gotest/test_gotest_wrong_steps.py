@@ -7,7 +7,7 @@ import pytest
 from packages import LAB, needs_go, results
 from raftkit_command import run_raftkit
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 CHECKED = ("kvraft", "--oracles", "all", "--seed", "1", "-j", "1")
 

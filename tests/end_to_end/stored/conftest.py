@@ -2,7 +2,7 @@
 
 import os
 import sysconfig
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 
@@ -25,15 +25,6 @@ Command = Callable[..., str]
 def release() -> str:
     """The folder with the data; a test file can choose another."""
     return "v1"
-
-
-@pytest.fixture
-def same_path(tmp_path: Path) -> Iterator[Path]:
-    """An empty folder at the same path in each test. Builds are kept by a lab's path, so each Go lab is built once."""
-    folder = tmp_path.with_name("stored")
-    folder.mkdir()
-    yield folder
-    folder.rename(tmp_path / "stored")
 
 
 @pytest.fixture

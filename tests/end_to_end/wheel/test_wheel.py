@@ -22,9 +22,7 @@ def installed(wheel: Path) -> Path:
     return wheel.parent / "site"
 
 
-def raftkit(
-    installed: Path, folder: Path, *arguments: str
-) -> subprocess.CompletedProcess[str]:
+def raftkit(installed: Path, folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
     """Run the command from the wheel's files, in another folder."""
     environment = {**os.environ, "PYTHONPATH": str(installed)}
     return subprocess.run(

@@ -9,7 +9,7 @@ from variants import NEWER_LAB, copy_lab, needs_go
 
 from raftkit.model import Verdict
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 WRITES_THE_FIELD = """
 func (p *Persister) SaveState(state []byte) {

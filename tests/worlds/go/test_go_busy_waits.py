@@ -8,7 +8,7 @@ from variants import LIMITS, RAFT, Variant, make_variant, needs_go
 
 from raftkit.model import Clock, RunMode
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.same_path]
 
 SLEEP = "\t\ttime.Sleep(tick)\n"
 """How our ticker waits."""

@@ -10,7 +10,7 @@ from variants import LAB, RAFT, TICKER, Variant, make_variant, needs_go
 
 from raftkit.model import RunMode, Verdict
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 
 @pytest.fixture(autouse=True)

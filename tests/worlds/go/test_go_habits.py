@@ -12,7 +12,7 @@ from variants import ELECTION, LAB, RAFT, REPLICATION, edited, needs_go
 from raftkit.model import USUAL_MODE, Verdict
 from raftkit.model.failure_kinds import rule_of
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 CALL = '\tisAnswered := rf.peers[peer].Call("Raft.AppendEntries", &args, &reply)\n'
 BEGINS = "\tgo rf.ticker()\n"

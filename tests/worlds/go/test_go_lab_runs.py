@@ -18,7 +18,7 @@ from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 TESTS = (
     "TestManyElections2A",

@@ -10,7 +10,7 @@ from variants import LAB, NEWER_LAB, copy_lab, needs_go
 
 from raftkit.model import Verdict
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 Change = Mapping[str, tuple[str, str]]
 """By file: what is found there (a pattern; empty for a new file), and what stands there instead."""

@@ -16,6 +16,7 @@ from raftkit.model import USUAL_MODE, Verdict
 
 pytestmark = [
     pytest.mark.slow,
+    pytest.mark.same_path,
     needs_go,
     pytest.mark.skipif(not (which("gcc") or which("clang")), reason="no C compiler here"),
 ]

@@ -6,7 +6,7 @@ import pytest
 from go_runs import Run
 from variants import RAFT, TICKER, Variant, make_variant, needs_go
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 WAYS = {
     "panics": ('panic("no way on")', "crashed"),

@@ -9,7 +9,7 @@ from variants import NEWER_LAB, VARIANTS, Variant, make_variant, needs_go
 
 from raftkit.model import Result
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 
 @pytest.mark.parametrize("variant", [pytest.param(each, id=name) for name, each in VARIANTS.items()])

@@ -32,7 +32,7 @@ from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.watched_run import record
 from raftkit.trace import read_trace
 
-pytestmark = [pytest.mark.slow, needs_go]
+pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 T = TypeVar("T")
 

@@ -58,7 +58,9 @@ def _end_of_the_child():
 
 @pytest.mark.parametrize(("implementation", "seed"), [("reference", 1), ("reference_asyncio", 2)])
 @pytest.mark.parametrize("test", TESTS)
-def test_a_locked_process_gives_the_same_bytes(test: str, implementation: str, seed: int, tmp_path: Path) -> None:
+def test_a_locked_process_gives_the_same_bytes(
+    test: str, implementation: str, seed: int, tmp_path: Path
+) -> None:
     """The reference in both of its styles."""
     here, there = tmp_path / "here.jsonl", tmp_path / "there.jsonl"
     local = run(test, ROOT / "impls" / implementation, seed, here, isolate=False)
