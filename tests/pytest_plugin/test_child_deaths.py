@@ -115,7 +115,7 @@ def test_a_test_that_moves_may_take_longer_than_the_idle_limit(child: RunnerClie
     assert result.verdict is Verdict.PASSED
 
 
-def test_an_implementation_of_the_wrong_shape_is_refused_and_the_child_lives_on(
+def test_an_implementation_of_the_wrong_shape_is_refused_and_the_next_one_runs(
     child: RunnerClient, tmp_path: Path
 ) -> None:
     path = tmp_path / "wrong.py"

@@ -10,7 +10,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.trace import RpcDelivered, RpcSent, read_trace
 
-pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
+pytestmark = [needs_go, pytest.mark.same_path]
 
 RAFT = """package raft
 
@@ -116,6 +116,7 @@ def found(runs, field="kind"):
     return values
 
 
+@pytest.mark.slow
 def test_only_the_labs_code_is_slow_and_lateness_is_inconclusive(package):
     tests = ["-k", "Late or Speed or TestersLock", "--seed", "1", "-n", "30"]
     done, runs = run(package, "gotest", *tests, "--harsh")
@@ -141,17 +142,20 @@ def test_a_seed_that_fails_without_pauses_fails(package):
     assert run_raftkit("replay", cwd=package, timeout=300).returncode == 0
 
 
+@pytest.mark.slow
 def test_a_hunt_finds_what_only_slow_places_show_even_without_a_raft(package):
     done, _ = run(package, "gotest", "TestEndsRuntimePanic", "TestEndsOwnPanic", "-n", "10", "--seed", "1")
     (finding,) = json.loads((package / "report.json").read_text())["findings"]
     assert (done.returncode, finding["test"], finding["slow_places"]) == (0, "TestEndsRuntimePanic", True)
 
 
+@pytest.mark.slow
 def test_asking_for_rules_without_a_raft_is_not_passed_over_in_silence(package):
     done, _ = run(package, "gotest", "TestLateLock", "--oracles", "all")
     assert (done.returncode, "no rules are checked" in done.stdout) == (0, True)
 
 
+@pytest.mark.slow
 def test_plain_gotest_has_no_slow_places(package):
     assert found(run(package, "gotest", "TestLateLock", "--seed", "1", "-n", "30")[1]) == {
         "TestLateLock": {None}
@@ -179,6 +183,7 @@ def test_options_that_rule_it_out_are_refused(package, other):
     assert (done.returncode, "--harsh" in done.stderr) == (4, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("schedule", "dates", "has_it"), [("3", 1, "false"), ("4", 4, "true")])
 def test_schedule_4_has_more_of_a_real_machine(package, schedule, dates, has_it):
     said = found(run(package, "gotest", "-k", "Real", "-n", "4", "--schedule", schedule)[1], "variant")
@@ -202,6 +207,7 @@ def lab(tmp_path_factory):
     return folder
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [("gotest", "TestManyElections2A", "--harsh", "-x", "-n", "20"), ("test", "TestLateMessagesStorm")],
@@ -219,6 +225,7 @@ def test_a_gap_is_found_named_and_repeated_after_a_new_comment(lab, command):
     assert run_raftkit("replay", cwd=lab, timeout=300).returncode == 0
 
 
+@pytest.mark.slow
 def test_a_killed_raft_that_keeps_its_lock_fails_a_storm(tmp_path):
     folder = shutil.copytree(LAB, tmp_path / "lab")
     file = folder / "src/raft/raft.go"
@@ -248,6 +255,7 @@ func TestCrash(t *testing.T) {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("schedule", "kind"), [("3", "TestFailed"), ("4", None)])
 def test_late_goroutines_catch_up_before_a_crash(tmp_path, schedule, kind):
     make_package(tmp_path, CRASH, "testing time 6.824/labrpc")

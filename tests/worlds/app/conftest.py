@@ -2,10 +2,28 @@ from contextlib import closing
 
 import pytest
 
+from raftkit.errors import ContractError
 from raftkit.runner.child.client import RunnerClient
+
+
+class ThriftyClient(RunnerClient):
+    """Keeps its child after a refusal. A new one would import the app's packages again, for a second each time."""
+
+    def _wait_for_answer(self, *arguments, **options):
+        try:
+            return super()._wait_for_answer(*arguments, **options)
+        except ContractError as refusal:
+            self._is_idle = True
+            return refusal
+
+    def _ask(self, *arguments):
+        answer = super()._ask(*arguments)
+        if isinstance(answer, ContractError):
+            raise answer
+        return answer
 
 
 @pytest.fixture(scope="module")
 def child():
-    with closing(RunnerClient()) as client:
+    with closing(ThriftyClient()) as client:
         yield client
