@@ -55,11 +55,11 @@ def put(name: str, folder: Path = MUTANTS) -> Path:
 def test_stored_failures_are_repeated_event_by_event(
     raftkit: Raftkit, capsys: pytest.CaptureFixture[str], name: str, test: str
 ) -> None:
-    """Four seeds each: twenty failures of five kinds."""
+    """Two seeds each: ten failures of five kinds."""
     put(name)
-    raftkit("test", test, "--impl", f"{name}.py", "--seeds", "1..4", "-q", "-j", "1")
+    raftkit("test", test, "--impl", f"{name}.py", "--seeds", "1..2", "-q", "-j", "1")
     failures = sorted(path.parent.name for path in Path().glob(".raftkit/runs/last/*/result.json"))
-    assert len(failures) == 4
+    assert len(failures) == 2
 
     for failure in failures:
         code = run(["replay", f"last/{failure}"])

@@ -47,9 +47,9 @@ class LocalDaskCluster:
                     continue  # it has gone, or is not ours
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalDaskCluster]:
-    """Start it; end it with the session."""
+    """One for each file: even an idle cluster takes an eighth of a core from all later tests."""
     distributed = pytest.importorskip("distributed", reason=WITHOUT_DASK)
     folder = tmp_path_factory.mktemp("dask")
     file = folder / "scheduler.json"
