@@ -1,4 +1,4 @@
-"""Only ``raftkit.trace`` decides whether a reply says yes. A 1 in a vote, for example, may name server 1."""
+"""Some questions have one reader, because several would disagree about the rare cases."""
 
 import ast
 from pathlib import Path
@@ -15,6 +15,7 @@ EXCEPTIONS = {
 
 
 def test_no_other_module_reads_the_flag_of_a_reply() -> None:
+    """Only ``raftkit.trace`` decides whether a reply says yes. A 1 in a vote, for example, may name server 1."""
     readers = {
         file.relative_to(ROOT).as_posix()
         for file in ROOT.rglob("*.py")
@@ -23,3 +24,21 @@ def test_no_other_module_reads_the_flag_of_a_reply() -> None:
         if "flag" in [each.name for each in node.names] and not file.is_relative_to(ROOT / "trace")
     }
     assert readers == set(EXCEPTIONS)
+
+
+def test_no_other_module_reads_what_a_python_file_imports() -> None:
+    """That is the job of ``course/import_statements.py``."""
+    readers = {
+        file.relative_to(ROOT).as_posix()
+        for file in ROOT.rglob("*.py")
+        for node in nodes_of(file)
+        if isinstance(node, ast.Attribute) and node.attr in ("Import", "ImportFrom")
+    }
+    assert (
+        readers
+        == {
+            "commands/grade/submissions/code_structure.py",  # it skips these statements
+            "worlds/inline/recorder/_sites.py",  # and so does this
+            "simulator/instrument/_accesses.py",  # it needs the variables that they bind in the tree that it rewrites
+        }
+    )
