@@ -173,3 +173,8 @@ def _end_of_declaration(code: str, start: int) -> int:
 def statement_at(file: Path, line: int, longest: int = 200) -> str:
     """Return a line of a source file without its indentation; empty if there is no such line."""
     return "".join(read_text(file).split("\n")[line - 1 : line]).strip()[:longest]
+
+
+def needs_compiler(text: str) -> bool:
+    """Whether a file may have what vet does not check: a directive such as ``//go:embed``, or a missing body."""
+    return re.search(r"//go:(?!build)|^func\b[^{\n]*[^{(,\s]\s*?$", text, re.MULTILINE) is not None

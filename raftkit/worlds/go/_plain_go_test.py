@@ -18,7 +18,7 @@ from tempfile import TemporaryDirectory
 
 import msgspec
 
-from raftkit.course.go.text import head_of, read_text, source_files
+from raftkit.course.go.text import head_of, needs_compiler, read_text, source_files
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Remark
 from raftkit.worlds.go._build import run_build
@@ -43,8 +43,6 @@ _NOT_THE_LABS_FAULT = re.compile(
     re.MULTILINE,
 )
 """Plain ``go test`` would download that module or that Go, and has neither a sandbox nor an overlay."""
-_BEYOND_VET = re.compile(r"//go:(?!build)|^func\b[^{\n]*[^{(,\s]\s*?$", re.MULTILINE)
-"""Only the compiler checks a directive such as ``//go:embed``, and that a function has a body."""
 
 
 def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:
@@ -118,7 +116,7 @@ def _is_cleared_by_vet(survey: Survey, *, is_for_gotest: bool) -> bool:
     if survey.isolate or toolchain.plain_flags or not checks:
         return False
     texts = (read_text(Path(file)) for file in survey.inputs.states if file.endswith(".go"))
-    if any(map(_BEYOND_VET.search, texts)) or source_files(survey.package, "*.s"):
+    if any(map(needs_compiler, texts)) or source_files(survey.package, "*.s"):
         return False
     seen, options, settings = _build_of_the_user(survey, "vet")
     _, flags = _build_flags(survey, seen, is_for_gotest=is_for_gotest)
