@@ -119,6 +119,21 @@ def test_a_doubled_append_is_shown_where_it_was_added_again(index, tmp_path):
     assert facts(failure) == ["S0 seen[0] absent", f"S0 {PATH} got that write again at index {index}"]
 
 
+@pytest.mark.parametrize("is_later", [False, True])
+def test_only_a_snapshot_after_the_lost_write_is_named(is_later, tmp_path):
+    service = Service().append(1, S0=text(1)).installs(0, 1, text(1)).append(2, S0=text(1, 2))
+    if is_later:
+        service.installs(0, 2, text(1))
+    assert ("snapshot" in service.read(0, text(1), tmp_path).explanation.broken_by) is is_later
+
+
+def test_a_late_snapshot_is_named_by_its_request_if_the_trace_shows_no_others(tmp_path):
+    service = Service().append(1, S0=text(1)).append(2, S0=text(1, 2))
+    request = service.send(1, 0, "install_snapshot", term=1, last_included_index=1, last_included_term=1)
+    service.reply(service.deliver(request), term=1)
+    assert "was sent a snapshot up to index 1" in service.read(0, text(1), tmp_path).explanation.broken_by
+
+
 def test_no_field_is_said_to_have_lost_a_write_that_it_still_has(tmp_path):
     service = Service().append(1, S0=text(1)).append(2, S0=text(1, 2))
     failure = service.read(0, text(1), tmp_path)

@@ -289,9 +289,24 @@ def _missing(
         # A Put that is in the log both before and after the write may have been executed again.
         for put in (each for each in puts if index < max(each.commits, default=0)):
             text += f". The answer has the value of {put}, which is at {indexes_text(list(put.commits))}"
-        if load := _last_load(history, server, None, answer):
-            text += f". It had been given a snapshot at {at(load)}"
+        load, load_text = _load_since(history, server, index, answer)
+        text += load_text
         yield Cause("write_missing", (server,), text, "", answer, [load] if load else []), write
+
+
+def _load_since(history: RunHistory, server: int, index: int, before: Event) -> tuple[Event | None, str]:
+    """Return the snapshot that may have taken an index from a service, with a sentence. An earlier one cannot have."""
+    applies = (each for each in reversed(history.of(server, before=before)) if type(each) is Applied)
+    got = next((each for each in applies if each.index == index), None)
+    load = _last_load(history, server, got, before)
+    if not history.all(SnapshotApplied):  # up to 2020, a lab hands snapshots over in a way of its own
+        for each in reversed(history.handled_by(server, load or got, before)):
+            if each.call.is_snapshot and (end := each.call.last_index) is not None and end < index:
+                return (
+                    each.delivery,
+                    f". Its Raft was sent a snapshot up to index {end} at {at(each.delivery)}",
+                )
+    return load, f". It had been given a snapshot at {at(load)}" if load else ""
 
 
 def _last_load(history: RunHistory, server: int, after: Applied | None, before: Event) -> Event | None:
