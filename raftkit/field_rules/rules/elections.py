@@ -1,6 +1,7 @@
 """Only the winner of an election leads (Figure 2, the rules for candidates)."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
@@ -33,6 +34,18 @@ def unelected_leaders(history: History) -> Iterator[WrongStep]:
         is_elected = history.quorum.is_majority(history.voters(act.server, term, act.position))
         if not is_elected and (finding := _how_it_came_to_lead(history, act, term)):
             yield finding
+        elif is_elected and (write := _term_taken_as_leader(history, act, term)):
+            yield replace(_stayed_leader(write, term), may_be_safe=True)
+
+
+def _term_taken_as_leader(history: History, act: TraceMark, term: int) -> Write | None:
+    """Return where a leader has moved to a term and has stayed in its role, whatever votes came afterwards."""
+    if history.trace.is_app:
+        return None  # it may have stood and won between two looks at its fields
+    write = act.life.last_write(Field.TERM, act.position, lambda write: write.new == term)
+    role = act.life.last_write(Field.ROLE, act.position)
+    has_stayed = write and role and role.state.role == LEADER and role.state.term != term
+    return write if has_stayed else None
 
 
 def _term_as_leader(history: History, act: TraceMark) -> int | None:

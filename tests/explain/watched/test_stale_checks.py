@@ -76,6 +76,32 @@ def test_a_crash_that_does_not_depend_on_the_changed_field_is_not_blamed_on_the_
     assert failure.code.basis is CodeBasis.CRASH
 
 
+def test_a_gap_before_a_new_term_is_marked_there_and_not_at_a_later_check(tmp_path):
+    methods = """def _stand_again(self):
+        with self._lock:
+            if self.role != CANDIDATE:
+                return
+        time.sleep(0.05)
+        with self._lock:
+            self.current_term += 1
+            self._save()
+            self._observe_term(0)
+
+    def _note_match("""
+    start = (
+        "self._count_vote(self._me)\n",
+        "self._count_vote(self._me)\n        threading.Thread(target=self._stand_again).start()\n",
+    )
+    failure = watch(edited(tmp_path, start, ("def _note_match(", methods)), "TestAgree", tmp_path).blamed()
+    assert (failure.code.basis, marked(failure)) == (CodeBasis.STALE, "self.current_term += 1")
+
+
+def test_a_stale_role_is_not_blamed_for_a_crash_on_a_term_that_was_read_anew(tmp_path):
+    start = f"{START}        {NAP}\n{LOCK}            self._others[9 * self.current_term if command == 7 else 0]\n"
+    failure = watch(edited(tmp_path, (START, start)), "TestDeposedInStart", tmp_path).blamed()
+    assert failure.code.basis is CodeBasis.CRASH
+
+
 @pytest.mark.parametrize(("changed", "is_named"), [(0, True), (1, False)], ids=["own", "other"])
 def test_only_the_next_index_of_the_threads_own_follower_goes_stale(tmp_path, changed, is_named):
     methods = f"""def _probe(self, peer):

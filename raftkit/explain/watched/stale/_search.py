@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from itertools import pairwise, takewhile
 from typing import NamedTuple
 
-from raftkit.explain.watched.lines import Origin
+from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
 from raftkit.field_rules.recording.field_values import FieldWrite, name_in_source
 from raftkit.field_rules.recording.history import History
@@ -13,7 +13,7 @@ from raftkit.field_rules.recording.life import Write
 from raftkit.field_rules.recording.log import Entries
 from raftkit.field_rules.recording.records import SiteKind
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
-from raftkit.field_rules.wrong_step import Flaw, WrongStep
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import paper_rules as paper
 
 CALLERS = 8
@@ -74,15 +74,55 @@ def find_stale_read(history: History, origin: Origin, finding: WrongStep | None)
     """Return the outdated read behind the step of a finding; or, without a finding, behind the failure's own step."""
     if not _may_come_from_a_gap(origin, finding):
         return None
+    if finding and isinstance(finding.step, Omitted):
+        return _before_missing_write(history, finding, finding.step)
+    return _find_before(history, origin, finding)
+
+
+def _find_before(
+    history: History, origin: Origin, finding: WrongStep | None, names: set[str] | None = None
+) -> StaleRead | None:
+    """Return the outdated read behind a statement; with ``names``, only one of these fields."""
     acts = origin.flow.callers(origin.act, CALLERS)
-    reads = [*_reads(origin.flow, acts)]
+    reads = [read for read in _reads(origin.flow, acts) if names is None or read.name in names]
     if finding and (got := origin.step.place.message_at_hand()):
         # All that was read before an RPC is old when the reply comes. The rules know which test a reply must pass.
         reads = [read for read in reads if read.position > got.position]
+    reads = _without_checks_before_rpc(origin, acts, reads)
     changes = _changes_by_others(history, origin, acts, finding)
     fields = _outdated_that_matter(history, origin, finding, changes, reads)
     of_one_statement = [each for each in fields if each.read.shown.site == fields[0].read.shown.site]
     return StaleRead(origin, acts, of_one_statement) if fields else None
+
+
+def _before_missing_write(history: History, finding: WrongStep, missing: Omitted) -> StaleRead | None:
+    """Return the outdated check by which a thread thought that it need not set a field.
+
+    It has seen that it is a candidate, and raises the term without setting the role. But it has won meanwhile.
+    The gap lies before the write that it has made, wherever the missing one belongs.
+    """
+    made = (
+        origin_of(history, Taken(missing.place, flaw=Flaw.EXACT))
+        if isinstance(missing.place, Write)
+        else None
+    )
+    return made and _find_before(history, made, finding, {*map(history.name, missing.variables)})
+
+
+def _without_checks_before_rpc(
+    origin: Origin, acts: list[ValueUse], reads: list[FieldRead]
+) -> list[FieldRead]:
+    """Leave out the checks that have led to an RPC, if the step's thread was only started for its reply.
+
+    A loop of heartbeats does not rely on what was read for the election that started it.
+    """
+    place = origin.step.place
+    starts = {
+        act.statement.thread: act.statement.position for act in acts if act.statement.thread != place.thread
+    }
+    replies = (got.position for got in place.life.received if got.position < starts.get(got.thread, 0))
+    replied_at = max(replies, default=0)
+    return [read for read in reads if not read.is_check or read.position > replied_at]
 
 
 def _may_come_from_a_gap(origin: Origin, finding: WrongStep | None) -> bool:
@@ -105,11 +145,13 @@ def _outdated_that_matter(
     """Return the outdated reads that bear on a step, those of the broken rule first.
 
     Many fields change whenever a lock is free. A read counts if the broken rule is about its field; or if another
-    thread has since changed what the step overwrites, or crashes on.
+    thread has since changed what the step overwrites. For a crash, only the fields count that it has crashed on.
     """
     touched = _touched_paths(history, origin)
+    if origin.step.flaw is Flaw.CRASH:
+        return [*filter(None, (_find_outdated(path, changes.get(path, []), reads) for path in touched))]
     disturbed_at = max((changes[path][-1].position for path in touched if changes.get(path)), default=0)
-    ruled = [] if origin.step.flaw is Flaw.CRASH else _ruled_paths(history, finding)
+    ruled = _ruled_paths(history, finding)
     paths = dict.fromkeys([*ruled, *touched, *history.layout.paths.values()])
     outdated = filter(None, (_find_outdated(path, changes.get(path, []), reads) for path in paths))
     return [each for each in outdated if each.path in ruled or each.read.position < disturbed_at]
