@@ -119,7 +119,8 @@ class Cause:
     call: FailedCall | None = None
     waits: tuple[ThreadPlace, ...] = ()
     also_seen: Sequence[str] = ()
-    unrelated: UnrelatedStep | None = None
+    hints: Sequence[str] = ()
+    findings: Sequence[UnrelatedStep] = ()
     is_final: bool = False
     clock_factor: int = 0
 

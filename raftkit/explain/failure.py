@@ -157,7 +157,7 @@ def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
     if cause.name:
         return _with_new_cause(failure, history, cause, known, look="")
     text = ". ".join(filter(None, (known.broken_by, cause.text)))
-    known = replace(known, broken_by=text, also_seen=tuple(cause.also_seen), unrelated=cause.unrelated)
+    known = _with_other_steps(replace(known, broken_by=text), cause)
     return replace(failure, code=cause.code, advice=cause.advice or failure.advice, explanation=known)
 
 
@@ -198,8 +198,6 @@ def _with_new_cause(
         servers=cause.servers,
         call=cause.call or known.call,
         waits=cause.waits,
-        also_seen=tuple(cause.also_seen),
-        unrelated=cause.unrelated,
         is_final=cause.is_final,
         clock_factor=cause.clock_factor,
     )
@@ -209,8 +207,14 @@ def _with_new_cause(
         summary="; ".join(filter(None, (cause.headline, _summary(failure, history, cause)))),
         advice=cause.advice,
         details="\n".join(filter(None, (cause.thread, failure.details))),
-        explanation=explanation,
+        explanation=_with_other_steps(explanation, cause),
         code=cause.code,
+    )
+
+
+def _with_other_steps(told: Explanation, cause: Cause) -> Explanation:
+    return replace(told, also_seen=tuple(cause.also_seen), hints=tuple(cause.hints)).with_findings(
+        cause.findings
     )
 
 

@@ -68,11 +68,13 @@ def _failure_in_go(failure: Failure, fork: CourseFork) -> Failure:
 
 
 def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanation:
-    if step := explanation.unrelated:
-        step = replace(step, text=go_text(step.text, fork), advice=go_text(step.advice, fork))
+    findings = (
+        replace(step, text=go_text(step.text, fork), advice=go_text(step.advice, fork))
+        for step in explanation.all_findings
+    )
     return replace(
-        explanation,
-        unrelated=step,
+        explanation.with_findings(findings),
+        hints=tuple(go_text(text, fork) for text in explanation.hints),
         rule=go_text(explanation.rule, fork),
         broken_by=go_text(explanation.broken_by, fork),
         moments=tuple(replace(moment, text=go_text(moment.text, fork)) for moment in explanation.moments),

@@ -47,14 +47,18 @@ def check_fields(recording: Recording, events: Sequence[Event]) -> FieldCheck:
 
 def mistakes_in(history: History) -> tuple[WrongStep, ...]:
     """Return the first wrong step of the run, and those of other kinds that cannot follow from it."""
-    rules = (rule for rule, obstacle in _obstacles(history).items() if obstacle is None)
-    firsts = [(wrong, rule) for rule in rules if (wrong := _first_mistake(history, rule))]
+    firsts = [(wrong, rule) for rule in sure_rules(history) if (wrong := _first_mistake(history, rule))]
     firsts.sort(key=lambda first: first[0].at.position)
     by_kind: dict[str, WrongStep] = {}
     for wrong, rule in firsts:
         if not by_kind or rule.certainty is Certainty.BY_ITSELF:
             by_kind.setdefault(wrong.name, wrong)
     return tuple(by_kind.values())
+
+
+def sure_rules(history: History) -> list[FieldRule]:
+    """Return the rules that can prove a mistake in this run."""
+    return [rule for rule, obstacle in _obstacles(history).items() if obstacle is None]
 
 
 def _obstacles(history: History) -> dict[FieldRule, RunSort | Field | None]:
@@ -72,7 +76,7 @@ def _obstacles(history: History) -> dict[FieldRule, RunSort | Field | None]:
 
 
 def _first_mistake(history: History, rule: FieldRule) -> WrongStep | None:
-    forbidden = (wrong for wrong in rule(history) if wrong.delay_ns is None and not wrong.may_be_safe)
+    forbidden = (wrong for wrong in rule(history) if wrong.is_sure)
     return min(forbidden, key=lambda wrong: wrong.at.position, default=None)
 
 

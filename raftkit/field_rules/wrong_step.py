@@ -126,6 +126,7 @@ class WrongStep:
         entries: The indexes of the entries that it harms, if it harms no others.
         pattern: The well-known bug that it is a form of. Then ``advice`` is that bug's remedy, whichever line is shown.
         may_be_safe: Whether a safe design can take this very step. Then it is only a hint, whatever its rule proves.
+        lost: The variable that the server's next restart has lost because of it.
     """
 
     breach: Breach
@@ -141,6 +142,12 @@ class WrongStep:
     entries: range | None = None
     pattern: BugPattern | None = None
     may_be_safe: bool = False
+    lost: Field | None = None
+
+    @property
+    def is_sure(self) -> bool:
+        """Whether it is as surely a mistake as its rule can tell."""
+        return self.delay_ns is None and not self.may_be_safe
 
     @property
     def name(self) -> str:

@@ -1,6 +1,7 @@
 """What raftkit has found out about a failure: its cause, its line, and the layer that has the bug."""
 
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 SLOW_CALLS = "slow_calls"
@@ -150,7 +151,10 @@ class Explanation:
         call: Above Raft, the call that failed.
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
-        unrelated: One of those steps with its line, if it came first, and so does not follow from the cause either.
+        hints: Those of these sentences that come from a rule on fields. Unless such a step is a finding, too, it may be
+            safe or follow from another one.
+        findings: The other mistakes of the run, each with its line. No chain leads to them from the failure.
+        unrelated: The first of the findings. Results up to version 1.3.0 have only this one.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.
         is_final: Whether each wrong step that a watched run could find would only follow from this cause.
     """
@@ -174,6 +178,17 @@ class Explanation:
     unrelated: "UnrelatedStep | None" = None
     is_final: bool = False
     clock_factor: int = 0
+    hints: tuple[str, ...] = ()
+    findings: "tuple[UnrelatedStep, ...]" = ()
+
+    @property
+    def all_findings(self) -> "tuple[UnrelatedStep, ...]":
+        """The findings, also in a result of an older version."""
+        return self.findings or ((self.unrelated,) if self.unrelated else ())
+
+    def with_findings(self, findings: "Iterable[UnrelatedStep]") -> "Explanation":
+        findings = tuple(findings)
+        return replace(self, findings=findings, unrelated=next(iter(findings), None))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -250,7 +265,7 @@ class Code:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UnrelatedStep:
-    """A step that has broken a rule in a failed run, and from which the trace does not lead to the failure.
+    """A finding in a failed run: a step that has broken a rule, and to which no chain leads from the failure.
 
     Attributes:
         cause: The name of its kind, as in ``Explanation``.

@@ -16,7 +16,7 @@ from pathlib import PurePath
 from typing import Any
 
 from raftkit.course.names import LAB_TESTS
-from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, Verdict
+from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, UnrelatedStep, Verdict
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import UNRELATED, has_cause, headline, own_frames
 from raftkit.support.text import without_numbers
@@ -28,12 +28,10 @@ class Defect:
 
     Attributes:
         likely: Further results that probably have this reason: vacuous ones, and failures that were not watched.
-        is_unrelated: Whether it is only a broken rule in the runs of ``records``, which have failed for another reason.
     """
 
     records: list[ReportedResult]
     likely: list[ReportedResult] = field(default_factory=list)
-    is_unrelated: bool = False
 
     @property
     def shown(self) -> ReportedResult:
@@ -111,30 +109,28 @@ def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
     return defects
 
 
-def with_unrelated(defects: Sequence[Defect]) -> list[Defect]:
-    """Add a defect for each rule that their runs have broken without an effect on the failure.
-
-    These fail no test yet, so they follow the defects that do.
-    """
+def findings_in(defects: Sequence[Defect], known: Sequence[ReportedResult] = ()) -> list[ReportedResult]:
+    """Return the findings in the runs of these defects, one for each bug that is neither a defect nor ``known``."""
     records = [record for defect in defects for record in defect.records]
-    steps = [*filter(None, map(_as_own_failure, records))]
-    # The records come first, so a group begins with a step only if no test has failed because of that bug.
-    groups = _by_bug([*records, *steps]) if steps else []
-    unrelated = [Defect(same, is_unrelated=True) for same in groups if same[0].failure.kind == UNRELATED]
-    return sorted([*defects, *unrelated], key=lambda each: (each.is_inconclusive, each.is_total_limit))
+    steps = [
+        _as_own_failure(record, step)
+        for record in records
+        if record.failure.explanation
+        for step in record.failure.explanation.all_findings
+    ]
+    # The steps come last, so a group begins with one only if that bug has no other report.
+    groups = _by_bug([*records, *known, *steps]) if steps else []
+    return [same[0] for same in groups if same[0].failure.kind == UNRELATED]
 
 
-def _as_own_failure(record: ReportedResult) -> ReportedResult | None:
-    """Return a result as if its unrelated step had failed it; None if it has none."""
-    if record.failure.explanation is None or (step := record.failure.explanation.unrelated) is None:
-        return None
+def _as_own_failure(record: ReportedResult, step: UnrelatedStep) -> ReportedResult:
+    """Return a result as if one of its findings had failed it."""
     failure = Failure(
         kind=UNRELATED,
         summary=step.code.headline,
         explanation=Explanation(source="", rule="", broken_by=step.text, cause=step.cause),
         code=step.code,
         advice=step.advice,
-        watch_note=f"this happened in {record.result.id}, but that test is not known to fail because of it",
     )
     result = replace(record.result, failure=failure, drawn="")
     return ReportedResult(result=result, repeat=record.repeat, implementation=record.implementation)

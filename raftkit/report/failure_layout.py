@@ -77,7 +77,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         details = short_server_names(sanitize_lines(cut_lines(failure.details)))
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
-    lines += _unrelated_step(record, room, width)
+    lines += _findings(record, room, width)
     return "\n".join(lines)
 
 
@@ -107,23 +107,24 @@ def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
 
 
 def other_steps(failure: Failure) -> list[str]:
-    """Return the other wrong steps of a run, without those that are told as its cause or as a defect."""
+    """Return the other wrong steps of a run, without those that are told as its cause or as findings."""
     if (known := failure.explanation) is None:
         return []
-    told = [known.broken_by, known.unrelated.text if known.unrelated else ""]
+    told = [known.broken_by, *(step.text for step in known.all_findings)]
     return [text for text in known.also_seen if not any(text in each for each in told)]
 
 
-def _unrelated_step(record: ReportedResult, room: int, width: int | None) -> list[str]:
-    """The rule that the run has also broken, with its own line and advice."""
-    if record.failure.explanation is None or (step := record.failure.explanation.unrelated) is None:
-        return []
-    return [
-        "  another defect, which is not known to lead to this failure",
-        _row("step", _prose(step.text, room)),
-        *code_lines(step.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width),
-        *([_row("try", _prose(step.advice, room))] if step.advice else []),
-    ]
+def _findings(record: ReportedResult, room: int, width: int | None) -> list[str]:
+    """The other mistakes of the run, each with its own line and advice."""
+    lines, told = [], record.failure.explanation
+    for step in told.all_findings if told else ():
+        lines += [
+            "  finding: a mistake that is not known to lead to this failure",
+            _row("step", _prose(step.text, room)),
+            *code_lines(step.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width),
+            *([_row("try", _prose(step.advice, room))] if step.advice else []),
+        ]
+    return lines
 
 
 def code_lines(code: Code | None, implementation: str, label: str, width: int | None) -> list[str]:

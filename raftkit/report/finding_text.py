@@ -8,15 +8,18 @@ import msgspec
 from raftkit.model import WRONG_STEP
 from raftkit.report.advised_commands import more_text
 from raftkit.report.check_summary import CheckSummary, ReportedFinding
-from raftkit.report.defects import Defect, defect_key
+from raftkit.report.defects import Defect, defect_key, findings_in
 from raftkit.report.folding import wrap_words
 from raftkit.report.last_screen import ROWS, count_rows, shrunk
-from raftkit.report.short_failure import WHOLE, Detail, headline, short_place, short_report
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import WHOLE, Detail, headline, rows_below_title, short_place, short_report
 from raftkit.report.source_listing import line_style
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
 LABEL = "finding: "
 LONGEST_HEADLINE = 100
+MOST_REMINDERS = 2
+"""Rows that the findings of failed runs take from the report of the first defect."""
 
 
 def finding_reason(finding: ReportedFinding) -> str:
@@ -95,7 +98,37 @@ def beside_defects(
     failed = {defect_key(defect.shown) for defect in defects}
     others = [each for each in checks.findings if defect_key(each.record) not in failed]
     above = [line for each in reversed(others) for line in (*finding_report(each, checks.runs, width), "")]
-    return above, finding_head((others or checks.findings)[0], width, checks.runs) if checks.findings else []
+    below = finding_head((others or checks.findings)[0], width, checks.runs) if checks.findings else []
+    in_failed_runs = findings_in(defects, [each.record for each in checks.findings])
+    for record in reversed(in_failed_runs):
+        above += [*failed_run_report(record, width), ""]
+    return above, [*below, *_reminders(in_failed_runs, width)]
+
+
+def failed_run_report(record: ReportedResult, width: int) -> list[str]:
+    """Return the report of a finding in a run that has failed."""
+    test = sanitize_line(record.result.id)
+    sentence = (
+        f"{headline(record)} ({short_place(record.failure)}). {test} is not known to fail because of this."
+    )
+    return [
+        *wrap_words(sentence, width, initial_indent=LABEL, subsequent_indent="  "),
+        *rows_below_title(record, width),
+        f"  repeat  {sanitize_line(record.repeat)}",
+    ]
+
+
+def _reminders(records: Sequence[ReportedResult], width: int) -> list[str]:
+    """Name the findings whose reports have scrolled away."""
+    named = records if len(records) <= MOST_REMINDERS else records[: MOST_REMINDERS - 1]
+    lines = [
+        shorten(f"{LABEL}{short_place(each.failure)}  {headline(each)}; see above", width) for each in named
+    ]
+    return (
+        lines
+        if len(named) == len(records)
+        else [*lines, f"{LABEL}{len(records) - len(named)} more; see above"]
+    )
 
 
 def with_style(text: str) -> tuple[str, str]:

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from raftkit.course.names import rename_tests
-from raftkit.report.defects import Defect, with_unrelated
+from raftkit.report.defects import Defect
 from raftkit.report.ending import Counts
 from raftkit.report.folding import fit
 from raftkit.report.log_view import cells
@@ -73,12 +73,10 @@ def closing_lines(
         statistics: Those of the lines ``below`` that may give way. If they do, they are among the returned lines.
     """
     width, noun = width or COLUMNS, "defect" if are_grouped else "symptom"
-    defects = with_unrelated(defects)
     lines: list[str] = []
     for number, defect in reversed([*enumerate(defects, 1)][1:]):
         word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else noun
-        told = short_report(defect.shown, width) if defect.is_unrelated else report(defect, width, WHOLE)
-        lines += [f"{word} {number}", *told, ""]
+        lines += [f"{word} {number}", *report(defect, width, WHOLE), ""]
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
 
     def last(detail: Detail, listed: int) -> list[str]:
@@ -176,7 +174,7 @@ def _end_of(place: str) -> str:
 
 def _table(defects: Sequence[Defect], width: int) -> Iterator[str]:
     places = [_end_of(short_place(defect.shown.failure)) for defect in defects]
-    tests = ["no test" if each.is_unrelated else pluralize(len(each.tests), "test") for each in defects]
+    tests = [pluralize(len(each.tests), "test") for each in defects]
     place_width, tests_width = max(map(len, places)), max(map(len, tests))
     room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), SHORTEST_HEADLINE)
     texts = []

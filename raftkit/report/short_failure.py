@@ -99,7 +99,7 @@ def short_report(
 ) -> list[str]:
     """Return a failure's paragraph, with the tests of all results that have its reason, or ``likely`` have it."""
     room, failure = _room(width), record.failure
-    also_seen = other_steps(failure) if detail.has_extras else []
+    also_seen = _also_seen(failure) if detail.has_extras else []
     is_unexplained = lacks_cause(failure) or (failure.explanation is None and bool(failure.watch_note))
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
@@ -124,6 +124,12 @@ def short_report(
             else []
         ),
     ]
+
+
+def _also_seen(failure: Failure) -> list[str]:
+    """A step that is no finding may be safe, or follow from the cause. It is a lead only where no cause is known."""
+    hints = failure.explanation.hints if failure.explanation and cause_of(failure)[0] == "cause" else ()
+    return [text for text in other_steps(failure) if text not in hints]
 
 
 def _tests(records: Sequence[ReportedResult]) -> str:

@@ -1,12 +1,10 @@
 """The first missing stage of an election or of an entry, and the exchange that repeats: each where it is proved."""
 
-from types import SimpleNamespace
-
 import pytest
 from stories import Story, replicated
 
-from raftkit.explain.watched.blame import before_flood
-from raftkit.model import SECOND, Failure
+from raftkit.explain.from_trace.repairs import line_when_flooding
+from raftkit.model import SECOND
 from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
 from raftkit.trace import RpcAnswered, RpcReplied, ServerCreated, Started
 from raftkit.trace.run_history import RunHistory
@@ -283,13 +281,11 @@ def test_a_leader_that_has_restarted_from_a_snapshot_is_not_told_to_go_back(snap
     assert ("lower next_index" in failure.advice) is not bool(snapshot_bytes)
 
 
-def test_a_step_during_a_flood_cannot_be_its_cause() -> None:
+def test_a_flood_begins_with_its_first_repeats_and_not_when_its_check_fails() -> None:
     story = refusing(Story(), (8, 1), 1)
-    at_first_refusal = SimpleNamespace(at=SimpleNamespace(line=len(story.events)))
-    during = SimpleNamespace(at=SimpleNamespace(line=len(refusing(story, (8, 1), 5).events)))
-    history, steps = RunHistory(refusing(story, (8, 1), 5).events), [at_first_refusal, during]
-    assert before_flood(history, Failure(kind="RpcFlood", summary=""), steps) == [at_first_refusal]
-    assert before_flood(history, Failure(kind="NotCaughtUp", summary=""), steps) == steps
+    at_first_refusal = len(story.events)
+    during = len(refusing(story, (8, 1), 5).events)
+    assert at_first_refusal <= line_when_flooding(RunHistory(refusing(story, (8, 1), 5).events)) < during
 
 
 def test_a_repeated_exchange_that_contradicts_a_log_names_that_side() -> None:

@@ -20,10 +20,12 @@ from raftkit.model import (
     UnrelatedStep,
     Verdict,
 )
+from raftkit.report.check_summary import CheckSummary
 from raftkit.report.console import Console
-from raftkit.report.defects import find_defects
+from raftkit.report.defects import find_defects, findings_in
 from raftkit.report.ending import CommandEnding
 from raftkit.report.failure_layout import failure_text
+from raftkit.report.finding_text import beside_defects
 from raftkit.report.folding import fit
 from raftkit.report.last_screen import shrunk
 from raftkit.report.log_view import cells
@@ -149,20 +151,36 @@ def test_a_pattern_joins_its_lines_with_all_failures_there() -> None:
     assert grouped(*records) == [["A2C", "B2C", "C2C"]]
 
 
-def test_a_rule_that_is_broken_on_the_side_is_a_defect_of_its_own_unless_it_fails_a_test() -> None:
+def test_a_rule_that_is_broken_on_the_side_is_a_finding_unless_it_fails_a_test() -> None:
     cut = code(50, headline="S1 deleted an entry")
     step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=cut)
     record = caused("A2D", "wrong_apply", code(20), unrelated=step, also_seen=(step.text, "S0 did it"))
-    rows = printed([record], height=40)
-    assert rows[rows.index("defect 2") + 1 :][:2] == [
-        "BrokenRule: S1 deleted an entry",
-        "  step    S1 cut its log",
-    ]
-    assert "2 defects, 1 failed test" in rows
-    assert "  2  S1 deleted an entry  raft.go:50  no test" in rows
-    assert not [row for row in rows if row.startswith("  also")]
+    above, below = beside_defects(CheckSummary(), find_defects([record]), 80)
+    assert "  step    S1 cut its log" in above
+    assert "  try     keep it" in above
+    assert below == ["finding: raft.go:50  S1 deleted an entry; see above"]
+    assert "1 defect, 1 failed test" in printed([record], height=40)
     assert "  try        keep it" in failure_text(record)
-    assert "2 defects, 2 failed tests" in printed([record, caused("B2D", "entry_deleted", cut)])
+    assert findings_in(find_defects([record, caused("B2D", "entry_deleted", cut)])) == []
+
+
+def test_each_finding_of_a_failed_run_has_one_report() -> None:
+    steps = tuple(
+        UnrelatedStep(cause=f"c{line}", text="x", advice="", code=code(line)) for line in (50, 70, 90)
+    )
+    defects = find_defects(caused(test, "wrong_apply", code(20), findings=steps) for test in ("A2D", "B2D"))
+    above, below = beside_defects(CheckSummary(), defects, 80)
+    assert (above.count("  step    x"), len(below)) == (3, 2)
+    in_passed_run = caused("C2D", "c70", code(70))
+    assert [each.failure.code.line for each in findings_in(defects, [in_passed_run])] == [50, 90]
+
+
+@pytest.mark.parametrize(("cause", "is_shown"), [("S0 did it", False), ("", True)])
+def test_a_step_that_may_be_safe_is_on_the_screen_only_without_a_cause(cause: str, is_shown: bool) -> None:
+    told = replace(UNKNOWN, broken_by=cause, also_seen=("S1 did that",), hints=("S1 did that",))
+    record = failed("A2B", explanation=told)
+    assert ("  also    S1 did that" in printed([record], height=40)) is is_shown
+    assert "S1 did that" in failure_text(record)
 
 
 def test_an_unwritten_function_is_one_defect_at_any_of_its_lines() -> None:

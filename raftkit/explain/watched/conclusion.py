@@ -1,20 +1,21 @@
 """Chooses the cause among what a watched run has found. It is the first of these that exists:
 
 1. a function that is not written yet, unless a forbidden step leads to the failure before that function is due;
-2. the first forbidden step that leads to the failure, or the step whose delays explain it;
+2. the wrong step at which a chain from the failure ends;
 3. the write of a wrong value that the failure's own step depends on;
 4. the cause from the trace, with the line of the failure's own step.
 
-A forbidden step that does not lead to the failure is never the cause. The first such step is a defect of its own.
+Each other mistake of the run is a finding, with its own line and advice.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
-from raftkit.explain.watched.blame import wrong_steps
-from raftkit.explain.watched.deposed_leader import builds_request_when_deposed, request_of_two_terms
+from raftkit.explain.watched.blame import WrongSteps, wrong_steps
+from raftkit.explain.watched.chain import Chains
+from raftkit.explain.watched.deposed_leader import deposed_text, request_of_two_terms
 from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.missing_await import find_leading_to, missing_awaits
@@ -26,7 +27,7 @@ from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
 from raftkit.field_rules.breaches import ADVICE_IF_WRITTEN, Breach, Inputs
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import TraceMark, Write
+from raftkit.field_rules.recording.life import TraceMark
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.applying import refused_snapshot
 from raftkit.field_rules.wrong_step import Omitted, StepAttempt, Taken, WrongStep
@@ -43,16 +44,17 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     own = own_step(history, failure)
     shown = origin_of(history, own) if own else None  # the statement at which the failure itself has shown
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
-    finding, others = wrong_steps(history, failure, crash_inputs)
-    if unwritten := _unwritten(failure, history, finding, crash_inputs):
-        return _unless_never_run(failure, history, unwritten, finding)
+    steps = wrong_steps(history, failure, shown)
+    if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
+        return _unless_never_run(failure, history, unwritten, steps.cause)
     uses = (shown,) if shown and crash_inputs else ()
-    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, others, shown, uses)
-    others = _not_told_yet(others, cause, failure)
+    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, steps, shown, uses)
+    others = _not_told_yet(steps.others, cause, failure)[:MOST_OTHERS]
     return replace(
         cause,
-        also_seen=[each.text for each in others[:MOST_OTHERS]],
-        unrelated=_unrelated_step(failure, history, cause, others),
+        also_seen=[each.text for each in others],
+        hints=[each.text for each in others if each.delay_ns is None],
+        findings=[*_findings(failure, history, cause, steps)],
     )
 
 
@@ -83,23 +85,19 @@ def _not_told_yet(findings: list[WrongStep], cause: Cause, failure: Failure) -> 
     return news
 
 
-def _unrelated_step(
-    failure: Failure, history: History, cause: Cause, others: list[WrongStep]
-) -> UnrelatedStep | None:
-    """Return the first of the other forbidden steps, if it precedes the cause, and its line is proved.
-
-    A later one may only follow from an earlier one: after a wrong commit, a right cut deletes a committed entry.
-    """
-    first = next((each for each in others if each.delay_ns is None), None)
-    cause_ns = cause.step_ns or (cause.step.at_ns if cause.step else history.trace.end_ns)
-    if first is None or first.step.place.at_ns >= cause_ns:
-        return None
-    if history.trace.is_app and _is_in_handler_of(cause, first):
-        return None
-    own = cause_of_step(failure, history, first, ())
-    if own.code is None or own.code.basis not in (CodeBasis.RULE, CodeBasis.STALE):
-        return None
-    return UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
+def _findings(failure: Failure, history: History, cause: Cause, steps: WrongSteps) -> Iterator[UnrelatedStep]:
+    """Yield the other mistakes of a run. A line is told once, although it may break several rules."""
+    lines = {(cause.code.file, cause.code.line)} if cause.code else set()
+    cause_ns = cause.step_ns or (cause.step and cause.step.at_ns)
+    for wrong in _not_told_yet(steps.mistakes, cause, failure):
+        place = wrong.step.place
+        is_part_of_cause = (place.server,) == cause.servers and place.at_ns == cause_ns
+        if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, wrong)):
+            continue
+        own = cause_of_step(failure, history, wrong, ())
+        if own.code and own.name != cause.name and (line := (own.code.file, own.code.line)) not in lines:
+            lines.add(line)
+            yield UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
 
 
 def _is_in_handler_of(cause: Cause, finding: WrongStep) -> bool:
@@ -124,12 +122,12 @@ def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
 def _best_cause(
     failure: Failure,
     history: History,
-    finding: WrongStep | None,
-    others: list[WrongStep],
+    steps: WrongSteps,
     shown: Origin | None,
     uses: tuple[Origin, ...],
 ) -> Cause:
     """Return the cause for a rule's finding; or else for a wrong input of the failure's own step; or only that line."""
+    finding = steps.cause
     has_short_timeout = failure.explanation is not None and failure.explanation.cause == SHORT_TIMEOUT
     if finding and finding.delay_ns and has_short_timeout:
         finding = None  # the delays follow from the timeout, which the trace has proved too short
@@ -141,30 +139,36 @@ def _best_cause(
     ):
         finding = refused_snapshot(history, failure.servers[0], failure.index)
     if finding is None and shown and (finding := wrong_input(history, shown, failure.kind)):
-        finding = _source_among(others, history, finding) or finding
+        finding = _with_source(steps.chains, history, finding)
     if finding:
         return cause_of_step(failure, history, finding, uses)
+    if (
+        shown
+        and shown.basis is CodeBasis.CRASH
+        and (text := deposed_text(history, shown.step.place, shown.inputs))
+    ):
+        pattern = BugPattern.DEPOSED_LEADER_SENDS
+        code = shown.code(f"{shown.step.place.who} built a request after it was deposed")
+        cause = replace(
+            _at_step(failure, history, shown.step),
+            name=pattern.value,
+            text=text,
+            code=code,
+            place=shown.step.place,
+        )
+        return _as_pattern(cause, pattern, remedies.BUILD_AS_LEADER)
     if shown and (stale := find_stale_read(history, shown, None)):
-        cause = with_stale_read(history, _at_step(failure, history, shown.step), stale)
-        if shown.basis is CodeBasis.CRASH and builds_request_when_deposed(
-            history, shown.step.place, shown.inputs
-        ):
-            return _as_pattern(cause, BugPattern.DEPOSED_LEADER_SENDS, remedies.BUILD_AS_LEADER)
-        return cause
+        return with_stale_read(history, _at_step(failure, history, shown.step), stale)
     return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
 
 
-def _source_among(others: list[WrongStep], history: History, effect: WrongStep) -> WrongStep | None:
-    """Return the forbidden write that a wrong value was computed from, as a next index is from a match index."""
-    place, origin = effect.step.place, origin_of(history, effect.step)
-    for each in others:
-        write = each.step.place
-        if not (origin and isinstance(write, Write) and history.name(write.variable) in origin.inputs):
-            continue
-        slots = [*filter(write.concerns, write.new)] if isinstance(write.new, dict) else [None]
-        if any(write is place.life.slot_write(write.variable, slot, place.position - 1) for slot in slots):
-            return replace(each, text=f"{each.text}. Then {effect.text}")
-    return None
+def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongStep:
+    """Go on to the forbidden step that a wrong value was computed from, as a next index is from a match index."""
+    origin = origin_of(history, effect.step)
+    source = origin and chains.find_source_of_fields(effect.step.place, origin.inputs)
+    if source is None or source.step.place is effect.step.place:
+        return effect
+    return replace(source, text=f"{source.text}. Then {effect.text}")
 
 
 def _unwritten(

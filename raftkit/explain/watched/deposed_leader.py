@@ -13,13 +13,23 @@ from raftkit.field_rules.wrong_step import Taken, WrongStep
 from raftkit.model import BugPattern, remedies
 
 
-def builds_request_when_deposed(history: History, place: Place, inputs: Collection[str]) -> bool:
-    """Whether a former leader uses a next index in a thread that handles no reply, and so is about to send.
+def deposed_text(history: History, crash: Place, inputs: Collection[str]) -> str:
+    """Say that a former leader has used a next index beyond its log, which the new leader has cut; else nothing.
 
-    The new leader may have cut its log meanwhile. Then the thread crashes before it can send with the new term.
+    A thread that handles no reply is about to send. It crashes before it can send with the new term.
     """
-    is_deposed = place.state.role in (FOLLOWER, CANDIDATE) and last_promotion(place) is not None
-    return is_deposed and history.name(Field.NEXT) in inputs and place.message_at_hand() is None
+    state, name = crash.state, history.name(Field.NEXT)
+    is_deposed = state.role in (FOLLOWER, CANDIDATE) and last_promotion(crash) is not None
+    if not is_deposed or name not in inputs or crash.message_at_hand() or state.log is None:
+        return ""
+    cut = crash.life.last_write(Field.LOG, crash.position)
+    is_beyond = any(index > state.log.last + 1 for index in (state.next or {}).values())
+    if cut is None or history.leads(cut) or not is_beyond:
+        return ""
+    return (
+        f"{crash.who} used {name} {crash.when}, as a {state.role} of term {state.term}. "
+        f"It had set that as the leader, and its log now ends at index {state.log.last}"
+    )
 
 
 def request_of_two_terms(finding: WrongStep, read_at: int) -> WrongStep | None:

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 from raftkit.field_rules.recording.data_flow import names_behind, setters
 from raftkit.field_rules.recording.field_values import FieldWrite, field_writes
 from raftkit.field_rules.recording.late_starts import fold_late_starts
-from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
+from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.program import Program
 from raftkit.field_rules.recording.records import Recording, SiteKind
@@ -229,6 +229,26 @@ class History:
         """Return the last incarnation of a server that has begun by a position."""
         lives = (each for each in reversed(self.lives) if each.server == server)
         return next((each for each in lives if each.born and each.born.position < position), None)
+
+    def state_of(self, server: int, position: int) -> State:
+        """Return a server's variables at a position; if it is down then, those that it had last."""
+        life = self.life_of(server, position)
+        return life.state_at(position) if life else State()
+
+    def last_log_in(self, server: int, term: int) -> Log | None:
+        """Return the log that a server had when it left a term."""
+        lives = (life for life in reversed(self.lives) if life.server == server)
+        return next((state.log for life in lives for state in life.states_in(term, END)), None)
+
+    @cached_property
+    def reply_places(self) -> dict[PaperCall, TraceMark]:
+        """By call, where its first reply was given."""
+        return {place.replied: place for place in reversed(self.emitted) if place.replied}
+
+    @cached_property
+    def led_terms(self) -> set[int]:
+        """The terms that some server has claimed to lead."""
+        return {term for _, term in self._claims if term is not None}
 
     def restored(self, life: Life) -> int:
         """Return the index of the snapshot that the service of a life has loaded by itself; 0 for none."""

@@ -104,5 +104,6 @@ def _entries_not_stored(reply: Reply) -> Iterator[WrongStep]:
                 f"{reply_text(reply)}, with an entry of term {term} for index {index}, "
                 f"but afterwards its log {logs[-1].text_at(index)}"
             )
-            yield WrongStep(Breach.ENTRIES_NOT_STORED, text, Omitted(reply.request, (Field.LOG,)))
+            step, entries = Omitted(reply.request, (Field.LOG,)), range(index, reply.call.covered_index + 1)
+            yield WrongStep(Breach.ENTRIES_NOT_STORED, text, step, entries=entries)
             return

@@ -141,7 +141,9 @@ def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[WrongSt
                 f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_request_clause(write)}, "
                 f"and kept its old entry of term {next_term} behind it"
             )
-            yield WrongStep(Breach.ENTRIES_NOT_STORED, text, Taken(write))
+            yield WrongStep(
+                Breach.ENTRIES_NOT_STORED, text, Taken(write), entries=range(index + 1, new.last + 1)
+            )
 
 
 def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> WrongStep | None:
@@ -150,15 +152,16 @@ def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Wro
     for index, term in new.lacking_in(old):
         if history.holders(index, term, write.position) - {write.server}:
             continue
+        entries = range(index, new.last + 1)
         did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
         if term != change.after.term and _leads_throughout(history, change):
             text, advice = f"{did}, but it leads term {change.after.term}", "give a new entry current_term"
-            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice)
+            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice, entries=entries)
         if not (history.leads(write) or history.has_won(write, change.after)):
             text = (
                 f"{did}{_request_clause(write)}. It does not lead, and no other server has had such an entry"
             )
-            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write))
+            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write), entries=entries)
     return None
 
 

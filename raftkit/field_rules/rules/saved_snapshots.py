@@ -34,7 +34,9 @@ def lost_snapshots(history: History) -> Iterator[WrongStep]:
         first_given = next((mark for mark in life.emitted if mark.shows(Applied, SnapshotApplied)), None)
         if first_given is None or first_given.shows(SnapshotApplied):
             continue  # Raft may hand the snapshot to the service itself
-        if save := _save_without_snapshot(history, restart, log.base, loaded_index):
+        if not loaded_index and (save := _erasing_save(history, restart)):
+            yield _snapshot_erased(restart, save, log.base)
+        elif save := _save_without_snapshot(history, restart, log.base, loaded_index):
             yield _snapshot_not_saved(restart, save, log.base, loaded_index)
 
 
@@ -192,6 +194,32 @@ def _save_without_snapshot(
         # If the service has loaded none at all, the saved snapshot may well be the right one.
         return with_snapshot[-1] if loaded_index else None
     return saves[0] if saves else None
+
+
+def _erasing_save(history: History, restart: TraceMark) -> TraceMark | None:
+    """Return the save that has replaced a server's last snapshot before a restart by an empty one."""
+    erasing = None
+    for mark in reversed(history.emitted):
+        if (
+            mark.server != restart.server
+            or mark.position > restart.position
+            or type(mark.event) is not Persisted
+        ):
+            continue
+        if mark.event.snapshot_bytes:
+            return erasing
+        if mark.event.snapshot_bytes == 0:  # None leaves the saved snapshot as it is
+            erasing = mark
+    return None
+
+
+def _snapshot_erased(restart: TraceMark, save: TraceMark, base: int) -> WrongStep:
+    text = (
+        f"{save.who} saved an empty snapshot {save.when}, in place of the one that it had. "
+        f"It restarted {restart.when} without one, and with a log that begins after index {base}"
+    )
+    advice = "pass the present snapshot to each save; if a field keeps it, read it back at a restart"
+    return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN), advice=advice)
 
 
 def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_index: int) -> WrongStep:

@@ -168,12 +168,19 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
             text,
             step,
             only=harm,
+            lost=variable,
             may_be_safe=not _breaks_promise(history, before, restart.life, variable),
         )
     since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
     for place in since_save:
         for finding in _not_saved(history, place, saved):
-            yield replace(finding, text=f"{finding.text}. It restarted {restart.when} without it", only=None)
+            variable = next(each for each, harm in _HARMS.items() if harm is finding.harm)
+            yield replace(
+                finding,
+                text=f"{finding.text}. It restarted {restart.when} without it",
+                only=None,
+                lost=variable,
+            )
 
 
 def _breaks_promise(history: History, before: Life, after: Life, variable: Field) -> bool:

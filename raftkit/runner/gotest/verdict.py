@@ -227,7 +227,9 @@ def _panic(panic: re.Match[str], output: GoTestOutput, root: Path) -> Ending:
         variant=panic["what"][:LONGEST_LINE],
         observed=f"in {frame}" if frame else "",
         details="\n".join(filter(None, [output.lines, stack_text("a goroutine", stack) if stack else ""])),
-        advice="in the stack, look first at the top line from your own file",
+        advice="in the stack, look first at the top line from your own file"
+        if stack and stack.students
+        else "",
     )
     if stack and frame:
         failure = with_nil_raft(failure, output.dump, stack)

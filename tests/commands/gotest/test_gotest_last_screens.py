@@ -89,11 +89,11 @@ def lab(tmp_path_factory):
 
 @pytest.fixture
 def fail(lab, monkeypatch):
-    def run(bug, *arguments, defects="1 defect"):
+    def run(bug, *arguments):
         """Return the failure and the last screen, which must fit 80 × 24."""
         monkeypatch.setenv("BUG", bug)
         output = gotest(lab, *arguments, *ONCE, "--json", "report.json").stdout
-        screen = output[output.rindex(defects) :]
+        screen = output[output.rindex("1 defect") :]
         assert sum(-(-len(line) // 80) for line in screen.splitlines()) <= 24
         return json.loads((lab / "report.json").read_text())["tests"][0]["failure"], screen
 
@@ -123,7 +123,7 @@ def test_a_test_that_only_takes_too_long_names_the_holder_of_the_lock(fail):
 
 
 def test_an_early_commit_is_not_the_cause_of_an_index_out_of_range(fail):
-    failure, screen = fail("panic", "TestSnapshotInit2D", defects="2 defects, 1 failed test")
+    failure, screen = fail("panic", "TestSnapshotInit2D")
     assert (failure["code"]["basis"], marked(failure)) == ("crash", "_ = rf.log.Entries[rf.commitIndex]")
     assert "set commitIndex to 1" in failure["explanation"]["also_seen"][0]
     assert failure["explanation"]["unrelated"]["cause"] == "committed_without_majority"

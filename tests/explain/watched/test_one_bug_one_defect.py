@@ -7,7 +7,7 @@ from watching import edited, go_lab, marked, watch
 
 from raftkit.field_rules.rules.requests import wrong_request
 from raftkit.model import BugPattern, Failure, Result, Verdict, remedies
-from raftkit.report.defects import find_defects, with_unrelated
+from raftkit.report.defects import find_defects, findings_in
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.paths import impls_dir
 
@@ -27,7 +27,7 @@ def defects(*failures: Failure) -> list:
         Result(id=f"Test{number}", part="2D", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
         for number, failure in enumerate(failures)
     )
-    return with_unrelated(find_defects(ReportedResult(result=result, repeat="") for result in results))
+    return find_defects(ReportedResult(result=result, repeat="") for result in results)
 
 
 def unlocked(*statements: str) -> str:
@@ -130,7 +130,7 @@ def test_a_cut_on_one_server_is_not_the_cause_of_a_gap_on_another(tmp_path: Path
     assert (told.cause, told.servers) == ("snapshot_overtaken", failure.servers)
     assert (told.unrelated.cause, told.unrelated.code.function) == ("entry_deleted", "_install")
     assert "keep the entries behind it" in told.unrelated.advice
-    assert [defect.is_unrelated for defect in defects(failure)] == [False, True]
+    assert [each.failure.code for each in findings_in(defects(failure))] == [told.unrelated.code]
 
 
 def test_a_snapshot_that_is_installed_after_its_save_is_blamed_on_that_save(tmp_path: Path) -> None:

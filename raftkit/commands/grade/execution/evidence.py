@@ -187,8 +187,9 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
     if exception := failure.findings.exception:
         exception = replace(exception, message=own_paths(exception.message, folder))
     told = failure.explanation
-    if told and (step := told.unrelated):
-        told = replace(told, unrelated=replace(step, code=with_paths(step.code, spec, root=folder)))
+    told = told and told.with_findings(
+        replace(step, code=with_paths(step.code, spec, root=folder)) for step in told.all_findings
+    )
     return replace(
         failure,
         explanation=told,

@@ -1,16 +1,40 @@
-"""Whether a broken rule of Raft has touched the calls that a test of a service has failed at.
+"""Whether a broken rule of Raft has touched what a test has failed at.
 
-Many working Rafts break a rule now and then without any effect. So a rule counts only by the indexes of these calls.
+Many working Rafts break a rule now and then without any effect. So a rule counts only by its index or its term.
 """
 
 from collections.abc import Iterable, Sequence
 
 from raftkit.explain.server_names import short_headline
 from raftkit.explain.service import ClerkOperation
-from raftkit.model import seconds
+from raftkit.model import paper_rules, seconds
+from raftkit.model.failure_kinds import rule_of
+from raftkit.runner.gotest.complaints import UNKNOWN
 from raftkit.runner.gotest.tracing.layout import title_of
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
+from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
+
+
+def bears_on_complaint(written: WrittenTrace, kind: str, events: Sequence[Event]) -> bool:
+    """Whether an oracle has objected to the entry or the term at which the tester has stopped.
+
+    ``kind`` is what its complaint means. An entry that all servers have applied since, each the same, is settled.
+    """
+    if (objection := written.objection) is None:
+        return False
+    broken, history = objection.failure, RunHistory(events)
+    if rule_of(broken.kind) is rule_of(kind):
+        return True
+    is_unsaved = rule_of(broken.kind) in (paper_rules.PERSISTENCE, paper_rules.SAVED_TERM)
+    if is_unsaved and not any(history.restart(server) for server in broken.servers):
+        return False
+    if broken.index is not None:
+        settled = min((index for index, _ in history.reached.values()), default=0)
+        return kind != "NoLeader" and (broken.index > settled or broken.index in written.wrong_indexes)
+    if kind != UNKNOWN:
+        return False  # a wrong election alone neither holds up an entry nor changes one
+    return broken.term is None or any(history.last_term(server) == broken.term for server in broken.servers)
 
 
 def touched_index(written: WrittenTrace, operations: Sequence[ClerkOperation]) -> int | None:

@@ -18,6 +18,7 @@ from raftkit.model import (
     Blame,
     CodeBasis,
     Explanation,
+    ExplanationStep,
     Failure,
     Layer,
     Result,
@@ -34,6 +35,7 @@ from raftkit.runner.gotest.complaints import (
     server_meant,
     without_suite,
 )
+from raftkit.runner.gotest.tracing.broken_rules import bears_on_complaint
 from raftkit.runner.gotest.tracing.judging import Objection
 from raftkit.runner.gotest.tracing.killed_applies import find_killed_apply, with_killed_apply
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
@@ -92,20 +94,34 @@ def explained_in_raft(
     assert found.explanation is not None
     label, text = cause_of(found)
     observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
+    moments = found.explanation.moments
     if check in (at_index, written.objection, written.wrong_apply):
         told = _told(replace(check, failure=found))  # the explainer may have corrected the check's sentence
         observed, cause = f"{told}: {short_server_names(found.observed)}", cause or found.kind
         text = text or observed
     elif is_overdue(found.kind):
         observed = who_stood_still(seen)
-        text = text or observed
+        if not text:  # a report without a cause shows the story's first sentence, as what was seen
+            moments = (
+                ExplanationStep(text=observed),
+                *(each for each in moments if each.text not in observed),
+            )
     others = found.explanation.also_seen
-    if written.objection and written.objection is not check and not (others or found.code):
+    if (
+        written.objection
+        and written.objection is not check
+        and not (others or found.code or found.explanation.findings)
+    ):
         others = (_told(written.objection),)
     failure = replace(
         failure,
         explanation=replace(
-            without_suite(found.explanation), broken_by=text, cause=cause, bare_cause=None, also_seen=others
+            without_suite(found.explanation),
+            broken_by=text,
+            cause=cause,
+            bare_cause=None,
+            also_seen=others,
+            moments=moments,
         ),
         observed="" if observed == text else observed,
         # The advice for a panic or a hang only says how to find its line in the stacks.
@@ -201,9 +217,11 @@ def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) ->
     """What the explainer is asked about, until it finds a line.
 
     A run can break a rule without any effect, so the complaint comes first, if raftkit has a check that means it.
+    An oracle's objection counts only if it is about the same entry or term.
     """
     kind, end = kind_meant(failure), partial(Objection, line=len(events) - 1, at_ns=events[-1].at_ns)
     wrong_apply = written.wrong_apply if kind in OF_APPLIES else None
+    objection = written.objection if bears_on_complaint(written, kind, events) else None
     checks: list[Objection | None]
     if failure.kind != "TestFailed":
         own = end(
@@ -211,20 +229,16 @@ def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) ->
         )
         if failure.kind in CRASHES:
             return [own]
-        checks = (
-            [wrong_apply, written.objection, own]
-            if failure.kind == "ProcessDied"
-            else [own, written.objection]
-        )
+        checks = [wrong_apply, objection, own] if failure.kind == "ProcessDied" else [own, objection]
     elif kind in OF_SNAPSHOTS and (at_snapshot := _at_last_snapshot(kind, failure, written, events)):
-        checks = [at_snapshot, written.objection]
+        checks = [at_snapshot, objection]
     else:
         accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
         own = end(Failure(kind=kind, summary="", index=next(accepted, None)))
         if kind in (*OF_APPLIES, *OF_SNAPSHOTS, UNKNOWN):
-            checks = [wrong_apply, written.objection, end(replace(own.failure, kind=UNKNOWN))]
+            checks = [wrong_apply, objection, end(replace(own.failure, kind=UNKNOWN))]
         else:
-            checks = [own, written.objection]
+            checks = [own, objection]
     return [each for at, each in enumerate(checks) if each and each not in checks[:at]]
 
 

@@ -1,0 +1,78 @@
+"""The links of a chain: a part of Raft's state that one step spoils, and that another one reads."""
+
+from collections.abc import Callable
+from enum import Enum, auto
+from typing import NamedTuple
+
+from raftkit.field_rules.recording.life import END, Place, TraceMark
+from raftkit.trace.calls import PaperCall
+
+ALL = range(-END, END)
+
+
+class Part(Enum):
+    """A part of a server's state. Terms number the first three, and indexes of the log the next five."""
+
+    TERM = auto()
+    """Its term, and its role in that term."""
+    VOTE = auto()
+    DISK = auto()
+    LOG = auto()
+    SNAPSHOT = auto()
+    """Its snapshot, and where its log begins."""
+    MATCH = auto()
+    COMMIT = auto()
+    APPLIED = auto()
+    """What its service has got, and its count of that."""
+    LOCK = auto()
+    ANSWER = auto()
+    """What it has told the tester."""
+    MESSAGE = auto()
+    """A request or its reply, by the number of the call."""
+
+
+class Value(NamedTuple):
+    """For example, the entries 5 to 7 in the log of S1. Without a server, it stands for those of any."""
+
+    part: Part
+    server: int | None = None
+    numbers: range = ALL
+
+    def overlaps(self, other: "Value") -> bool:
+        return (
+            self.part is other.part
+            and (self.server == other.server or None in (self.server, other.server))
+            and max(self.numbers.start, other.numbers.start) < min(self.numbers.stop, other.numbers.stop)
+        )
+
+
+class Read(NamedTuple):
+    """Something depends on a value as it is at a position of the recording."""
+
+    value: Value
+    position: int = END
+
+
+class Damage(NamedTuple):
+    """A value is wrong. ``lasts`` says whether it still is at a position."""
+
+    value: Value
+    lasts: Callable[[int], bool] = lambda _: True
+
+    def reaches(self, read: Read) -> bool:
+        return self.value.overlaps(read.value) and self.lasts(read.position)
+
+
+def only(number: int | None) -> range:
+    """Return the range of one term or index; of all, if it is not known."""
+    return ALL if number is None else range(number, number + 1)
+
+
+def call_at(place: Place) -> PaperCall | None:
+    """Return the call that a server makes or answers at a place, or else the one that its thread is handling."""
+    mark = place if isinstance(place, TraceMark) and place.call else place.message_at_hand()
+    return mark.call if mark else None
+
+
+def message(call: PaperCall) -> Value:
+    return Value(Part.MESSAGE, None, only(call.request.call))

@@ -1,0 +1,70 @@
+"""In a Raft with several bugs, the cause is the one that the failure leads back to. The others are findings."""
+
+from watching import edited, watch
+
+CLEARS_VOTE = (
+    "        self.role = FOLLOWER  # a candidate",
+    "        self.voted_for = None\n        self.role = FOLLOWER  # a candidate",
+)
+NO_SAVE = (
+    "self.log.append(entries[index - prev - 1 :])\n                self._save()",
+    "self.log.append(entries[index - prev - 1 :])",
+)
+HIGH_MATCH = ("max(self.match_index[peer], index)", "max(self.match_index[peer], index, 1)")
+WAITS_FOR_REPLY = ("self.match_index[peer] + 1)", "1)")
+COUNTS_ITSELF_TWICE = ("have[(len(have) - 1) // 2]", "have[-1 if have[-1] > 2 else 1]")
+RESENDS = [("self.next_index[peer] = last + 1", "pass"), WAITS_FOR_REPLY,
+           ("if self.next_index[peer] <= self.log.last_index:", "if False:")]  # fmt: skip
+NO_WAKE = ("self.commit_index = index\n        self._applier_wakes.notify()", "self.commit_index = index")
+
+
+def blamed(folder, test, *edits):
+    return watch(edited(folder, *edits), test, folder).blamed()
+
+
+def test_a_wrong_value_that_has_come_right_is_a_finding_and_not_the_cause(tmp_path):
+    # The heartbeats that follow the election put the right value back.
+    edits = (
+        ("self.match_index = [0] * len(self._peers)", "self.match_index = [2] * len(self._peers)"),
+        (HIGH_MATCH[0], "index"),
+        (
+            "if index > self.commit_index and self",
+            "if self.commit_index < index <= self.log.last_index and self",
+        ),
+    )
+    told = blamed(tmp_path, "TestAgree", *edits, WAITS_FOR_REPLY, COUNTS_ITSELF_TWICE).explanation
+    assert (told.cause, [each.cause for each in told.findings]) == (
+        "committed_without_majority",
+        ["wrong_match"],
+    )
+
+
+def test_a_step_that_follows_from_the_cause_is_no_finding(tmp_path):
+    told = blamed(tmp_path, "TestAgree", HIGH_MATCH, WAITS_FOR_REPLY).explanation
+    assert (told.cause, told.findings) == ("wrong_match", ())
+
+
+def test_three_bugs_get_three_lines_and_three_remedies(tmp_path):
+    raft = edited(tmp_path, CLEARS_VOTE, NO_SAVE, NO_WAKE)
+    failure = watch(raft, "TestAgree", tmp_path, oracles="lab").blamed()
+    told = failure.explanation
+    assert told.cause == "not_applied"
+    assert [(each.cause, each.code.function) for each in told.findings] == [
+        ("vote_cleared", "_follow"),
+        ("not_saved", "_store"),
+    ]
+    assert all(each.advice for each in told.findings)
+    assert told.unrelated == told.findings[0]
+
+
+def test_a_next_index_that_stays_behind_does_not_hold_up_a_follower_that_has_all(tmp_path):
+    assert blamed(tmp_path, "TestAgree", *RESENDS, NO_WAKE).explanation.cause == "not_applied"
+
+
+def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path):
+    erases = (
+        "self.log.append(entries[index - prev - 1 :])\n                self._save()",
+        f"{NO_SAVE[1]}; self._save(b'')",
+    )
+    told = blamed(tmp_path, "TestSnapshot", erases).explanation
+    assert (told.cause, "saved an empty snapshot" in told.broken_by) == ("snapshot_not_saved", True)
