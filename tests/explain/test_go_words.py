@@ -44,7 +44,8 @@ def sentences() -> Iterator[tuple[str, str]]:
     for files in ("model/paper_rules", *explain, "oracles/**/*", "cluster/**/*", "runner/**/*"):
         for path in sorted(ROOT.glob(f"{files}.py")):
             file = path.relative_to(ROOT).as_posix()
-            nodes = [] if file in ONLY_PYTHON else [*ast.walk(ast.parse(path.read_text()))]
+            is_for_one_language = file in ONLY_PYTHON or file.startswith("runner/gotest/")
+            nodes = [] if is_for_one_language else [*ast.walk(ast.parse(path.read_text()))]
             notes = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}
             texts = [node for node in nodes if isinstance(node, ast.Constant) and id(node) not in notes]
             yield from ((file, each.value) for each in texts if str(each.value).count(" ") > 2)

@@ -165,7 +165,7 @@ def _best_cause(
 def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongStep:
     """Go on to the forbidden step that a wrong value was computed from, as a next index is from a match index."""
     origin = origin_of(history, effect.step)
-    source = origin and chains.find_source_of_fields(effect.step.place, origin.inputs)
+    source = chains.find_source_of_fields(effect.step.place, origin.inputs) if origin else None
     if source is None or source.step.place is effect.step.place:
         return effect
     return replace(source, text=f"{source.text}. Then {effect.text}")

@@ -106,7 +106,7 @@ def _before_missing_write(history: History, finding: WrongStep, missing: Omitted
         if isinstance(missing.place, Write)
         else None
     )
-    return made and _find_before(history, made, finding, {*map(history.name, missing.variables)})
+    return _find_before(history, made, finding, {*map(history.name, missing.variables)}) if made else None
 
 
 def _without_checks_before_rpc(
