@@ -41,6 +41,8 @@ class Flaw(Enum):
     """Nothing is known to be wrong: the code stopped there."""
     WAIT = auto()
     """The same, for the thread that should take a step and waits there."""
+    MISSING = auto()
+    """Nothing is wrong with the statement. Another one is missing near it."""
     UNKNOWN = auto()
     """The statement lies on the way to the step, and no line is proved."""
 

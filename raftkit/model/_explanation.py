@@ -197,6 +197,9 @@ class SourceLine:
 
     Attributes:
         values: What the line tested or wrote at that moment, such as ``4 → 7``; may be empty.
+        has_run: Whether it ran in the call that is shown; None if that is not known, or if it is no statement.
+        rank: In an excerpt, the lines with the highest ranks are the first to give way on a small screen.
+        blank_above: How many lines directly above it do nothing: empty ones, comments, prints and closing brackets.
     """
 
     file: str
@@ -204,6 +207,9 @@ class SourceLine:
     function: str
     text: str
     values: str = ""
+    has_run: bool | None = None
+    rank: int = 0
+    blank_above: int = 0
 
 
 class CodeBasis(StrEnum):
@@ -240,6 +246,14 @@ class CodeMoment:
     visit: int = 0
 
 
+RAISED = "raised "
+"""Begins the values of a line that has raised an exception."""
+MOST_EXCERPT_LINES = 14
+"""With the cause and the advice, more do not fit on a screen of 24 rows."""
+MOST_FULL_LINES = 150
+"""A student's handler of AppendEntries has about 100 lines. An event loop may have 800."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Code:
     """The line of the implementation that took the wrong step. All its texts are untrusted.
@@ -251,6 +265,9 @@ class Code:
         headline: The defect in a few words, such as ``persist saves nothing yet``; may be empty.
         moment: Where ``raftkit debug`` stops. None if no single execution is meant, and in results of older versions.
         pattern: The well-known bug of which the wrong step is a form, if any.
+        excerpt: What a report shows: the most telling of ``lines``, and the code around them. If it is empty, a report
+            shows ``lines``.
+        in_full: The same for ``raftkit why``: all these lines, and the whole function.
     """
 
     file: str
@@ -261,6 +278,8 @@ class Code:
     headline: str = ""
     moment: CodeMoment | None = None
     pattern: BugPattern | None = None
+    excerpt: tuple[SourceLine, ...] = ()
+    in_full: tuple[SourceLine, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -13,7 +13,7 @@ from raftkit.report.field_facts import fact_lines
 from raftkit.report.folding import wrap_words
 from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.service_rows import call_rows, is_symptom
-from raftkit.report.source_listing import code_place, listing_lines, with_paths
+from raftkit.report.source_listing import code_place, listing_lines, with_paths, with_whole_function
 from raftkit.report.wait_rows import wait_lines
 from raftkit.support.explaining_limits import (
     is_too_long,
@@ -35,7 +35,7 @@ TRACE_FILE = "trace.jsonl"
 _GAP = " " * (2 + LABEL_WIDTH + 1)
 
 
-def failure_text(record: ReportedResult, width: int | None = None) -> str:
+def failure_text(record: ReportedResult, width: int | None = None, *, shows_function: bool = False) -> str:
     """Return the block that explains a result that did not pass; ``width`` is what a terminal has room for.
 
     ::
@@ -69,7 +69,8 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     head = f"{sanitize_line(failure.title)}: {sanitize_line(cut_lines(short_headline(failure.summary)))}"
     lines = _hanging(head, width, "    ")
     lines += [_row(label, _prose(text, room)) for label, text in cause_rows(record)]
-    lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
+    code = with_whole_function(failure.code) if failure.code and shows_function else failure.code
+    lines += code_lines(code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     lines += wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ")
     lines += fact_lines(failure.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room)
     lines += [_row(label, value) for label, value in rows if value]
@@ -85,10 +86,12 @@ def cause_rows(record: ReportedResult) -> list[tuple[str, str]]:
     """Return the labels and texts above the code. A student's page in a grading has the same rows."""
     failure = record.failure
     cause = failure.explanation.broken_by + noticed_elsewhere(failure) if failure.explanation else ""
+    # That of a deadlock says more than the server and the moment.
+    is_bare = failure.explanation and failure.explanation.bare_cause and failure.kind != "Deadlock"
     rows = (
         *call_rows(failure),
         ("blame", blame_text(record)),
-        ("seen" if is_symptom(failure) else "cause", cause),
+        ("seen" if is_bare or is_symptom(failure) else "cause", cause),
         ("pause", failure.pause.text if failure.pause else ""),
     )
     return [(label, text) for label, text in rows if text]

@@ -42,6 +42,8 @@ LONGEST_PLACE = 32
 SHORTEST_HEADLINE = 24
 LONG_LIST, SHORT_LIST, SHORTEST_LIST = 12, 3, 2
 """Rows of the list of defects. Their reports stand above it anyway."""
+USUAL_EXCERPT = 7
+"""Further lines of source help less than the list of defects does."""
 SHORT_EXCERPT = 4
 """Lines of source that a stale check needs: the check, the unlock, the lock and the use."""
 
@@ -116,10 +118,12 @@ def _ever_shorter() -> Iterator[tuple[Detail, int]]:
     yield (detail := replace(detail, has_statistics=False)), LONG_LIST
     yield (detail := replace(detail, fields=2)), LONG_LIST
     detail = replace(detail, has_idle_fields=False)
-    yield from ((detail, listed) for listed in (LONG_LIST, 6, 4, SHORT_LIST))
+    for source in reversed(range(USUAL_EXCERPT, WHOLE.source + 1)):
+        yield (detail := replace(detail, source=source)), LONG_LIST
+    yield from ((detail, listed) for listed in (6, 4, SHORT_LIST))
     yield (detail := replace(detail, prose=3, fields=1)), SHORT_LIST
 
-    for source in reversed(range(1, WHOLE.source)):
+    for source in reversed(range(1, USUAL_EXCERPT)):
         if source < SHORT_EXCERPT:
             yield (detail := replace(detail, prose=2)), SHORT_LIST
         yield (detail := replace(detail, source=source)), SHORT_LIST

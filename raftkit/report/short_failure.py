@@ -9,6 +9,7 @@ from pathlib import Path
 
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import (
+    MOST_EXCERPT_LINES,
     MOST_FIELD_FACTS,
     NO_STATEMENT,
     SHOWN_UP_TO,
@@ -68,7 +69,7 @@ class Detail:
         cause: Rows for the cause.
         advice: Rows for the advice.
         prose: Rows for each other text.
-        source: Lines of source, those nearest to the marked one.
+        source: Lines of source, the most telling ones.
         fields: Facts about fields.
         has_extras: Whether to show what does not change the next step: other tests, and other wrong steps.
         has_context: Whether to show the rows ``test`` and ``assumes``.
@@ -79,7 +80,7 @@ class Detail:
     cause: int = LONGEST_CAUSE
     advice: int = LONGEST_CAUSE
     prose: int = LONGEST_TEXT
-    source: int = MOST_LINES
+    source: int = MOST_EXCERPT_LINES
     fields: int = MOST_FIELD_FACTS
     has_extras: bool = True
     has_context: bool = True
@@ -230,7 +231,7 @@ def _line_of_test(failure: Failure) -> str:
 def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[str]:
     """The marked line with its source. For a crash, the line of its stack is always among them."""
     failure, code = record.failure, record.failure.code
-    waits = wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ", detail.source)
+    waits = wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ", min(detail.source, MOST_LINES))
     if code:
         label = f"  {'code':<{LABEL_WIDTH}} "
         lines = code_lines(around_marked(code, detail.source), record.implementation, label, width)
@@ -318,7 +319,7 @@ def cause_and_code(
     return [
         *cause,
         *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width),
-        *wait_lines(failure, f"{'':{margin}}{'waits':<9}", detail.source),
+        *wait_lines(failure, f"{'':{margin}}{'waits':<9}", min(detail.source, MOST_LINES)),
         *fields,
         *advice,
         *test,
@@ -348,7 +349,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
             return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
         if (exception := failure.findings.exception) and exception.values:
             return "cause", f"{blamed}: {failure.observed}, with {exception.values}"
-        return "cause", f"{blamed}: {failure.observed}"
+        return "seen", f"{blamed}: {failure.observed}" if failure.observed else ""
     if explanation and explanation.call:  # its own row says more than the story's summary of it
         return "seen", "" if failure.code else failure.observed
     if general := _general(failure):

@@ -4,11 +4,12 @@ import os
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from functools import cache
 from itertools import groupby
 from pathlib import Path
 from textwrap import dedent
 
-from raftkit.model import Code, CodeBasis, SourceLine
+from raftkit.model import MOST_FULL_LINES, RAISED, Code, CodeBasis, SourceLine
 from raftkit.report.log_view import cells
 from raftkit.support.text import sanitize_line, sanitize_lines, shorten
 
@@ -21,6 +22,10 @@ MOST_ROWS = 4
 """Terminal rows for the source of one line, or for its values."""
 LEAST_ROOM = 24
 GAP = "⋮"
+NOT_RUN = "did not run"
+NOT_RUN_MARK = "-"
+KEY_LINES = 2
+"""The values of so many lines of an excerpt are worth a row of their own."""
 BASIS_WORDS = {
     CodeBasis.RULE: "the wrong step happened here",
     CodeBasis.STALE: "it goes on here unchecked",
@@ -34,17 +39,25 @@ _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBa
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")
+_SKIPPED = re.compile(rf" +{NOT_RUN_MARK} +\d+  ")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ListingRow:
-    """A line of source, safe to print. Without a number, it is a gap or the name of the next function."""
+    """A line of source, safe to print. Without a number, it is a gap or the name of the next function.
+
+    Attributes:
+        is_skipped: Whether the line did not run.
+        is_key: Whether its values are shown even if they have no room beside it.
+    """
 
     text: str
     number: int | None = None
     values: str = ""
     is_blamed: bool = False
     mark: str = " "
+    is_skipped: bool = False
+    is_key: bool = True
 
 
 def code_place(code: Code) -> str:
@@ -56,6 +69,8 @@ def code_place(code: Code) -> str:
 
 def around_marked(code: Code, most: int) -> Code:
     """Return the code with at most so many lines: the marked one, and those nearest to it, first in its function."""
+    if code.excerpt:
+        return replace(code, excerpt=tuple(line for line in code.excerpt if line.rank < most))
     lines = code.lines[:MOST_LINES]
     marked = next(
         (at for at, line in enumerate(lines) if (line.file, line.line) == (code.file, code.line)), 0
@@ -68,25 +83,40 @@ def around_marked(code: Code, most: int) -> Code:
     return replace(code, lines=tuple(lines[at] for at in sorted(nearest[:most])))
 
 
+def with_whole_function(code: Code) -> Code:
+    """Return the code as ``raftkit why`` shows it."""
+    return replace(code, excerpt=code.in_full)
+
+
 def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: Path = Path()) -> Code:
     """Return the code with the paths of its files, which are looked for in the folders above an implementation's spec.
 
     A relative spec gives paths relative to ``root``. A file that is not found keeps its name.
     """
 
+    @cache
     def path(file: str) -> str:
         paths = [folder / file for folder in Path(spec).parents]
         return next((shown(str(each)) for each in paths if os.path.isfile(root / each)), file)
 
-    lines = tuple(replace(line, file=path(line.file)) for line in code.lines[:MOST_LINES])
-    return replace(code, file=path(code.file), lines=lines)
+    def moved(lines: tuple[SourceLine, ...]) -> tuple[SourceLine, ...]:
+        return tuple(replace(line, file=path(line.file)) for line in lines[:MOST_FULL_LINES])
+
+    return replace(
+        code,
+        file=path(code.file),
+        lines=moved(code.lines[:MOST_LINES]),
+        excerpt=moved(code.excerpt),
+        in_full=moved(code.in_full),
+    )
 
 
 def listing(code: Code) -> list[ListingRow]:
     """Return the rows to show below the place. Each function's lines lose their common indentation."""
     rows: list[ListingRow] = []
-    is_one_file = all(line.file == code.file for line in code.lines)
-    for (file, function), lines in groupby(code.lines[:MOST_LINES], lambda line: (line.file, line.function)):
+    shown = code.excerpt[:MOST_FULL_LINES] or code.lines[:MOST_LINES]
+    is_one_file = all(line.file == code.file for line in shown)
+    for (file, function), lines in groupby(shown, lambda line: (line.file, line.function)):
         if rows or (file, function) != (code.file, code.function):
             name = f"in {function}" if function else "declared"  # constants stand outside of functions
             name += "" if is_one_file else f" ({Path(file).name})"
@@ -98,16 +128,20 @@ def listing(code: Code) -> list[ListingRow]:
 def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRow]:
     texts = [sanitize_lines(line.text).replace("\n", " ").rstrip() for line in lines]
     for place, (line, text) in enumerate(zip(lines, dedent("\n".join(texts)).split("\n"), strict=True)):
-        if place and line.line != lines[place - 1].line + 1:
+        if place and not 0 < line.line - lines[place - 1].line <= 1 + line.blank_above:
             yield ListingRow(text=GAP)
         is_place = (line.file, line.line) == (code.file, code.line)
         mark = _MARKS.get(code.basis or CodeBasis.RULE, ">") if is_place else " "
+        is_skipped = line.has_run is False and mark == " "
+        begins_skip = is_skipped and not (place and lines[place - 1].has_run is False)
         yield ListingRow(
             number=line.line,
             text=shorten(text, LONGEST_TEXT),
-            values=shorten(sanitize_line(line.values), LONGEST_TEXT),
+            values=NOT_RUN if begins_skip else shorten(sanitize_line(line.values), LONGEST_TEXT),
             is_blamed=mark != " ",
             mark=mark,
+            is_skipped=is_skipped,
+            is_key=(line.rank < KEY_LINES and not is_skipped) or line.values.startswith(RAISED),
         )
 
 
@@ -120,6 +154,8 @@ def listing_lines(code: Code, margin: int, width: int | None, least_margin: int 
             ⋮  └ False: reply.term = 4
           211  if reply.success:                  │ True
         > 212      self.match_index[peer] = last  │ 4 → 7
+          213  else:
+        - 214      self.next_index[peer] -= 1     │ did not run
     """
     rows = listing(code)
     digits = max((len(str(row.number)) for row in rows if row.number is not None), default=0)
@@ -138,7 +174,7 @@ def listing_lines(code: Code, margin: int, width: int | None, least_margin: int 
     for row in rows:
         if row.number is not None:
             first, *others = _row_texts(row, column, room)
-            lines += [(f"{row.mark} {row.number:>{digits}}", first)]
+            lines += [(f"{NOT_RUN_MARK if row.is_skipped else row.mark} {row.number:>{digits}}", first)]
             lines += [("", text) for text in others]
         elif row.text != GAP:
             lines += [("", text) for text in _wrapped(f"{row.text}:", room)]
@@ -152,6 +188,12 @@ def _row_texts(row: ListingRow, column: int, room: int) -> list[str]:
     size = cells.width(row.text)
     if row.values and size <= column <= room - cells.width(_RULE + row.values):
         return [row.text + " " * (column - size) + _RULE + row.values]
+    if row.values and not row.is_key:
+        outcome = row.values.partition(": ")[0]  # `false`, without the operands
+        for values in (row.values, outcome) if outcome.isalpha() else (row.values,):
+            if size <= (last_column := room - cells.width(_RULE + values)):
+                return [row.text + " " * (min(column, last_column) - size) + _RULE + values]
+        row = replace(row, values="")
     body = row.text.lstrip()
     indent = len(row.text) - len(body)
     indent = min(indent, room // 2) if size > room or row.values else indent
@@ -174,4 +216,4 @@ def _wrapped(text: str, room: int) -> list[str]:
 
 def line_style(line: str) -> str:
     """Return the style for a line of a failure's text: the blamed line of a listing stands out."""
-    return "bold red" if _BLAMED.match(line) else ""
+    return "bold red" if _BLAMED.match(line) else "dim" if _SKIPPED.match(line) else ""

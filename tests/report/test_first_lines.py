@@ -26,20 +26,17 @@ def lines(failure: Failure, width: int = 80) -> list[str]:
 @pytest.mark.parametrize(
     ("kind", "bare", "cause"),
     [
-        ("Deadlock", BareCause(1, 1_301_000_000), "S1: x, since t=1.301s"),
-        ("Deadlock", None, "S1 at t=1.301s"),
-        ("ImpossibleLog", BareCause(1, 1_301_000_000), "x"),
-        ("SnapshotCorrupt", BareCause(1, 1_301_000_000), "S1 at t=1.301s: x"),
+        ("Deadlock", BareCause(1, 1_301_000_000), "cause   S1: x, since t=1.301s"),
+        ("Deadlock", None, "cause   S1 at t=1.301s"),
+        ("ImpossibleLog", BareCause(1, 1_301_000_000), "cause   x"),
+        ("SnapshotCorrupt", BareCause(1, 1_301_000_000), "seen    S1 at t=1.301s: x"),
     ],
 )
 def test_a_bare_cause_is_completed_by_what_was_observed(
     kind: str, bare: BareCause | None, cause: str
 ) -> None:
     explanation = Explanation(source="", rule="", broken_by="S1 at t=1.301s", bare_cause=bare)
-    assert (
-        lines(Failure(kind=kind, summary="x", observed="x", explanation=explanation))[1]
-        == f"  cause   {cause}"
-    )
+    assert lines(Failure(kind=kind, summary="x", observed="x", explanation=explanation))[1] == f"  {cause}"
 
 
 @pytest.mark.parametrize(("kind", "seen"), [("TermWentBack", "x"), ("NoLeader", "x (t=1.301s)")])
@@ -51,10 +48,10 @@ def test_what_was_seen_gets_its_moment_once(kind: str, seen: str) -> None:
 @pytest.mark.parametrize(
     ("values", "cause"),
     [
-        ("", "S1 at t=1.301s: IndexError in thread T"),
+        ("", "seen    S1 at t=1.301s: IndexError in thread T"),
         (
             "0 items in log",
-            "S1 at t=1.301s: IndexError in thread T, with 0 items in log",
+            "cause   S1 at t=1.301s: IndexError in thread T, with 0 items in log",
         ),
     ],
 )
@@ -76,7 +73,7 @@ def test_an_exception_says_its_message_once_and_who_called_the_function_that_rai
     )
     assert told == [
         "IndexError: list index out of range",
-        f"  cause   {cause}",
+        f"  {cause}",
         "  code    /elsewhere/raft.py:109 in term_at, called at line 339 in _send_to" + STOPPED,
         "  try     is that index in the log?",
         "  repeat  raftkit test",

@@ -201,10 +201,19 @@ class _Search:
         return not any(type(event) in (RpcSent, RpcReplied) for event in since)
 
     def _ignores(self, server: int, failed: MadeChange) -> Event | None:
-        """Return what a server has promised after a failed write, unless it has written again or crashed before."""
+        """Return what a server has promised after a failed write, unless it has saved again or crashed before.
+
+        Closing a file repeats its failed write. But a temporary file saves nothing until it is renamed.
+        """
+        path = failed.change.path
+        temporary = path if any(each.old_file == path for each in self._history.all(Persisted)) else None
         for event in self._history.of(server, self._history.events[failed.line - 1]):
-            if type(event) is ServerCrashed or (
-                type(event) is Persisted and event.bytes in (0, failed.change.length)
+            if type(event) is ServerCrashed:
+                break
+            if (
+                type(event) is Persisted
+                and event.file != temporary
+                and event.bytes in (0, failed.change.length)
             ):
                 break
             if losses.is_binding(self._history, event):

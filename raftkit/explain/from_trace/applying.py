@@ -25,6 +25,7 @@ from raftkit.trace.run_history import RunHistory
 LISTED_CHARACTERS = 37
 """Of a command that is a long text, a failure lists only so much."""
 
+FOREIGN_SNAPSHOT = "foreign_snapshot"
 _Given = Applied | SnapshotApplied | Restored
 """The events by which a service gets the log up to an index."""
 
@@ -185,6 +186,22 @@ def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
     for other in same_size:
         if other.server == install.source:
             yield _mixed_snapshot_cause(history, install, other, step)
+
+
+def foreign_snapshot(context: FailureContext) -> Iterator[Cause]:
+    """A service got bytes that no service has made, such as the leader's Raft state. Their size shows that."""
+    history, step = context.history, context.last
+    if type(step) is not SnapshotApplied or step.bytes is None:
+        return
+    taken = history.all(SnapshotTaken)
+    made = next((each for each in taken if each.index == step.index), None)
+    if made and all(each.bytes != step.bytes for each in taken):
+        text = (
+            f"{who(step)}: it gave its service {step.bytes} B as the snapshot up to index {step.index}, "
+            f"but the service of S{made.server} had made that snapshot with {made.bytes} B"
+        )
+        advice = "save, send and apply exactly the bytes that snapshot() was given"
+        yield Cause(FOREIGN_SNAPSHOT, (step.server,), text, advice, step, [made], rule=SNAPSHOT)
 
 
 def _may_have_had_bytes(

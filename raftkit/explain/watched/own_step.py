@@ -8,20 +8,22 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import NamedTuple
 
+from raftkit.explain.from_trace.applying import FOREIGN_SNAPSHOT
 from raftkit.explain.from_trace.contradictions import find_contradiction
 from raftkit.explain.unwritten import NO_ENTRIES
+from raftkit.explain.watched.lines.log_start import find_half_move
 from raftkit.field_rules.recording.execution import Execution
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place
 from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import LEADER, Field, State
+from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field, State
 from raftkit.field_rules.rules.requests import ENTRIES, PREV_TERM
-from raftkit.field_rules.wrong_step import Flaw, Taken
-from raftkit.model import Failure
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
+from raftkit.model import Explanation, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model.stack_text import stack_frames
-from raftkit.trace import Raised, ReadEnded, RpcSent
+from raftkit.trace import Raised, ReadEnded, RpcSent, SnapshotApplied
 from raftkit.trace.servers import log_before
 
 SHORT_TIMEOUT = "short_timeout"
@@ -49,9 +51,16 @@ _WRITES = {
     paper.COMMIT_BEFORE_CHANGE: _CHANGE,
 }
 """By the rule that a leader has broken in the failure's term."""
+_REPEATS = ("repeated_exchange", "slow_backing_up", "refusals_repeat")
+_DUE: dict[str, tuple[tuple[Field, ...] | str, str]] = {
+    "majority_ignored": ((Field.COMMIT,), ""),
+    "win_ignored": ((Field.ROLE,), "lead"),
+    "term_ignored": ((Field.TERM,), ""),
+}
+"""By the cause from the trace: what a message should have changed, and to which value, as in ``Omitted``."""
 
 
-def own_step(history: History, failure: Failure) -> Taken | None:
+def own_step(history: History, failure: Failure) -> Taken | Omitted | None:
     """Return the step that is the failure itself, if the recording has it."""
     lives = [life for life in history.lives if life.server in failure.servers[:1] or not failure.servers]
     if not lives or failure.kind == "DataRace":  # the report of a race names both its lines itself
@@ -70,7 +79,7 @@ def _write_convicted_by(failure: Failure) -> _ConvictedWrite | None:
     return _WRITES.get(rule_of(failure.kind)) if has_trait(failure.kind, Trait.SAFETY) else None
 
 
-def _step_of_cause(history: History, failure: Failure) -> Taken | None:
+def _step_of_cause(history: History, failure: Failure) -> Taken | Omitted | None:
     """Return the statement behind the cause that the trace has given: mostly the one that sent the wrong message."""
     known = failure.explanation
     if known is None or not known.cause:
@@ -84,10 +93,52 @@ def _step_of_cause(history: History, failure: Failure) -> Taken | None:
         return None
     if failure.kind == "ReadNeverEnds" and (wait := _waiting_read(history, known.servers[0], failure)):
         return wait
+    if known.cause == FOREIGN_SNAPSHOT and place:
+        return _source_of_snapshot(history, place)
     if known.cause == "wrong_request" and place and _has_wrong_prev_term(history, place):
         return Taken(place, PREV_TERM)
     # The trace proves that this message is wrong, but no rule says by which value or decision.
-    return Taken(place, flaw=Flaw.UNKNOWN) if place else None
+    return Taken(place, flaw=Flaw.UNKNOWN) if place else _missing_step(history, known)
+
+
+def _missing_step(history: History, known: Explanation) -> Taken | Omitted | None:
+    """Return the step that a server has left out, where no statement has caused the event of the cause."""
+    lives = [life for life in history.lives if life.server in known.servers]
+    got = next((mark for life in lives for mark in life.received if mark.line == known.cause_line), None)
+    if got and known.cause == "win_ignored" and got.state.role != CANDIDATE:
+        # It is right not to count votes. The role belongs where the server has begun its election.
+        begun = got.life.last_write(Field.TERM, got.position)
+        if begun and got.life.is_unchanged(Field.ROLE, got.position) and Field.ROLE in history.layout.paths:
+            return Taken(begun, flaw=Flaw.MISSING)
+    if got:
+        what, value = _DUE.get(known.cause, ("", ""))
+        return Omitted(got, what, value)
+    moves = (find_half_move(history, life.received[-1]) for life in reversed(lives) if life.received)
+    if move := next(filter(None, moves), None):
+        return Taken(move, flaw=Flaw.MISSING)
+    return _last_exchange(lives, known.servers) if known.cause in _REPEATS else None
+
+
+def _last_exchange(lives: list[Life], servers: tuple[int, ...]) -> Omitted | None:
+    """Return what a leader did about the last reply of a follower, to which it sends the same again and again."""
+    replies = (
+        got for life in lives for got in life.received if got.answered and got.answered.target in servers
+    )
+    last = max(replies, key=lambda got: got.position, default=None)
+    return Omitted(last, "") if last else None
+
+
+def _source_of_snapshot(history: History, applied: Place) -> Taken:
+    """Follow the bytes of a snapshot back to the request that has brought them."""
+    event = history.events[applied.line - 1]
+    size, index = (event.bytes or 0, event.index) if type(event) is SnapshotApplied else (0, None)
+    for mark in reversed(history.emitted):
+        call = mark.sent
+        if not (call and call.is_snapshot and mark.position < applied.position):
+            continue
+        if (call.target, call.last_index) == (applied.server, index) and 0 < size <= call.request.bytes:
+            return Taken(mark, "^(data|snapshot(data)?)$", flaw=Flaw.UNKNOWN)
+    return Taken(applied, "^snapshot$", flaw=Flaw.UNKNOWN)
 
 
 def _has_wrong_prev_term(history: History, sent: Place) -> bool:
@@ -157,10 +208,21 @@ def _crash(history: History, raised: Place, failure: Failure) -> Taken:
     if ran and all(statement.thread != raised.thread for statement in ran):
         raised = replace(raised, thread=ran[0].thread)  # an event loop reports the exception of its task
     frames = _own_frames(history, failure)
+    if ended := _end_of_named_function(history, raised.life, frames):
+        return ended
     if frames and frames[0][1] > history.program.sites[frames[0][0]].last_line:
         # The line is no statement, but the head of an ``except``, say. So the recorded stack begins with its caller.
         raised = replace(raised, stack=tuple(site for site, _ in frames))
     return Taken(raised, flaw=Flaw.CRASH, lines=tuple(frames))
+
+
+def _end_of_named_function(history: History, life: Life, frames: list[tuple[int, int]]) -> Taken | None:
+    """Return where a function has ended, if the failure names only its head, as for a handler without a reply."""
+    program, execution = history.program, Execution(history.recording, life)
+    heads = [(program.sites[site].file, line) for site, line in frames[:1]]
+    names = [name for name, file, line in program.declarations if (file, line) in heads]
+    ran = [each for each in execution.last_statements() if each.site.function in names] if names else []
+    return Taken(execution.place_of(ran[-1]), flaw=Flaw.MISSING) if ran and len(frames) == 1 else None
 
 
 def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:
@@ -178,6 +240,8 @@ def _stopped(history: History, life: Life, failure: Failure) -> Taken | None:
     """Return where a server has stopped, going by the stack in the failure's text."""
     if not (frames := _own_frames(history, failure)):
         return None
+    if ended := _end_of_named_function(history, life, frames):
+        return ended
     place, stack = life.untraced, tuple(site for site, _ in frames)
     if place is None or place.stack[:1] != stack[:1]:  # the process has ended before it could tell
         place = Place(life, -1, END, life.end_ns, len(history.events), stack)

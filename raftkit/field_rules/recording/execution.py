@@ -3,7 +3,7 @@
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import islice
+from itertools import islice, takewhile
 
 from raftkit.course.syntax_tree import VARIABLE_MARK
 from raftkit.field_rules.recording.life import Life, Place
@@ -77,6 +77,10 @@ class Execution:
                 return
             if thread in (None, turn.thread):
                 yield from (each for each in self._of_turn(start, turn) if each.position > position)
+
+    def before_in_thread(self, position: int, thread: int) -> Iterator[Statement]:
+        """Yield backwards the statements of one thread that have ended before a position."""
+        return takewhile(lambda each: each.thread == thread, self._before(position - 1, thread))
 
     def last_statements(self) -> list[Statement]:
         """Return the last execution of each site, and the last statement of the threads that made these, in order."""

@@ -56,7 +56,7 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
     for variable, harm in _HARMS.items():
         if variable in history.layout.paths and not _statements_saving(history, save, variable):
             text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
-            yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.EXACT), only=harm)
+            yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
 
 
 def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[WrongStep]:
@@ -280,7 +280,7 @@ def _step_that_lost(
     """Return what to blame for a variable that did not come back: the save, or a line of the constructor."""
     saving = _statements_saving(history, save, variable) if save else []
     if save and not saving:
-        return Taken(save, flaw=Flaw.EXACT)  # it was never saved
+        return Taken(save, flaw=Flaw.MISSING)  # it was never saved
     restoring = _restoring_writes(history, restart.life)
     if not restoring:
         return Omitted(restart, "^decode|^loads$")  # nothing is read back at all
@@ -304,7 +304,7 @@ def _left_unchanged(history: History, restoring: list[Write], variable: Field, s
             return Taken(assignment, flaw=Flaw.UNKNOWN, also=tuple(saving[:1]))
     restored = listed(dict.fromkeys(history.name(write.variable) for write in restoring))
     lacking = "the log" if variable is Field.LOG else name
-    return Taken(last, flaw=Flaw.EXACT, remark=f". It has restored {restored}, but not {lacking}")
+    return Taken(last, flaw=Flaw.MISSING, remark=f". It has restored {restored}, but not {lacking}")
 
 
 def _restoring_writes(history: History, life: Life) -> list[Write]:

@@ -156,7 +156,7 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
         raise NoSuchRun(f"{run.case} of run {run.id} has no failure to show", advice="raftkit runs show")
     yield f"{sanitize_line(test.id)}  seed {test.seed}  {sanitize_line(test.title)}"
     record = _record(run, test)
-    yield from failure_text(record, width).split("\n")
+    yield from failure_text(record, width, shows_function=True).split("\n")
     if record.result.failure and record.trace:
         for line in server_logs(run.trace_of(test.name), record.result.failure, width):
             yield with_argument(line, record.argument)

@@ -106,7 +106,8 @@ def _paths_of_excerpt(fields: RecordedFields, failure: Failure, life: Life) -> l
     read = read_paths(fields.history.program, failure.code, fields.of(life))
     log, base = (fields.history.layout.likely_path(each) for each in (Field.LOG, Field.BASE))
     crashes_in_log = log in read and has_trait(failure.kind, Trait.RAISED)
-    if crashes_in_log and base and base not in read:  # the line does not ask where the log begins
+    if crashes_in_log and base in fields.of(life) and base not in read:
+        # The line does not ask where the log begins.
         read.insert(read.index(log) + 1, base)
     return read
 

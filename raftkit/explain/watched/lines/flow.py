@@ -95,7 +95,7 @@ class Flow:
         self, program: Program, execution: Execution, place: Place, *, has_ended: bool = True
     ) -> None:
         """``has_ended`` is false if the statements of the stack never ended, so that no values are theirs."""
-        self.program, self._execution = program, execution
+        self.program, self.execution = program, execution
         self.earlier = execution.recent(place, place.thread)
         stack = execution.stack(place, has_ended=has_ended)
         if not stack and (spawn := place.life.parents.get(place.thread)):
@@ -163,7 +163,7 @@ class Flow:
             if self._is_in_call_of(own, inner):
                 return outer
         if own.depth > 1:  # its function has returned already, so the call is the next statement that ended
-            return next((self.use(each, use.at) for each in self._execution.callers_of(own)), None)
+            return next((self.use(each, use.at) for each in self.execution.callers_of(own)), None)
         # It is in its thread's first function. ``earlier`` goes on with the statement that started the thread.
         rest = enumerate(islice(self.earlier, use.at, None), use.at + 1)
         return next((self.use(each, at) for at, each in rest if each.thread != own.thread), None)

@@ -1,21 +1,23 @@
 """Chooses the lines that are shown, and writes their values beside them."""
 
-import re
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from itertools import filterfalse
 
 from raftkit.course.syntax_tree import Form
+from raftkit.explain.watched.lines.excerpt import LINES_OF_A_STATEMENT, Excerpt, Lead
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
+from raftkit.explain.watched.lines.leads import Leads
 from raftkit.explain.watched.lines.omitted import instead_of
 from raftkit.explain.watched.lines.taken import Trail, path_to_origin
+from raftkit.explain.watched.lines.values import values_text
 from raftkit.field_rules.breaches import Inputs
 from raftkit.field_rules.recording.execution import Execution, Statement
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write
-from raftkit.field_rules.recording.log import Entries
-from raftkit.field_rules.recording.program import LONGEST_LINE, mentions
-from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.field_rules.recording.life import Place, TraceMark, Write
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.records import Caught, Site, SiteKind
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine
@@ -23,12 +25,15 @@ from raftkit.trace import Applied, SnapshotApplied
 from raftkit.trace.messages import key_of
 
 MOST_LINES = 7
-"""With the cause and the list of defects, more do not fit on a screen of 24 lines."""
+"""Of the statements that have led to a step."""
+SAME_PLACE = 2
+"""Lines that a reader takes in together with a marked one."""
+NEXT_RELATED = 1.3
+"""In an excerpt, each of these lines is so much farther from the step than the one before."""
+EFFECT = 2.0
+"""The distance of a statement at which the step has shown later."""
 RECENT = 30
 """Statements before a step that count as its way: a handler, or one round of a loop."""
-LINES_OF_A_STATEMENT = 3
-MOST_VALUES = 4
-_GO = {"True": "true", "False": "false", "None": "nil"}
 _BASES = {Flaw.CRASH: CodeBasis.CRASH, Flaw.WAIT: CodeBasis.WAIT}
 _TIMES = "^(sleep|wait|after|reset|newtimer|newticker)$|uniform|randint|intn"
 """Calls whose constants are shown, too: ``time.Sleep(heartbeat)`` says nothing without the value of ``heartbeat``."""
@@ -51,7 +56,8 @@ def origin_of(history: History, step: Taken | Omitted, inputs: Inputs = ()) -> "
         # Each message that another thread has built may have its right index, and the sender may have skipped one.
         flow = Flow(program, execution, taken.place)
         trail = Trail(flow.stack[:1], is_proved=False)
-    return Origin(flow, execution, taken, trail, names) if trail.path else None
+    missing = step if isinstance(step, Omitted) else None
+    return Origin(history, flow, taken, trail, names, missing).at_best_place() if trail.path else None
 
 
 def _written_name(history: History, step: Taken | Omitted, place: Place) -> str:
@@ -96,10 +102,46 @@ def _source_names(history: History, place: Place, inputs: Inputs) -> set[str]:
 class Origin:
     """The statement to blame, and how it led to the step."""
 
-    def __init__(self, flow: Flow, execution: Execution, step: Taken, trail: Trail, inputs: set[str]) -> None:
-        self.flow, self._execution, self._path, self._inputs = flow, execution, trail.path, inputs
+    def __init__(
+        self,
+        history: History,
+        flow: Flow,
+        step: Taken,
+        trail: Trail,
+        inputs: set[str],
+        missing: Omitted | None,
+    ) -> None:
+        self._history, self._missing = history, missing
+        self.flow, self._execution, self._path, self._inputs = flow, flow.execution, trail.path, inputs
         self.step, self.use = step, trail.path[-1]
-        self.basis = _BASES.get(step.flaw, CodeBasis.RULE if trail.is_proved else CodeBasis.PATH)
+        self._is_proved = trail.is_proved
+
+    @cached_property
+    def basis(self) -> CodeBasis:
+        """What the run proves. A line is not blamed if a statement that is missing elsewhere may have misled it."""
+        if self.step.flaw in _BASES:
+            return _BASES[self.step.flaw]
+        site = self.use.site
+        rivals = self._far_leads.rivals[:1] if self._is_proved and self.step.flaw is not Flaw.EXACT else ()
+        places = (each.statement.site for each in rivals)
+        has_rival = any(each.file != site.file or abs(each.line - site.line) > SAME_PLACE for each in places)
+        return CodeBasis.RULE if self._is_proved and not has_rival else CodeBasis.PATH
+
+    @cached_property
+    def _far_leads(self) -> Leads:
+        return Leads(self._history, self.flow, self.step, self._with_assertion()[-1], self._missing)
+
+    def at_best_place(self) -> "Origin":
+        """Move a missing step to where it belongs, unless a line is proved."""
+        is_open = self._missing and self.basis is CodeBasis.PATH and not self.step.remark
+        if not is_open or (statement := self._far_leads.better_place()) is None:
+            return self
+        also = () if self._far_leads.rivals else (self.use.statement.number,)
+        step = Taken(self._execution.place_of(statement), flaw=Flaw.MISSING, also=also)
+        flow = Flow(self.flow.program, self._execution, step.place)
+        return Origin(
+            self._history, flow, step, Trail(flow.stack[:1], is_proved=False), self._inputs, self._missing
+        )
 
     def _with_assertion(self) -> list[ValueUse]:
         """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
@@ -237,7 +279,7 @@ class Origin:
     def code(self, headline: str, extra: tuple["Origin", ...] = ()) -> Code:
         """Return the excerpt. ``extra`` are the statements, of any server, at which the step has shown."""
         site = self.use.site
-        return Code(
+        code = Code(
             file=site.file,
             line=self._numbers(self.use)[0],
             function=site.function,
@@ -246,6 +288,21 @@ class Origin:
             headline=headline,
             moment=self.moment_of(self.use.statement),
         )
+        raised = {number for _, each in self._history.records_of(None, Caught) for number in each.stack}
+        excerpt = Excerpt(self.flow.program, code, self._leads(extra), {*raised, *self.step.place.stack})
+        lines = excerpt.ranked_lines()
+        return replace(code, excerpt=lines, in_full=excerpt.whole_function(lines))
+
+    def _leads(self, extra: tuple["Origin", ...]) -> Iterator[Lead]:
+        """Yield the statements around which the excerpt grows."""
+        related: dict[tuple[str, int], Statement] = {}
+        for use in self._related():
+            related.setdefault((use.site.file, self._numbers(use)[0]), use.statement)
+        for rank, ((_, line), statement) in enumerate([*related.items()][:MOST_LINES]):
+            yield Lead(rank * NEXT_RELATED, self._execution, statement, line)
+        for other in extra:
+            yield Lead(EFFECT, other._execution, other.use.statement, other._numbers(other.use)[0])
+        yield from self._far_leads.find()
 
     def moment_of(self, statement: Statement) -> CodeMoment | None:
         """Return when a statement on the way to the step ran."""
@@ -294,13 +351,11 @@ class Origin:
         """Return the values to write beside a statement, spelled as in its language."""
         place, is_go = self.step.place, use.site.file.endswith(".go")
         if isinstance(place, Write) and use.statement is self._path[0].statement:
-            values = _change(place)  # its statement may write several fields
-        elif is_go and place.shows(Applied, SnapshotApplied):
+            return values_text(place.life, use.statement, place)
+        if is_go and place.shows(Applied, SnapshotApplied):
             # A goroutine goes on to its next entry before the trace shows that the service has taken this one.
-            values = ""
-        else:
-            values = _values(place.life, use.statement)
-        return re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values) if is_go else values
+            return ""
+        return values_text(place.life, use.statement)
 
 
 def _in_reading_order(ranked: list[tuple[tuple[int, int], SourceLine]]) -> tuple[SourceLine, ...]:
@@ -312,43 +367,3 @@ def _in_reading_order(ranked: list[tuple[tuple[int, int], SourceLine]]) -> tuple
     return tuple(
         sorted(lines, key=lambda line: (function_ranks[line.function], line.function, line.file, line.line))
     )
-
-
-def _values(life: Life, statement: Statement) -> str:
-    """Say what a statement wrote; or else its outcome, and what it compared or computed."""
-    if write := _write_by(life, statement):
-        return _change(write)
-    if (ran := statement.ran) is None:
-        return ""
-    telling = [
-        f"→ {value}" if text == "return" else f"{text} = {value}"
-        for text, value in ran.values
-        if not (text.isupper() or text.lower() == str(value).lower())  # a constant says its own value
-    ]
-    outcome = "" if ran.outcome is None else str(ran.outcome)
-    return ": ".join(filter(None, (outcome, ", ".join(telling[:MOST_VALUES]))))[:LONGEST_LINE]
-
-
-def _write_by(life: Life, statement: Statement) -> Write | None:
-    """Return the write of a Raft variable that this very run of a statement has made, if any."""
-    this_run = (statement.number,), statement.thread, statement.at_ns
-    for variable in Field:
-        write = life.last_write(variable, statement.position)
-        if write and (write.stack[:1], write.thread, write.at_ns) == this_run:
-            return write
-    return None
-
-
-def _change(write: Write) -> str:
-    """Say how a write has changed its variable: ``3 → 4``, ``length 5 → 2``, or ``[1]: 7 → 8`` for one server."""
-    old, new, first_id = write.old, write.new, write.life.first_id
-    if first_id and write.variable is Field.VOTE:
-        old, new = old + first_id, new + first_id
-    if isinstance(new, Entries):
-        return f"length {len(old) if isinstance(old, Entries) else 0} → {len(new)}"
-    if not isinstance(new, dict):
-        return f"{old} → {new}"
-    changed = [*filter(write.concerns, new)]
-    if len(changed) == 1 and changed[0] in (old or {}):
-        return f"[{changed[0] + first_id}]: {old[changed[0]]} → {new[changed[0]]}"
-    return f"→ {list(new.values())}"[:LONGEST_LINE]

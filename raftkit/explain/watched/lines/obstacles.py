@@ -7,6 +7,7 @@ towards them, each with the number of calls between it and a target.
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from raftkit.course.syntax_tree import Form
 from raftkit.field_rules.recording.execution import Statement
 from raftkit.field_rules.recording.life import END
 from raftkit.field_rules.recording.program import Program
@@ -54,9 +55,20 @@ def find_blocking_condition(
     equally_near = {each.condition.number for each in obstacles if each.distance == nearest.distance}
     is_decisive = len(equally_near) == 1 or nearest.nesting == 0
     has_run_anyway = nearest.skipped in {each.number for each in statements}
+    has_cases = _has_cases(nearest.condition, statements)
     # Two calls away from a target, other conditions might have stopped the thread as well.
-    is_proved = nearest.distance <= 1 and is_decisive and not has_run_anyway
+    is_proved = nearest.distance <= 1 and is_decisive and not (has_run_anyway or has_cases)
     return BlockingCondition(nearest.condition, [*dict.fromkeys(skipped)], is_proved)
+
+
+def _has_cases(condition: Statement, statements: Sequence[Statement]) -> bool:
+    """Whether the branch that was taken tells further cases apart. Then the step may be missing in one of those."""
+    taken = [each for each in statements if each.site.parent == condition.number]
+    if condition.site.syntax.form in (Form.LOOP, Form.RANGE):
+        return False
+    if {each.site.kind for each in taken} != {SiteKind.CONDITION}:
+        return False
+    return any(each.site.branch or (each.ran and each.ran.outcome) for each in taken)
 
 
 def _obstacles(

@@ -65,7 +65,7 @@ class _OmissionSearch:
         self.distances = self.program.leading_to(self.targets)
         # After a request, the missing step is the next request. The thread that waits for the reply does not owe it.
         self.follows_request = step.place.shows(RpcSent)
-        self.own = [] if self.follows_request else _reaction(execution, step.place)
+        self.own = [] if self.follows_request else reaction_to(execution, step.place)
         # Sending may move a next index again, so its first write is the one that answers the reply.
         in_order = self.own if step.variables == (Field.NEXT,) else reversed(self.own)
         self.target_run = next((each for each in in_order if each.number in self.targets), None)
@@ -172,7 +172,7 @@ class _OmissionSearch:
                 f". Line {ran.site.line} had lowered {self.history.name(Field.NEXT)}, but it was raised again"
             )
             return Taken(undoing, flaw=Flaw.STEP, also=(ran.number,), remark=remark)
-        flaw = Flaw.STEP if Field.LOG in step.variables else Flaw.VALUE
+        flaw = Flaw.MISSING if Field.LOG in step.variables else Flaw.VALUE
         return Taken(place, flaw=flaw, also=self._last_own_write())
 
     def _undoing_write(self, ran: Statement) -> Write | None:
@@ -215,7 +215,12 @@ class _OmissionSearch:
         if blocking is None:
             return None
         has_skipped_target = self.distances[blocking.skipped[0]] == 0
-        return self._blame(blocking, self.are_targets_certain and has_skipped_target)
+        # If the own thread has tested the variable, the statement may as well be missing there.
+        names = {self.history.name(variable) for variable in self.step.variables}
+        is_tested = any(
+            each.site.kind is SiteKind.CONDITION and names & {*each.site.reads} for each in self.own
+        )
+        return self._blame(blocking, self.are_targets_certain and has_skipped_target and not is_tested)
 
     def _blame(self, blocking: BlockingCondition, is_target_certain: bool) -> Taken:
         """Return a condition as the wrong step. It counts as proved only if what it skipped would take the step."""
@@ -241,7 +246,10 @@ class _OmissionSearch:
         if last:
             return Taken(self.execution.place_of(last), flaw=Flaw.UNKNOWN)
         if isinstance(place, Write) and not step.idle:  # the step belongs right behind this write
-            return Taken(place, flaw=Flaw.EXACT if step.variables else _flaw_of_write(self.history, place))
+            if not step.variables:
+                return Taken(place, flaw=_flaw_of_write(self.history, place))
+            # To enter a term with the vote or the role of the last one is a wrong step of its own.
+            return Taken(place, flaw=Flaw.EXACT if place.variable is Field.TERM else Flaw.MISSING)
         return Taken(place, flaw=Flaw.UNKNOWN)
 
 
@@ -297,7 +305,7 @@ def _last_in_main_handler(statements: list[Statement]) -> Statement | None:
     return max(reversed(statements), key=lambda each: (tests[each.site.function], -each.depth), default=None)
 
 
-def _reaction(execution: Execution, place: Place) -> list[Statement]:
+def reaction_to(execution: Execution, place: Place) -> list[Statement]:
     """Return what the thread of a place did about it, up to its reply or its next message.
 
     The constructor and ``start`` show in the trace when they return. For them it is what the thread did before.

@@ -109,6 +109,14 @@ def of_refusal(flow: Flow, last: ValueUse, answer: ValueUse | None, skipped: Seq
     return [*tests, *_into_test(flow, tests[0], skipped, CALLERS)] if tests else []
 
 
+def of_unset_answer(flow: Flow, last: ValueUse, field: str) -> list[ValueUse]:
+    """Return the way to the condition that has skipped a handler's only ``reply.VoteGranted = true``."""
+    sites = (flow.program.sites[number] for number in flow.program.functions[last.site.function])
+    setting = [site for site in sites if mentions(field, [part.name for part in site.assigns])]
+    test = flow.last_run(last, {setting[0].parent}) if len(setting) == 1 else None
+    return [test, *_into_test(flow, test, (), CALLERS)] if test else []
+
+
 def _into_test(flow: Flow, test: ValueUse, skipped: Sequence[int], depth: int) -> list[ValueUse]:
     """Return the way from a test that said no to the number or flag behind that; nothing if the test is at fault."""
     if (name := flow.program.looped_list(test.site)) and (empty_list := flow.source(test, name)):

@@ -14,7 +14,7 @@ from raftkit.field_rules.recording.program import Program, mentions
 from raftkit.field_rules.recording.records import Site, SiteKind
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import Flaw, Taken
-from raftkit.trace import RpcSent
+from raftkit.trace import Applied, RpcSent
 from raftkit.trace.messages import normalize_name
 
 TALLY_BEFORE = 4
@@ -42,6 +42,10 @@ def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: st
     """
     if not flow.stack or step.flaw in (Flaw.EXACT, Flaw.CRASH, Flaw.WAIT):
         return Trail(flow.stack[:1])
+    if step.flaw is Flaw.MISSING:
+        return Trail(flow.stack[:1], is_proved=False)
+    if step.flaw is Flaw.UNKNOWN and step.value and (value := _value_expression(flow, step, written)):
+        return Trail([flow.stack[0], value], is_proved=False)
     if step.flaw is Flaw.UNKNOWN:
         is_bare_statement = (
             type(step.place) is Place
@@ -72,6 +76,8 @@ def _trail_of_refusal(flow: Flow, step: Taken, written: str) -> Trail:
     statement, answer = flow.stack[0], _value_expression(flow, step, written)
     path = [statement, answer] if answer else [statement]
     way = reasons.of_refusal(flow, statement, answer, step.skipped)
+    if not (answer or way) and isinstance(step.value, str):
+        way = reasons.of_unset_answer(flow, statement, step.value)
     miscount = _miscount(flow, [path[-1], *way], step.count)
     path += [*way, *miscount]
     # A loop over an empty list is right to do nothing. The mistake lies where the list was to be filled.
@@ -106,7 +112,7 @@ def _trail_of_value_or_decision(flow: Flow, step: Taken, inputs: Collection[str]
     is_condition = source.site.kind is SiteKind.CONDITION
     is_computed = not is_condition and bool(variables_of(source, written))
     if step.flaw is not Flaw.DECISION and (is_computed or not _is_choice(source)):
-        return Trail(path)
+        return Trail(path, is_proved=not _copies_index(source, step))
     tests = flow.tests(statement if is_condition else source)
     if is_computed:  # ``reply.VoteGranted = upToDate && free`` is a test itself
         tests = [source, *tests]
@@ -114,6 +120,13 @@ def _trail_of_value_or_decision(flow: Flow, step: Taken, inputs: Collection[str]
     if is_condition and not way:  # a test before a loop has not seen the number that the loop has chosen
         way = _deciding_test(flow, _inside_loop(flow, tests, source), inputs, step.count)
     return Trail([*path, *way], is_proved=bool(way))
+
+
+def _copies_index(use: ValueUse, step: Taken) -> bool:
+    """Whether a message only gets the index of an entry, as in ``CommandIndex: entry.Index``. That entry is wrong."""
+    node = use.syntax
+    is_of_entry = node.owner.form is Form.VARIABLE and normalize_name(node.field) == "index"
+    return is_of_entry and step.place.shows(Applied)
 
 
 def _inside_loop(flow: Flow, tests: list[ValueUse], loop: ValueUse) -> list[ValueUse]:

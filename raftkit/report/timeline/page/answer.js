@@ -65,9 +65,10 @@ function reason({ result }) {
 function source(result) {
   const { answer } = result;
   if (!answer?.source?.length) return [];
-  const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
+  const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed, is_skipped: isSkipped }) => (number === null
     ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
-    : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
+    : el("tr", isBlamed ? { "aria-current": "true" } : isSkipped ? { class: "skipped" } : {},
+      el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
   return [
     el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows),
     ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))),

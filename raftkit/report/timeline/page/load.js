@@ -44,7 +44,7 @@
 
 /**
  * A line of source; without a number, a gap or the name of a function.
- * @typedef {{number: number | null, text: string, values: string, is_blamed: boolean}} SourceRow
+ * @typedef {{number: number | null, text: string, values: string, is_blamed: boolean, is_skipped: boolean}} SourceRow
  */
 
 /**

@@ -106,6 +106,8 @@ def explained_in_raft(
                 ExplanationStep(text=observed),
                 *(each for each in moments if each.text not in observed),
             )
+    bare = None if text else found.explanation.bare_cause  # the row `seen` then has its server and its moment
+    text = found.explanation.broken_by if bare else text
     others = found.explanation.also_seen
     if (
         written.objection
@@ -119,7 +121,7 @@ def explained_in_raft(
             without_suite(found.explanation),
             broken_by=text,
             cause=cause,
-            bare_cause=None,
+            bare_cause=bare,
             also_seen=others,
             moments=moments,
         ),

@@ -82,7 +82,8 @@ class Problem:
         if (failure := next(filter(None, failures), None)) is None:
             return ""
         label, text = cause_of(failure)
-        is_told = label == "cause" or failure.kind == "ProcessDied"
+        is_bare = failure.explanation is not None and failure.explanation.bare_cause is not None
+        is_told = label == "cause" or is_bare or failure.kind == "ProcessDied"
         said = text if is_told else failure.blame.text if failure.blame else ""
         return "; ".join(filter(None, [said, code_place(failure.code) if failure.code else ""]))
 

@@ -1,0 +1,123 @@
+"""An excerpt shows where a missing step belongs and where a wrong value was made, and tells which lines ran."""
+
+import re
+from dataclasses import replace
+
+import pytest
+from watching import edited, marked, watch
+
+from raftkit.model import CodeBasis
+from raftkit.report import ReportedResult
+from raftkit.report.failure_layout import failure_text
+from raftkit.report.short_failure import cause_of
+from raftkit.report.source_listing import around_marked, listing
+from raftkit.support.paths import impls_dir
+
+ORDINARY = impls_dir().parent / "bench/ordinary_raft.py"
+
+
+def watched(folder, old, new, test="TestAgree"):
+    source = ORDINARY.read_text()
+    assert old in source
+    (folder / "raft.py").write_text(source.replace(old, new, 1))
+    return watch(folder / "raft.py", test, folder)
+
+
+def on_screen(failure):
+    return [row.text.strip() for row in listing(around_marked(failure.code, 8))]
+
+
+@pytest.mark.parametrize(
+    ("old", "test", "beside"),
+    [
+        pytest.param("self.currentTerm = term", "2B::TestRejoin2B", "self.votedFor = -1", id="in-a-helper"),
+        pytest.param(
+            "self._broadcast()\n                elif",
+            "2B::TestFailAgree2B",
+            "if now >= self.heartbeatTime:",
+            id="empty-branch",
+        ),
+        pytest.param("go(self._ticker)", "TestAgree", "go(self._applier)", id="loop-never-started"),
+        pytest.param(
+            "self.log = [LogEntry(*e) for e in entries]",
+            "TestRestart",
+            "self.votedFor = votedFor",
+            id="not-restored",
+        ),
+        pytest.param(
+            "return reply\n\n    def InstallSnapshot", "TestAgree", "reply.Success = True", id="no-reply"
+        ),
+    ],
+)
+def test_a_missing_statement_has_its_place_and_no_mark(old, test, beside, tmp_path):
+    failure = watched(tmp_path, old, old.replace(old.partition("\n")[0], "pass"), test).blamed()
+    assert failure.code.basis is CodeBasis.PATH
+    assert {"pass", beside} <= {*on_screen(failure)}
+
+
+def test_a_condition_that_skips_the_yes_is_marked_and_why_shows_what_ran(tmp_path):
+    run = watched(tmp_path, "args.LastLogIndex >= last.Index", "args.LastLogIndex > last.Index")
+    failure = run.blamed()
+    assert (failure.code.basis, marked(failure)[:10]) == (CodeBasis.RULE, "upToDate =")
+    own = [line for line in failure.code.in_full if line.function == "RequestVote"]
+    assert [line.line - own[0].line for line in own] == [*range(18)]
+    assert [line.text.strip() for line in own if line.has_run is False] == [
+        "return reply",
+        "self.votedFor = args.CandidateId",
+        "self._persist()",
+        "self._resetElectionTimer()",
+        "reply.VoteGranted = True",
+    ]
+    record = ReportedResult(result=replace(run.result, failure=failure), repeat="")
+    text = failure_text(record, 100, shows_function=True)
+    assert "def RequestVote" in text
+    assert re.search(r"- \d+ +self.votedFor = args.CandidateId +│ did not run", text)
+
+
+def test_a_crash_leads_to_the_write_of_another_thread(tmp_path):
+    raft = edited(
+        tmp_path,
+        ("        self._restore()\n", "        self._restore()\n        self.batch = 1\n"),
+        ("self.role = LEADER\n", "self.role = LEADER\n            self.batch = 0\n"),
+        ("for message in messages:", "for message in messages[: 99 // self.batch]:"),
+    )
+    failure = watch(raft, "TestAgree", tmp_path).blamed()
+    assert failure.code.basis is CodeBasis.CRASH
+    assert "self.batch = 0" in on_screen(failure)
+
+
+def test_a_caught_exception_on_the_way_to_a_wrong_value_is_named(tmp_path):
+    right = "match = args.PrevLogIndex + len(args.Entries)"
+    wrong = f"\n{'':16}".join(
+        ["try:", "    match = args.LastIndex", "except AttributeError:", "    match = 99"]
+    )
+    rows = listing(around_marked(watched(tmp_path, right, wrong).blamed().code, 8))
+    values = {row.text.strip(): row.values for row in rows}
+    assert values["match = args.LastIndex"] == "raised AttributeError, which was caught"
+
+
+def test_a_field_that_was_never_set_leads_to_the_constructor(tmp_path):
+    failure = watched(tmp_path, "self.dead = False", "pass").blamed()
+    assert "in __init__" in on_screen(failure)
+    assert cause_of(failure)[0] == "seen"
+
+
+def test_a_field_that_a_snapshot_has_left_behind_leads_to_that_snapshot(tmp_path):
+    source = ORDINARY.read_text()
+    for old, new in (
+        ("self.dead = False", "self.dead = False\n        self.snapshotIndex = self.snapshotTerm = 0"),
+        ("index - base :]\n", "index - base :]\n            self.snapshotTerm = self.log[0].Term\n"),
+        ("self.me, base, self.log[0].Term", "self.me, self.snapshotIndex, self.snapshotTerm"),
+    ):
+        source = source.replace(old, new)
+    (tmp_path / "raft.py").write_text(source)
+    failure = watch(tmp_path / "raft.py", "TestSnapshot", tmp_path).blamed()
+    assert failure.code.basis is CodeBasis.PATH
+    assert "self.snapshotTerm = self.log[0].Term" in on_screen(failure)
+
+
+def test_wrong_bytes_of_a_snapshot_lead_to_their_sender(tmp_path):
+    failure = watched(
+        tmp_path, "self.persister.read_snapshot()", "self._encodeState()", "TestSnapshot"
+    ).blamed()
+    assert (failure.explanation.cause, failure.code.function) == ("foreign_snapshot", "_broadcast")
