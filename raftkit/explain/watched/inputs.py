@@ -80,7 +80,7 @@ def _never_made(history: History, origin: Origin) -> Iterator[WrongStep]:
                 f"{place.who} used an element of {name} {place.when}, "
                 f"but no statement has ever given {name} elements"
             )
-            yield WrongStep(Breach.NEVER_MADE, text, replace(origin.step, flaw=Flaw.EXACT))
+            yield WrongStep(Breach.NEVER_MADE, text, origin.step)
 
 
 def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:

@@ -6,6 +6,8 @@ from dataclasses import replace
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
 from raftkit.explain.watched.lines import origin_of
+from raftkit.explain.watched.lines.constructor import with_end_of_constructor
+from raftkit.explain.watched.lines.loose_ends import LooseEnds
 from raftkit.explain.watched.lines.targets import targets_of
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place
@@ -39,7 +41,12 @@ def unwritten_function(history: History, requirement: Requirement) -> tuple[Code
         return None
     name = due[0]
     if name not in reachable and doing & _reachable(program, {name}):
-        return _head_of(program, *due, f"nothing calls {name}"), f"No code that ran calls {name}"
+        code = _head_of(program, *due, f"nothing calls {name}")
+        if requirement.name == RESTORE or (
+            name in program.functions and LooseEnds(program).is_never_started(name)
+        ):
+            code = with_end_of_constructor(history, code)
+        return code, f"No code that ran calls {name}"
     return _head_of(program, *due, f"{name} {requirement.words}"), _missing_text(requirement, name)
 
 

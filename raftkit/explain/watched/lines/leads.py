@@ -9,6 +9,7 @@ from functools import cached_property
 from itertools import islice, takewhile
 
 from raftkit.course.syntax_tree import Form
+from raftkit.explain.watched.lines.constructor import constructor_statements, place_for_fields
 from raftkit.explain.watched.lines.excerpt import Lead
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
 from raftkit.explain.watched.lines.function_text import is_idle
@@ -153,37 +154,29 @@ class Leads:
         helpers = {each.site.function: each for each in own if each.depth > 1}.values()
         found = [each for each in own if ends.makes_unused_value(each.site)]
         found += [each for each in helpers if ends.ignores_argument(each.site)]
-        return self._leads(found[:1], FIRST / 2 if self._missing else NEAR)
+        return self._leads(found[:1], FIRST / 2 if self._missing or self._step.flaw is Flaw.UNKNOWN else NEAR)
 
     def _constructor(self) -> Iterator[Lead]:
         """Yield the place in the constructor for a field that is never set, or for a loop that is never started."""
-        born, program, sites = self._life.born, self._program, [self._use.site]
-        if born is None:
-            return
-        own = [
-            each
-            for each in self._flow.execution.before_in_thread(born.position, born.thread)
-            if each.depth == 1
-        ]
+        execution, program, sites = self._flow.execution, self._program, [self._use.site]
         if self._missing and self._missing.idle:
             towards = program.leading_to(targets_of(self._history, self._missing))
             if any(map(self._ends.is_never_started, {program.sites[each].function for each in towards})):
-                yield from self._leads(own[:1], FIRST)
+                yield from self._leads(constructor_statements(execution)[:1], FIRST)
         if self._missing:
             waits = self._history.records_of(self._life, Waiting)
             sites += [program.sites[number] for _, wait in waits for number in wait.stack[:1]]
         is_stopped = self._missing or self._step.flaw in (Flaw.CRASH, Flaw.WAIT)
-        if is_stopped and self._lacks_field(sites):
-            setting = [each for each in own if any(not part.is_local for part in each.site.assigns)]
-            yield from self._leads(setting[len(setting) // 2 :][:1], FIRST)
+        if is_stopped and (unset := self._unset_fields(sites)):
+            yield from self._leads(place_for_fields(execution, unset), FIRST)
 
-    def _lacks_field(self, sites: list[Site]) -> bool:
-        """Whether these statements need a field that no statement has set."""
+    def _unset_fields(self, sites: list[Site]) -> set[str]:
+        """Return the fields that these statements need, and that no statement has set."""
         needed = {name for site in sites for name in self._ends.needed_fields(site)}
         writes = self._history.writes_of(self._life)
         needed -= {path.partition(".")[0] for path in writes if writes[path][-1].value not in (None, {})}
         ran = self._flow.execution.last_statements() if needed else []
-        return bool(needed.difference(*(fields_set_by(each.site) for each in ran)))
+        return needed.difference(*(fields_set_by(each.site) for each in ran))
 
     def _half_moved_log(self) -> Iterator[Lead]:
         if move := find_half_move(self._history, self._step.place):

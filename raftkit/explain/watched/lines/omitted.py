@@ -241,6 +241,8 @@ class _OmissionSearch:
         last = _last_in_function(step.function, own) or _last_in_function(
             step.function, _actions(self.program, self.others)
         )
+        if last is None and place.shows(Started):  # what it calls has other jobs, such as to send
+            last = next((each for each in reversed(own) if each.depth == 1), None)
         if last is None and not isinstance(place, Write):
             last = _last_in_main_handler(own)
         if last:

@@ -1,0 +1,59 @@
+"""A seeded sample of generated bugs. The last screen must not show fewer places, or mark more wrong lines."""
+
+import ast
+from collections import Counter
+from dataclasses import replace
+from importlib import import_module
+
+import pytest
+from watching import watch
+
+from raftkit.report import ReportedResult
+from raftkit.report.last_screen import COLUMNS, ROWS, shrunk
+from raftkit.report.short_failure import short_report
+from raftkit.support.paths import impls_dir
+
+ROOT = impls_dir().parent
+SEED, DRAWN = 7, 24
+OTHER_ROWS = 3
+"""The count of defects, the row `more`, and the last line."""
+
+
+def last_screen(run):
+    record = ReportedResult(result=replace(run.result, failure=run.blamed()), repeat="raftkit test")
+    return "\n".join(
+        shrunk(lambda detail, _: short_report(record, COLUMNS, detail), COLUMNS, ROWS - OTHER_ROWS)
+    )
+
+
+def lines_in_loops(file):
+    """A bug there may make a loop endless, and nothing would stop it in this process."""
+    loops = (node for node in ast.walk(ast.parse(file.read_text())) if isinstance(node, ast.While))
+    return {line for loop in loops for line in range(loop.lineno, loop.end_lineno + 1)}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("file", "shown", "right_marks", "wrong_marks"),
+    [("bench/ordinary_raft.py", 10, 1, 2), ("impls/reference_asyncio/raft.py", 5, 0, 0)],
+)
+def test_the_counts_do_not_fall(file, shown, right_marks, wrong_marks, tmp_path, monkeypatch):
+    """A change to one of these Rafts changes its draw. Then count again, with the explainer as it was."""
+    monkeypatch.syspath_prepend(ROOT / "bench")
+    bugs, judge = (
+        import_module("mutations").draw(ROOT, [file], SEED),
+        import_module("planted_reports").judge_screen,
+    )
+    counts, looping = Counter(), lines_in_loops(ROOT / file)
+    for number, bug in enumerate([bug for bug in bugs if bug.line not in looping][:DRAWN]):
+        raft = tmp_path / str(number) / (ROOT / file).name
+        raft.parent.mkdir()
+        raft.write_bytes(bug.apply((ROOT / file).read_bytes()))
+        run = watch(raft, "TestInstallAndRestart", raft.parent)
+        if run.result.failure:
+            screen = last_screen(run)
+            counts.update(judgement := judge(screen, bug), failed=1)
+            print(bug, judgement, screen, sep="\n")
+    assert counts["is_shown"] >= shown, counts
+    assert counts["is_mark_right"] >= right_marks, counts
+    assert counts["has_mark"] - counts["is_mark_right"] <= wrong_marks, counts
