@@ -14,7 +14,7 @@ TESTS  ?= --seed 1
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
 	@echo "make test-slow  the other tests, which are marked slow"
-	@echo "make test-all   both: all tests, as CI runs them"
+	@echo "make test-all   both"
 	@echo "make coverage   which branches the tests take; needs Python 3.14 or newer"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md and the README's times"
@@ -47,9 +47,10 @@ HAS_GO := $(shell find $(IMPL) -name '*.go' 2>/dev/null | head -1)
 lab: $(VENV)/$(if $(HAS_GO),.with-go,.raftkit)
 	$(BIN)/raftkit test 2A 2B 2C 2D --impl $(IMPL)
 
+# `make check` has tests/architecture.
 test: $(VENV)/.with-test
 	$(BIN)/python tests/compile_ahead.py
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow"
+	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow" --ignore=tests/architecture
 
 # Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
 test-slow: $(VENV)/.with-dev

@@ -80,6 +80,7 @@ def test_break_at_shows_the_right_server_and_ends_the_same(failure):
     assert "REPEATED  the same trace" in terminal.shown
 
 
+@pytest.mark.slow
 def test_break_on_stops_at_a_vote(failure):
     """A topic with conditions."""
     terminal = Terminal(failure, "replay", "last", "--break-on", "VOTE server=2 term=2")

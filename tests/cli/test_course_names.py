@@ -125,6 +125,7 @@ def test_without_a_name_the_labs_edition_decides(
     assert capsys.readouterr().out.startswith(f"TestInitialElection{shown}: ")
 
 
+@pytest.mark.slow
 def test_a_failure_is_run_and_read_under_its_present_name(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

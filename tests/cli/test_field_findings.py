@@ -59,6 +59,7 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "level", "tag"),
     [("stress -n 1", "warning", "system-out"), ("test --fail-on-remarks", "error", "failure")],
@@ -115,6 +116,7 @@ def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, ver
     assert ("was interrupted" in done.stdout) is (not lines)
 
 
+@pytest.mark.slow
 def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
     clears_vote = "                if dropped: self.voted_for = None\n"
     (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, clears_vote + CUTS))
@@ -132,6 +134,7 @@ def test_a_sound_raft_has_no_finding(tmp_path):
     assert (done.returncode, report["checked"]["runs"], report["findings"]) == (0, 1, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "verdict"),
     [

@@ -48,6 +48,7 @@ def test_from_red_to_the_whole_run(lab, test):
     assert WHOLE in none.stderr
 
 
+@pytest.mark.slow
 def test_a_run_of_one_test_leaves_the_other_failures(lab, test):
     lab(FAILS)
     test("2A.yaml", "--impl", "raft.py", "--seed", "3")
@@ -57,6 +58,7 @@ def test_a_run_of_one_test_leaves_the_other_failures(lab, test):
     assert runs() == [("TestFirst2A", 3), ("TestThird2A", 3)]
 
 
+@pytest.mark.slow
 def test_a_repeat_that_stops_early_forgets_no_failure(lab, test):
     lab(FAILS)
     test("2A.yaml", "--impl", "raft.py", "--seeds", "1,2")
@@ -93,6 +95,7 @@ def test_without_an_earlier_failure_nothing_runs(lab, test, stored):
     assert ("no test" in done.stderr) is (stored is None)
 
 
+@pytest.mark.slow
 def test_other_runs_and_one_that_stops_early_forget_no_failure(lab, test):
     lab(*fails_if("(request.test, request.seed) in (('TestThird2A', 1), ('TestFirst2A', 2))"))
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")
@@ -102,6 +105,7 @@ def test_other_runs_and_one_that_stops_early_forget_no_failure(lab, test):
     assert {("TestThird2A", 1), ("TestFirst2A", 2)} <= set(runs())
 
 
+@pytest.mark.slow
 def test_failures_with_other_options_are_named_and_come_next(lab, test):
     lab(FAILS)
     test("2A.yaml::TestFirst2A", "--impl", "raft.py", "--seed", "1", "--preempt")
@@ -113,6 +117,7 @@ def test_failures_with_other_options_are_named_and_come_next(lab, test):
     assert runs() == [("TestFirst2A", 1)]
 
 
+@pytest.mark.slow
 def test_a_pass_with_other_options_leaves_the_failure_open(lab, test):
     lab(*fails_if("request.mode.oracles == 'all'"))
     test("2A.yaml", "--impl", "raft.py")

@@ -45,6 +45,7 @@ def screen(folder: Path, *arguments: str, rows: int = ROWS, **environment: str) 
     return re.sub(r"\x1b\[[\d;?]*[A-Za-z]", "", shown.decode()).splitlines()
 
 
+@pytest.mark.slow
 def test_why_ends_with_the_cause_if_the_text_is_taller_than_the_screen(folder: Path) -> None:
     lines = screen(folder, "why")
     assert max(map(len, lines)) <= COLUMNS

@@ -384,3 +384,7 @@ def test_a_side_of_a_partition_has_its_size_among_the_voters(shape: str, size: i
         inside = among_voters(shape, (1, 3, 5), 7, seed % 7, Random(seed)).inside
         assert seed % 7 in inside
         assert len({1, 3, 5}.intersection(inside)) == size
+
+
+def test_the_complete_raft_passes_random_changes_in_a_storm() -> None:
+    assert run(DESIGNS[0], "TestCrashStormMembers").verdict is Verdict.PASSED

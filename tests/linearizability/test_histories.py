@@ -177,6 +177,7 @@ def test_appends_in_sequence_take_one_step(model: Model) -> None:
     assert found.order == (*appends, read)
 
 
+@pytest.mark.slow
 def test_a_lost_append_among_thousands_is_found_and_told() -> None:
     values = [f"{number:010}" for number in range(5_000)]
     appends = [op(0, f"append {value}", 2 * place, 2 * place + 1) for place, value in enumerate(values)]

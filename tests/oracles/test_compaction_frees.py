@@ -12,6 +12,7 @@ from raftkit.trace import (
     Persisted,
     RpcDelivered,
     RpcSent,
+    ServerCrashed,
     SnapshotApplied,
     SnapshotTaken,
     Started,
@@ -168,3 +169,23 @@ def test_messages_that_cannot_be_read_leave_everybody_alone():
     life.show(RpcSent(0, 1, 0, 1, "append_entries", 9, {"payload": "…"}))
     life.grow(500, [*range(1, 501)])
     life.oracle.judge_held(0, 500, life.now_ns)
+
+
+@pytest.mark.parametrize(
+    ("entries", "hidden", "kinds"), [(300, 0, ["EntriesKept"]), (10, 290, ["EntriesKept"]), (10, 0, [])]
+)
+def test_in_go_kept_entries_are_a_remark_even_if_a_slice_hides_them(entries, hidden, kinds):
+    life = Life()
+    life.grow(300)
+    life.oracle.remark_on_held(0, entries, hidden, "log", life.now_ns)
+    assert [remark.kind for remark in life.oracle.remarks.made.values()] == kinds
+
+
+def test_a_server_with_a_new_disk_has_no_snapshot_that_could_cover_entries():
+    life = Life()
+    life.grow(300)
+    life.show(ServerCrashed(life.now_ns, 0, 1))
+    with pytest.raises(RunFailed):
+        life.oracle.judge_held(0, 300, life.now_ns)
+    life.show(ServerCrashed(life.now_ns, 0, 2, is_wiped=True))
+    life.oracle.judge_held(0, 300, life.now_ns)

@@ -27,6 +27,7 @@ def installed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("PYTEST_PLUGINS")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_suite", [False, True])
 def test_a_projects_own_options_are_its_own(
     has_suite: bool, pytester: pytest.Pytester, write, monkeypatch: pytest.MonkeyPatch

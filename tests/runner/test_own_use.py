@@ -22,8 +22,6 @@ from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.stats import ProcessSample, descendants_cpu_seconds
 
-pytestmark = pytest.mark.slow
-
 MIB = 2**20
 ABOUT = RunInfo(part="mini", title="mini", servers=3)
 SENDER = """
@@ -66,6 +64,7 @@ def run(tmp_path: Path, body: str, steps: str, limits: Limits, mode: RunMode | N
 BUSY_HARNESS = "{repeat: 400, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
 def test_the_time_of_the_harness_is_not_the_implementations(tmp_path, isolate):
     """The limit is three heartbeats: the time since the last one is not divided yet, and a sample may be unlucky."""
@@ -75,6 +74,7 @@ def test_the_time_of_the_harness_is_not_the_implementations(tmp_path, isolate):
     assert result.cpu_seconds > 1.5
 
 
+@pytest.mark.slow
 def test_a_parent_that_has_stalled_reads_all_heartbeats_before_it_judges(monkeypatch):
     """The oldest one says that the harness has used a second; by now the process has used nine."""
     passed = Result(
@@ -89,6 +89,7 @@ def test_a_parent_that_has_stalled_reads_all_heartbeats_before_it_judges(monkeyp
     assert RunnerClient().run(request, ABOUT) == passed
 
 
+@pytest.mark.slow
 def test_the_time_of_the_implementation_counts(tmp_path):
     result = run(
         tmp_path, "while True: sum(range(10**6)); time.sleep(0.001)", "{sleep: 100s}", Limits(cpu_seconds=1.0)
@@ -119,6 +120,7 @@ def test_the_watchdog_takes_the_harness_off(only_harness, reported, used, strike
     assert dog.look(0.1, used) is strike
 
 
+@pytest.mark.slow
 def test_a_harness_past_its_own_limit_blames_no_implementation(tmp_path, monkeypatch):
     monkeypatch.setattr("raftkit.runner.child.watchdog.HARNESS_FACTOR", 0.001)
 
@@ -137,6 +139,7 @@ def test_the_harness_holds_its_own_data_once_and_nothing_of_the_implementation()
     assert MIB < max(held_bytes([{"a": [shared], "b": (shared, Raft())}])) < 1.01 * MIB
 
 
+@pytest.mark.slow
 def test_much_memory_is_added_up_between_heartbeats():
     """Adding it up in one go left the parent without heartbeats, and a correct Raft was said to hang."""
     sums = list(held_bytes([list(range(1_000, 1_000 + 2 * OBJECTS_PER_SLICE))]))
@@ -145,6 +148,7 @@ def test_much_memory_is_added_up_between_heartbeats():
     assert sums == sorted(sums)
 
 
+@pytest.mark.slow
 def test_the_time_of_a_process_that_still_runs_is_counted():
     before = descendants_cpu_seconds()
     burns = "import time\nwhile time.process_time() < 0.2: pass\nprint(flush=True); input()"
@@ -158,6 +162,7 @@ def test_the_time_of_a_process_that_still_runs_is_counted():
     assert 0.15 < running <= descendants_cpu_seconds() - before + 0.02
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [["-j", "2"], ["--isolate", "--apart"]])
 def test_the_last_line_has_all_processor_time_of_the_command(tmp_path, options):
     command = [
@@ -180,6 +185,7 @@ def test_the_last_line_has_all_processor_time_of_the_command(tmp_path, options):
     assert 0.8 * used < printed < used + 0.1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("schedule", "least", "most"), [(2, 2_000, 4_000), (3, 500, 800)])
 def test_the_clients_of_churn_are_bounded_since_schedule_3(schedule, least, most):
     request = RunRequest(

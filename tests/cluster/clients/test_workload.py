@@ -17,6 +17,7 @@ from raftkit.linearizability import HistoryRecorder, Outcome
 from raftkit.trace import OperationCalled, OperationReturned, SnapshotApplied, SnapshotTaken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 11))
 @pytest.mark.parametrize("model", ["register", "list_append"])
 def test_the_reference_passes_in_changeable_weather(seed: int, model: str) -> None:

@@ -45,10 +45,12 @@ def test_it_stops_before_the_reported_statement_and_goes_back(failure):
     assert "note:" not in first + last
 
 
+@pytest.mark.slow
 def test_the_end_of_the_input_ends_the_session(failure):
     assert session(failure, "p self._me", "--server", "2")[1:] == ["2", ""]
 
 
+@pytest.mark.slow
 def test_a_stop_after_the_end_is_reported(failure):
     assert "without reaching the place" in session(failure, "", "--break-at", "99s")[0]
 
@@ -81,6 +83,7 @@ def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> No
     assert "(raftkit t=" in run_raftkit("debug", cwd=tmp_path, input="exit\n", timeout=30).stdout
 
 
+@pytest.mark.slow
 def test_a_failure_that_shows_only_after_the_test_is_repeated(tmp_path):
     wrong = WRONG.with_name("does_not_save_its_vote.py")
     done = run_raftkit("test", "TestPersist22C", "--impl", wrong, "--seed", "1", cwd=tmp_path)

@@ -87,6 +87,7 @@ def test_it_fails_in_the_same_way_and_the_reference_passes(child: RunnerClient, 
     assert sound.verdict is Verdict.PASSED, sound.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", [pytest.param(path, id=path.stem) for path in KEPT])
 def test_it_is_small_and_set_as_ours_are(path: Path) -> None:
     """A person can read it at a glance; below the comment it is what the writer makes of it."""

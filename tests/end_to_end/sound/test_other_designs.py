@@ -106,7 +106,6 @@ def test_a_leader_that_sends_entries_is_not_excused() -> None:
     )
 
 
-@pytest.mark.slow
 def test_fetching_excuses_no_broken_safety_rule(tmp_path: Path) -> None:
     copyfile(REFERENCE, tmp_path / "reference.py")
     records = "[Entry(e.term, 0) for e in reply.records] if self.log.last_index else reply.records"

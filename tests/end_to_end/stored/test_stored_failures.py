@@ -36,6 +36,7 @@ def test_a_run_is_shown_with_its_failures(said: Command) -> None:
     assert "t=1.550043s   S1 accepted 12 at index 1, term 2\n" in shown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [

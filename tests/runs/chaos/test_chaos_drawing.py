@@ -103,6 +103,7 @@ def test_the_first_line_says_how_to_draw_it_again():
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nemesis", NEMESES)
 def test_each_nemesis_bites_and_a_sound_implementation_comes_through(nemesis: str, tmp_path: Path):
     """A run of its own; an ordinary one, of an ordinary suite."""

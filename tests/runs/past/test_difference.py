@@ -45,6 +45,7 @@ EVENTS = [
 BASIC, BACKUP = "TestBasicAgree2B", "TestBackup2B"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "test", "sentence"),
     [

@@ -241,6 +241,7 @@ def test_a_follower_that_always_cuts_its_log_needs_order(run_lab, tmp_path, adap
     assert [remark.kind for remark in result.remarks] == remarks
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("keeps_order", "arrived"), [(False, [2, 1, 2]), (True, [2]), (None, [2])])
 def test_only_a_transport_without_order_brings_late_and_repeated_messages(keeps_order, arrived):
     numbers = []
