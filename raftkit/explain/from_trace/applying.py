@@ -201,7 +201,11 @@ def foreign_snapshot(context: FailureContext) -> Iterator[Cause]:
             f"but the service of S{made.server} had made that snapshot with {made.bytes} B"
         )
         advice = "save, send and apply exactly the bytes that snapshot() was given"
-        yield Cause(FOREIGN_SNAPSHOT, (step.server,), text, advice, step, [made], rule=SNAPSHOT)
+        # The bytes may have been wrong on the leader already.
+        installs = (call for call in history.calls if call.is_snapshot and call.target == step.server)
+        requests = [call.request for call in installs if call.last_index == step.index][-1:]
+        servers = step.server, *(request.source for request in requests)
+        yield Cause(FOREIGN_SNAPSHOT, servers, text, advice, step, [made, *requests], rule=SNAPSHOT)
 
 
 def _may_have_had_bytes(
