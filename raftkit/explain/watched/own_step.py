@@ -52,7 +52,7 @@ _WRITES = {
 }
 """By the rule that a leader has broken in the failure's term."""
 _REPEATS = ("repeated_exchange", "slow_backing_up", "refusals_repeat")
-_DUE: dict[str, tuple[tuple[Field, ...] | str, str]] = {
+_DUE: dict[str, tuple[tuple[Field, ...], str]] = {
     "majority_ignored": ((Field.COMMIT,), ""),
     "win_ignored": ((Field.ROLE,), "lead"),
     "term_ignored": ((Field.TERM,), ""),
@@ -110,9 +110,8 @@ def _missing_step(history: History, known: Explanation) -> Taken | Omitted | Non
         begun = got.life.last_write(Field.TERM, got.position)
         if begun and got.life.is_unchanged(Field.ROLE, got.position) and Field.ROLE in history.layout.paths:
             return Taken(begun, flaw=Flaw.MISSING)
-    if got:
-        what, value = _DUE.get(known.cause, ("", ""))
-        return Omitted(got, what, value)
+    if got and known.cause in _DUE:
+        return Omitted(got, *_DUE[known.cause])
     moves = (find_half_move(history, life.received[-1]) for life in reversed(lives) if life.received)
     if move := next(filter(None, moves), None):
         return Taken(move, flaw=Flaw.MISSING)
