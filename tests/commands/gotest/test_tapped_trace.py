@@ -5,6 +5,7 @@ import pytest
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.model import SCHEDULE, SECOND, Failure, Limits, Result, RunMode, Verdict
+from raftkit.report.short_failure import cause_of
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.complaints import OWN_CHECK
 from raftkit.runner.gotest.notes import SHARED_FILE, TAPS_AT
@@ -148,6 +149,19 @@ def test_no_cause_is_named_where_the_trace_is_blind(tmp_path):
     failure = explained(run, "expected one leader, got none", tmp_path)
     assert (failure.explanation.broken_by, failure.explanation.also_seen) == ("", ())
     assert "a killed Raft" in failure.watch_note
+
+
+@pytest.mark.parametrize(
+    ("complaint", "label"),
+    [("term 9 has 2 (>1) leaders", "cause"), ("one(5) failed to reach agreement", "seen")],
+)
+def test_a_wrong_election_is_the_cause_only_of_a_complaint_that_it_bears_on(tmp_path, complaint, label):
+    run = tapped(
+        *election(1, 0, 1), taps.StartReturned(0, 0, 0, 5, 1, 1, True), *heartbeat(7, 1, 0, 1), UNELECTED
+    )
+    failure = explained(run, complaint, tmp_path)
+    assert cause_of(failure)[0] == label
+    assert bool(failure.explanation.also_seen) == (label == "seen")
 
 
 LATE_APPLY = taps.TookAfterStop(0, 0, 40, False)
