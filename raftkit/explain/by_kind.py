@@ -28,6 +28,8 @@ MOST_PROPOSALS = 20
 """Of one finder. The check of a proposal may read the whole trace."""
 
 NO_CAUSE = Cause("", (), "")
+WRONG_VALUE = "wrong_value"
+"""The variant of a check of which raftkit knows only that it has seen a wrong value. No delay explains that."""
 
 _OLD_TERMS = (terms.old_term_accepted, terms.wrong_reply_term, terms.term_ignored)
 _NO_LEADER = (

@@ -1,6 +1,12 @@
 """In a Raft with several bugs, the cause is the one that the failure leads back to. The others are findings."""
 
+from dataclasses import replace
+
+import pytest
 from watching import edited, watch
+
+from raftkit.explain.by_kind import WRONG_VALUE
+from raftkit.model import Explanation, Failure
 
 CLEARS_VOTE = (
     "        self.role = FOLLOWER  # a candidate",
@@ -59,6 +65,15 @@ def test_three_bugs_get_three_lines_and_three_remedies(tmp_path):
 
 def test_a_next_index_that_stays_behind_does_not_hold_up_a_follower_that_has_all(tmp_path):
     assert blamed(tmp_path, "TestAgree", *RESENDS, NO_WAKE).explanation.cause == "not_applied"
+
+
+@pytest.mark.parametrize(("variant", "cause"), [("", "not_applied"), (WRONG_VALUE, "")])
+def test_a_delay_does_not_explain_a_wrong_value(tmp_path, variant, cause):
+    run = watch(edited(tmp_path, NO_WAKE), "TestAgree", tmp_path)
+    failure = Failure(
+        kind="CheckFailed", summary="", variant=variant, explanation=Explanation(source="", rule="")
+    )
+    assert replace(run, result=replace(run.result, failure=failure)).blamed().explanation.cause == cause
 
 
 def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path):

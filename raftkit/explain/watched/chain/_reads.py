@@ -71,6 +71,7 @@ def read_by_check(history: History, failure: Failure) -> list[Read] | None:
 def _checked_values(history: History, failure: Failure) -> Iterator[Value]:
     harm, server = harm_of(failure), next(iter(failure.servers), None)
     index = only(failure.index if history.layout.counts_commands else None)
+    is_about_one_entry = has_trait(failure.kind, Trait.INDEX) and not has_trait(failure.kind, Trait.PROGRESS)
     if harm is Harm.THREADS:
         yield Value(Part.LOCK, server)
     elif harm & _SAVED:
@@ -84,7 +85,7 @@ def _checked_values(history: History, failure: Failure) -> Iterator[Value]:
     elif rule_of(failure.kind) in (paper.ORDER, paper.SNAPSHOT):
         yield from (Value(part, server, index) for part in (Part.LOG, Part.APPLIED))
         yield from _snapshots_behind(history, server, END)
-    elif has_trait(failure.kind, Trait.SAFETY):
+    elif has_trait(failure.kind, Trait.SAFETY) or is_about_one_entry:
         yield from (Value(part, None, index) for part in (*OF_ENTRIES, Part.ANSWER))
 
 

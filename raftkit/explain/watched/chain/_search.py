@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from raftkit.explain.by_kind import harm_of
+from raftkit.explain.by_kind import WRONG_VALUE, harm_of
 from raftkit.explain.watched.chain._damage import damage_of
 from raftkit.explain.watched.chain._reads import (
     read_by_check,
@@ -71,6 +71,11 @@ class Chains:
     def _nearest(self, shown: Origin | None) -> Iterator[WrongStep]:
         """Yield the steps with a direct link to the failure, the surest link first."""
         history, failure = self._history, self._failure
+        is_at_one_moment = failure.variant == WRONG_VALUE or has_trait(
+            failure.kind, Trait.SAFETY | Trait.RAISED
+        )
+        if is_at_one_moment and not history.recording.is_complete:
+            return  # nothing shows what was still wrong at that moment
         if shown and shown.step.flaw is Flaw.CRASH:
             read = [each for each in self._suspects if _reads_wrong_part(shown, each)]
             yield from (each for each in read if _is_request_at_hand(each, shown.step.place))

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.explain.watched.chain._reads import OF_ENTRIES
 from raftkit.explain.watched.chain._values import Part, Read, Value, call_at
@@ -40,6 +41,8 @@ class Standstill:
 
     def delays(self, steps: list[WrongStep]) -> Iterator[WrongStep]:
         """Yield those steps of one rule that hold up what is awaited, if their delays add up to a standstill."""
+        if self._failure.variant == WRONG_VALUE:
+            return
         if self._failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
             ignored = (each for each in steps if each.breach is Breach.TERM_IGNORED)
             yield from (each for each in ignored if each.at.state.term == each.at.life.state_at(END).term)

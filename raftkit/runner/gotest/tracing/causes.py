@@ -5,6 +5,7 @@ from dataclasses import replace
 from functools import lru_cache, partial
 
 from raftkit.course.go.syntax import GoFile
+from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.failure import explain
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.explain.standstill import who_stood_still
@@ -31,6 +32,7 @@ from raftkit.runner.gotest.complaints import (
     OF_APPLIES,
     OF_SNAPSHOTS,
     UNKNOWN,
+    is_wrong_at_any_pace,
     kind_meant,
     server_meant,
     without_suite,
@@ -238,7 +240,8 @@ def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) ->
         accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
         own = end(Failure(kind=kind, summary="", index=next(accepted, None)))
         if kind in (*OF_APPLIES, *OF_SNAPSHOTS, UNKNOWN):
-            checks = [wrong_apply, objection, end(replace(own.failure, kind=UNKNOWN))]
+            variant = WRONG_VALUE if is_wrong_at_any_pace(failure) else ""
+            checks = [wrong_apply, objection, end(replace(own.failure, kind=UNKNOWN, variant=variant))]
         else:
             checks = [own, objection]
     return [each for at, each in enumerate(checks) if each and each not in checks[:at]]
