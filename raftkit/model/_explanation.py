@@ -187,6 +187,7 @@ class Explanation:
         return self.findings or ((self.unrelated,) if self.unrelated else ())
 
     def with_findings(self, findings: "Iterable[UnrelatedStep]") -> "Explanation":
+        """Return it with these findings, in both fields."""
         findings = tuple(findings)
         return replace(self, findings=findings, unrelated=next(iter(findings), None))
 

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from itertools import takewhile
 
-from raftkit.field_rules.recording.life import Life, Writes
+from raftkit.field_rules.recording.life import Life, Write, Writes
 from raftkit.field_rules.recording.variables import Field, State
 
 
@@ -41,13 +41,21 @@ def _fold(life: Life, changes: list[Writes], saved: State) -> None:
         life.first, life.changes = last.after, later
 
 
+def _is_usual(write: Write, usual: set[tuple[int, ...]]) -> bool:
+    """Whether a term is not read from the disk. ``becomeFollower`` may so far have had other callers than this one."""
+    got = write.message_at_hand()
+    if got and got.term_heard == write.new:
+        return any(stack[:1] == write.stack[:1] for stack in usual)
+    return write.stack in usual
+
+
 def _restoring_changes(life: Life, saved: State, usual: set[tuple[int, ...]]) -> list[Writes]:
     """Return the first changes of a life, if one thread brings the saved term back with them."""
     output = life.first_output
     early = life.changes_between(0, output.position) if output else life.changes
     own = [*takewhile(lambda change: change.writes[0].thread == early[0].writes[0].thread, early)]
     terms = (write for change in own for write in change.writes if write.variable is Field.TERM)
-    if not any(write.new == saved.term and write.stack not in usual for write in terms):
+    if not any(write.new == saved.term and not _is_usual(write, usual) for write in terms):
         return []
     for count, change in enumerate(own, 1):  # an event loop goes on to handle messages
         if (change.after.term, change.after.vote, change.after.log) == (saved.term, saved.vote, saved.log):

@@ -158,8 +158,7 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
     """Compare a restarted server with its last save, and with the messages that it sent after that save."""
     save = before.last_save
     saved = save.state if save else before.first
-    if lost := _first_difference(history, saved, restart.life.first):
-        variable, both_values = lost
+    for variable, both_values in _differences(history, saved, restart.life.first):
         text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
@@ -204,21 +203,21 @@ def _breaks_promise(history: History, before: Life, after: Life, variable: Field
     return any(now.log and call.is_append and now.log.last < call.covered_index for call in promises)
 
 
-def _first_difference(history: History, saved: State, now: State) -> tuple[Field, str] | None:
-    """Return the first persistent variable that a restart has changed, with words for both its values."""
+def _differences(history: History, saved: State, now: State) -> Iterator[tuple[Field, str]]:
+    """Yield the persistent variables that a restart has changed, with words for both their values."""
     if (saved.term is None) != (now.term is None):
-        return None  # the fields do not exist yet, as when a task of an event loop makes the Raft
+        return  # the fields do not exist yet, as when a task of an event loop makes the Raft
     if saved.term != now.term:
-        return Field.TERM, f"term {now.term}, but it had term {saved.term}"
+        yield Field.TERM, f"term {now.term}, but it had term {saved.term}"
     # Term 0 has no election, so its vote means nothing.
-    if saved.vote != now.vote and saved.term and not _abstains_after_restart(history):
+    elif saved.vote != now.vote and saved.term and not _abstains_after_restart(history):
         votes = ["no vote" if each.vote == NOBODY else f"a vote for S{each.vote}" for each in (now, saved)]
-        return Field.VOTE, f"{votes[0]} in term {now.term}, but it had {votes[1]}"
+        yield Field.VOTE, f"{votes[0]} in term {now.term}, but it had {votes[1]}"
     if saved.log is None or now.log is None or not (difference := _log_difference(saved.log, now.log)):
-        return None
+        return
     variable, text = difference
     # Without a field of its own, the snapshot's index or term is kept in the log's first entry.
-    return variable if variable in history.layout.paths else Field.LOG, text
+    yield variable if variable in history.layout.paths else Field.LOG, text
 
 
 def _log_difference(old: Log, new: Log) -> tuple[Field, str] | None:

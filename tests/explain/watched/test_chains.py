@@ -1,12 +1,13 @@
 """In a Raft with several bugs, the cause is the one that the failure leads back to. The others are findings."""
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 from watching import edited, watch
 
 from raftkit.explain.by_kind import WRONG_VALUE
-from raftkit.model import Explanation, Failure
+from raftkit.model import Explanation, Failure, OracleSet
 
 CLEARS_VOTE = (
     "        self.role = FOLLOWER  # a candidate",
@@ -52,7 +53,7 @@ def test_a_step_that_follows_from_the_cause_is_no_finding(tmp_path):
 
 def test_three_bugs_get_three_lines_and_three_remedies(tmp_path):
     raft = edited(tmp_path, CLEARS_VOTE, NO_SAVE, NO_WAKE)
-    failure = watch(raft, "TestAgree", tmp_path, oracles="lab").blamed()
+    failure = watch(raft, "TestAgree", tmp_path, oracles=OracleSet.LAB).blamed()
     told = failure.explanation
     assert told.cause == "not_applied"
     assert [(each.cause, each.code.function) for each in told.findings] == [
@@ -83,3 +84,26 @@ def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path)
     )
     told = blamed(tmp_path, "TestSnapshot", erases).explanation
     assert (told.cause, "saved an empty snapshot" in told.broken_by) == ("snapshot_not_saved", True)
+
+
+def ordinary(folder, test, seed, *edits):
+    """Explain a failure of the Raft in a student's style, with only the lab's own checks."""
+    text = (Path(__file__).parents[3] / "bench" / "ordinary_raft.py").read_text()
+    for old, new in edits:
+        assert old in text
+        text = text.replace(old, new)
+    (folder / "raft.py").write_text(text)
+    return watch(folder / "raft.py", test, folder, seed, oracles=OracleSet.LAB).blamed().explanation
+
+
+def test_of_two_fields_that_a_restart_loses_the_one_that_harms_is_named(tmp_path):
+    lines = "self.currentTerm = currentTerm", "self.log = [LogEntry(*e) for e in entries]"
+    told = ordinary(tmp_path, "2C::TestPersist12C", 1, *((line, "pass") for line in lines))
+    assert (told.cause, "with a log" in told.broken_by, told.findings) == ("not_restored", True, ())
+
+
+def test_a_lost_entry_does_not_explain_a_crash_before_the_start_of_the_log(tmp_path):
+    no_save = ("[i:])\n                    self._persist()", "[i:])")
+    from_zero = ("self.lastApplied = self.log[0].Index", "self.lastApplied = 0")
+    told = ordinary(tmp_path, "TestSnapshot", 2, no_save, from_zero)
+    assert (told.cause, [each.cause for each in told.findings]) == ("out_of_range", ["not_saved"])

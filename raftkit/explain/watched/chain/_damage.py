@@ -1,8 +1,10 @@
 """What a wrong step spoils, also by way of steps that are right, and until when."""
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterator
 from functools import cache, partial
-from itertools import pairwise
+from itertools import pairwise, takewhile
+from typing import TypeVar
 
 from raftkit.explain.watched.chain._values import ALL, Damage, Part, Value, call_at, message, only
 from raftkit.field_rules.breaches import Breach
@@ -15,6 +17,9 @@ from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.model import paper_rules as paper
 from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import PaperCall
+
+_P = TypeVar("_P", bound=Place)
+_Spoils = Callable[[History, WrongStep], Iterator[Damage]]
 
 
 def damage_of(history: History, wrong: WrongStep) -> list[Damage]:
@@ -71,7 +76,7 @@ def _entries_of_false_leader(history: History, leader: int, term: int) -> Iterat
     if leader not in history.leaders_of(term):
         return
     if (log := history.last_log_in(leader, term)) is None:
-        yield Damage(Value(Part.LOG))
+        yield Damage(Value(Part.LOG), is_direct=False)
         return
     index = log.base + 1
     while (
@@ -81,7 +86,9 @@ def _entries_of_false_leader(history: History, leader: int, term: int) -> Iterat
     lacks_committed = committed is not None and committed < term
     has_rival = len(history.leaders_of(term)) > 1
     if lacks_committed or (has_rival and index <= log.last):
-        yield Damage(Value(Part.LOG, None, range(index, END if lacks_committed else log.last + 1)))
+        yield Damage(
+            Value(Part.LOG, None, range(index, END if lacks_committed else log.last + 1)), is_direct=False
+        )
 
 
 def _exchange(history: History, wrong: WrongStep) -> Iterator[Damage]:
@@ -152,9 +159,7 @@ def _saved_snapshot(history: History, wrong: WrongStep) -> Iterator[Damage]:
     lacks_snapshot = not (isinstance(place, TraceMark) and place.saves_snapshot)
 
     def is_read(position: int) -> bool:
-        for mark in place.life.emitted:
-            if not place.position < mark.position <= position:
-                continue
+        for mark in _between(place.life.emitted, place.position, position):
             if mark.sent and mark.sent.is_snapshot:
                 return True
             if lacks_snapshot and mark.saves_snapshot:
@@ -182,7 +187,7 @@ def _match(history: History, wrong: WrongStep) -> Iterator[Damage]:
         now = history.state_of(place.server, position)
         if now.term != place.state.term or (now.match or {}).get(peer) != index:
             return False
-        calls = (got.answered for got in place.life.received if place.position < got.position < position)
+        calls = (got.answered for got in _between(place.life.received, place.position, position - 1))
         return not any(
             call
             and (call.target, call.term) == (peer, now.term)
@@ -219,8 +224,9 @@ def _commit(history: History, wrong: WrongStep) -> Iterator[Damage]:
 
     before = place.old if isinstance(place, Write) and place.variable is Field.COMMIT else None
     yield Damage(Value(Part.COMMIT, place.server, range(min((before or 0) + 1, index), index + 1)), lasts)
-    counts = (each for each in place.life.writes[Field.APPLIED] if each.position > place.position)
-    if any(each.state.log and each.state.log.last < each.new <= index for each in counts):
+    later = _between(place.life.writes[Field.APPLIED], place.position, END)
+    counts = takewhile(lambda each: each.new <= index, later)
+    if any(each.state.log and each.state.log.last < each.new for each in counts):
         yield from _until_restart(Part.APPLIED)(history, wrong)  # it has counted entries that it did not have
 
 
@@ -234,16 +240,18 @@ def _disk(history: History, wrong: WrongStep) -> Iterator[Damage]:
     lives = [life for life in history.lives if life.server == place.server and life.born]
     for before, after in pairwise(lives):
         if after.born and after.born.position >= place.position:
-            yield from _lost_at_restart(history, wrong.lost, before, after.born)
+            yield from _lost_at_restart(history, wrong, before, after.born)
             return
 
 
-def _lost_at_restart(history: History, lost: Field, before: Life, restart: Place) -> Iterator[Damage]:
-    """Yield what a restart has lost. A rule names only the first of term, vote and log, so the others count, too."""
+def _lost_at_restart(history: History, wrong: WrongStep, before: Life, restart: Place) -> Iterator[Damage]:
+    """Yield what a restart has lost. A save that is missing for a term would have had the log, too."""
     old, new, server = before.state_at(END), restart.life.first, restart.server
-    if lost in (Field.TERM, Field.VOTE):
+    if wrong.lost in (Field.TERM, Field.VOTE):
         first, last = sorted((new.term or 0, old.term or 0))
         yield from _terms_again(history, server, range(first, last + 1))
+        if wrong.breach is Breach.NOT_RESTORED:
+            return
     if old.log is None or new.log is None:
         yield Damage(Value(Part.LOG, server))
         return
@@ -253,7 +261,9 @@ def _lost_at_restart(history: History, lost: Field, before: Life, restart: Place
         yield _wrong_log(history, server, range(min(indexes), max(indexes) + 1), restart.position)
 
 
-_Spoils = Callable[[History, WrongStep], Iterator[Damage]]
+def _between(places: list[_P], after: int, until: int) -> Iterator[_P]:
+    first, end = (bisect_right(places, each, key=lambda place: place.position) for each in (after, until))
+    return (places[at] for at in range(first, end))
 
 
 def _until_restart(part: Part) -> _Spoils:

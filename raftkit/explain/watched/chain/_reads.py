@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterator
 
 from raftkit.explain.by_kind import harm_of
-from raftkit.explain.watched.chain._values import ALL, Part, Read, Value, call_at, message, only
+from raftkit.explain.watched.chain._values import ALL, Part, StateUse, Value, call_at, message, only
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import History
@@ -36,26 +36,36 @@ _OF_ELECTIONS = (
 _SAVED = Harm.SAVED_TERM | Harm.SAVED_VOTE | Harm.SAVED_ENTRIES
 
 
-def read_by_statement(history: History, place: Place, names: Collection[str]) -> list[Read]:
+def read_by_statement(history: History, place: Place, names: Collection[str]) -> list[StateUse]:
     """Return the values in those fields that a statement depends on, by their ``names`` in the source."""
     parts = {part for field, parts in _IN_FIELD.items() if history.name(field) in names for part in parts}
-    return [Read(Value(part, place.server), place.position) for part in parts]
+    return [StateUse(Value(part, place.server), place.position) for part in parts]
 
 
-def read_by_crash(history: History, failure: Failure, place: Place, names: Collection[str]) -> list[Read]:
+def read_by_crash(history: History, failure: Failure, place: Place, names: Collection[str]) -> list[StateUse]:
     """The same for a crash. An index that is committed too early is not out of range, if the log has its entry."""
     reads = read_by_statement(history, place, names)
     is_about_range = failure.kind == "IndexError" or "out of range" in failure.summary  # Go's own words
     if not is_about_range or (log := place.state.log) is None:
         return reads
+    if (
+        history.name(Field.APPLIED) in names
+        and place.state.applied is not None
+        and place.state.applied < log.base
+    ):
+        reads = [
+            read for read in reads if read.value.part is not Part.LOG
+        ]  # it has read before the first entry
     beyond = range(log.last + 1, END)
     return [
-        Read(value._replace(numbers=beyond) if value.part in (Part.COMMIT, Part.MATCH) else value, position)
+        StateUse(
+            value._replace(numbers=beyond) if value.part in (Part.COMMIT, Part.MATCH) else value, position
+        )
         for value, position in reads
     ]
 
 
-def read_by_check(history: History, failure: Failure) -> list[Read] | None:
+def read_by_check(history: History, failure: Failure) -> list[StateUse] | None:
     """Return what a check has found to be wrong; None if it has only waited in vain, or does not say."""
     if not (values := [*_checked_values(history, failure)]):
         return None
@@ -63,8 +73,8 @@ def read_by_check(history: History, failure: Failure) -> list[Read] | None:
     lines = failure.explanation.evidence if failure.explanation else ()
     earlier = [place.position for place in history.emitted if place.line in lines]
     return [
-        *map(Read, values),
-        *(Read(value, position) for value in values if value.part is Part.LOG for position in earlier),
+        *map(StateUse, values),
+        *(StateUse(value, position) for value in values if value.part is Part.LOG for position in earlier),
     ]
 
 
@@ -97,17 +107,19 @@ def _snapshots_behind(history: History, server: int | None, position: int) -> It
         yield from (Value(Part.SNAPSHOT, call.source), message(call))
 
 
-def read_by_vote(history: History, line: int) -> list[Read]:
+def read_by_vote(history: History, line: int) -> list[StateUse]:
     """Return the log by which a server asks for a vote, or gives one, at a line of the trace; else nothing."""
     votes = (
         each for each in history.emitted if each.line == line and each.call and each.call.is_vote_request
     )
-    return [Read(Value(part, each.server), each.position) for each in votes for part in _IN_FIELD[Field.LOG]]
+    return [
+        StateUse(Value(part, each.server), each.position) for each in votes for part in _IN_FIELD[Field.LOG]
+    ]
 
 
-def read_by_step(history: History, wrong: WrongStep) -> list[Read]:
+def read_by_step(history: History, wrong: WrongStep) -> list[StateUse]:
     """Return what a wrong step depends on."""
-    return [Read(value, wrong.step.place.position) for value in _inputs(history, wrong)]
+    return [StateUse(value, wrong.step.place.position) for value in _inputs(history, wrong)]
 
 
 def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:

@@ -11,7 +11,7 @@ from raftkit.explain.watched.chain._reads import (
     read_by_step,
     read_by_vote,
 )
-from raftkit.explain.watched.chain._values import Damage, Read, call_at
+from raftkit.explain.watched.chain._values import Damage, StateUse, call_at
 from raftkit.explain.watched.chain._waits import Standstill
 from raftkit.explain.watched.lines import Origin
 from raftkit.field_rules.breaches import Breach
@@ -103,14 +103,21 @@ class Chains:
             if isinstance(each.step.place, TraceMark) and each.step.place.line in lines:
                 yield each
 
-    def _spoiling(self, reads: list[Read], among: Iterable[WrongStep] | None = None) -> Iterator[WrongStep]:
-        """Yield the steps because of which one of these reads has got a wrong value."""
+    def _spoiling(
+        self, reads: list[StateUse], among: Iterable[WrongStep] | None = None
+    ) -> Iterator[WrongStep]:
+        """Yield the steps because of which one of these reads has got a wrong value, the direct ones first."""
+        indirect = []
         for each in self._suspects if among is None else among:
             if id(each) not in self._damage:
                 self._damage[id(each)] = damage_of(self._history, each)
             later = (read for read in reads if each.at.position <= read.position)
-            if any(damage.reaches(read) for read in later for damage in self._damage[id(each)]):
+            reaching = [damage for read in later for damage in self._damage[id(each)] if damage.reaches(read)]
+            if any(damage.is_direct for damage in reaching):
                 yield each
+            elif reaching:
+                indirect.append(each)
+        yield from indirect
 
     def _explains_traces_cause(self, steps: list[WrongStep]) -> bool:
         """Whether a chain passes through a server that the trace's own cause is about. Otherwise that cause stays."""

@@ -39,6 +39,7 @@ class Value(NamedTuple):
     numbers: range = ALL
 
     def overlaps(self, other: "Value") -> bool:
+        """Whether both include one term or index of one server."""
         return (
             self.part is other.part
             and (self.server == other.server or None in (self.server, other.server))
@@ -46,7 +47,7 @@ class Value(NamedTuple):
         )
 
 
-class Read(NamedTuple):
+class StateUse(NamedTuple):
     """Something depends on a value as it is at a position of the recording."""
 
     value: Value
@@ -54,12 +55,19 @@ class Read(NamedTuple):
 
 
 class Damage(NamedTuple):
-    """A value is wrong. ``lasts`` says whether it still is at a position."""
+    """A value is wrong.
+
+    Attributes:
+        lasts: Whether it still is at a position.
+        is_direct: False for the entries that a step has harmed only by way of an election.
+    """
 
     value: Value
     lasts: Callable[[int], bool] = lambda _: True
+    is_direct: bool = True
 
-    def reaches(self, read: Read) -> bool:
+    def reaches(self, read: StateUse) -> bool:
+        """Whether the read gets this value while it is wrong."""
         return self.value.overlaps(read.value) and self.lasts(read.position)
 
 
@@ -75,4 +83,5 @@ def call_at(place: Place) -> PaperCall | None:
 
 
 def message(call: PaperCall) -> Value:
+    """Return the value that a request and its reply share."""
     return Value(Part.MESSAGE, None, only(call.request.call))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.explain.watched.chain._reads import OF_ENTRIES
-from raftkit.explain.watched.chain._values import Part, Read, Value, call_at
+from raftkit.explain.watched.chain._values import Part, StateUse, Value, call_at
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END
@@ -68,7 +68,7 @@ class Standstill:
         own, leaders = (self._history.state_of(server, END).log for server in (follower, leader))
         return own is not None and leaders is not None and not any(leaders.lacking_in(own))
 
-    def reads(self) -> list[Read]:
+    def reads(self) -> list[StateUse]:
         """Return the values that the awaited step needs. For a flood, they count as they were when it began."""
         history, values = self._history, [Value(Part.ANSWER)]
         if self._awaits_leader:
@@ -80,7 +80,7 @@ class Standstill:
             values += (Value(part) for part in (*OF_ENTRIES, Part.MATCH))
         line = line_when_flooding(history.trace) if self._failure.kind == "RpcFlood" else None
         position = next((mark.position for mark in history.emitted if line and mark.line > line), END)
-        return [Read(value, position) for value in values]
+        return [StateUse(value, position) for value in values]
 
 
 def _has_steady_leader(history: History) -> bool:
