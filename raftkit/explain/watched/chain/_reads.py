@@ -134,6 +134,8 @@ def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:
         return  # nothing that a server has got excuses these
     if call:
         yield message(call)
+    if call and call.target == server:  # in a later term, it would have refused this request
+        yield Value(Part.TERM, server, range(call.term + 1, END))
     if rule in _OF_ELECTIONS:
         yield Value(Part.TERM, server, only(place.state.term))
         return
