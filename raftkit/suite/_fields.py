@@ -7,7 +7,15 @@ from typing import Any
 from raftkit.errors import SuiteError
 from raftkit.suite._field_types import ExpressionSpec, Reader, Saved, SavedSpec, Schema, Spec
 from raftkit.suite._mistakes import Mistakes
-from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, SourceLocation, YamlNode, describe, suggest
+from raftkit.suite._yaml_nodes import (
+    Mapping,
+    Scalar,
+    Sequence,
+    SourceLocation,
+    YamlNode,
+    describe,
+    suggest_field,
+)
 from raftkit.suite.expressions import Expression, Scope, ValueKind, ValueType
 
 
@@ -100,7 +108,7 @@ def build(
     mistakes = Mistakes()
     unknown = [name for name in given if name not in known]
     for name in unknown:
-        advice = suggest(name, known) if known else f"`{owner}` has no fields"
+        advice = suggest_field(name, known) if known else f"`{owner}` has no fields"
         mistakes.add(given[name][0].error(f"`{name}` is not a field{of_owner}", advice=advice))
     values: dict[str, Any] = {}
     for declared in fields(of):

@@ -117,11 +117,17 @@ def test_a_malformed_test_is_refused(field: str, says: str) -> None:
     assert says in str(refusal(text.encode()))
 
 
+def test_a_field_with_the_same_meaning_is_advised_before_one_that_looks_alike() -> None:
+    assert refusal(GOOD.replace(b"servers", b"nodes")).advice == "did you mean `servers`?"
+
+
 STEPS = [
     # steps and their fields
     ("- agre: {command: 1, servers: all}", 3, "did you mean `agree`?"),
     ("- frobnicate", 3, "there is no step `frobnicate`"),
     ("- wait_for_leader", 3, "did you mean `check_one_leader`?"),
+    ("- crash: {node: 0}", 11, "did you mean `servers`?"),
+    ("- drop: {duration: 1s}", 10, "did you mean `for`?"),
     ("- kill: 0", 3, "did you mean `crash`?"),
     ("- partition: [[0, 1], [2]]", 14, "cut: {from: [0, 1], to: [2, 3, 4]}"),
     ("- start: {server: 0, command: lost}", 31, 'for a text, write "lost"'),
