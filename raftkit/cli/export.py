@@ -53,7 +53,7 @@ def export(
     from raftkit.trace import name_of, read_trace
 
     if shiviz == chrome:
-        raise typer.BadParameter("use either --shiviz or --chrome-trace", param_hint="--shiviz")
+        raise typer.BadParameter("use either --shiviz or --chrome-trace", param_hint="the format")
     first, last = parse_option("--from", duration_ns, start) or 0, parse_option("--to", duration_ns, end)
     path = resolve(traced_source(source))
     events = _between(read_trace(path), first, last)

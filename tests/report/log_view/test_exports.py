@@ -112,3 +112,7 @@ def test_a_file_is_whole_or_not_there(raftkit, tmp_path: Path) -> None:
 )
 def test_a_wrong_command_is_refused(raftkit, options: list[str]) -> None:
     assert raftkit("export", str(TWO_LEADERS), *options).code == 4
+
+
+def test_a_missing_format_is_not_blamed_on_an_option_that_was_not_given(raftkit) -> None:
+    assert "for the format: use either" in raftkit("export", str(TWO_LEADERS)).err
