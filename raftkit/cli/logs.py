@@ -123,9 +123,12 @@ def logs(
             "this option does not work with --follow: the file still grows", param_hint="--around-failure"
         )
     answer_about_run(source or "last")
+    notes: list[str] = []
+    traced = traced_source(source, notes)
     return show_logs(
         LogsOptions(
-            source=traced_source(source),
+            source=traced,
+            notes=tuple(notes),
             wanted=wanted,
             columns=columns,
             follow=follow,

@@ -27,8 +27,11 @@ def trace_if_needed(name: str | None) -> None:
                 trace_saved(run.path / run.case)
 
 
-def traced_source(name: str | None) -> str | None:
-    """Return what to read for this name. A test that has left no trace is run again, and its new trace is returned."""
+def traced_source(name: str | None, notes: list[str] | None = None) -> str | None:
+    """Return what to read for this name. A test that has left no trace is run again, and its new trace is returned.
+
+    Notes on that run are printed, and also added to ``notes``.
+    """
     from raftkit.runs.past.lookup import fitting_cases, split_name
 
     trace_if_needed(name)
@@ -47,8 +50,14 @@ def traced_source(name: str | None) -> str | None:
     from raftkit.runs.gotest.replay import run_traced
     from raftkit.support.text import sanitize_line
 
+    def note(text: str) -> None:
+        line = sanitize_line(f"note: {text}")
+        print_error(line)
+        if notes is not None:
+            notes.append(line)
+
     with interrupt_on_signals():
-        trace = trace_again(run, test, lambda text: print_error(sanitize_line(f"note: {text}")), run_traced)
+        trace = trace_again(run, test, note, run_traced)
     return str(trace or name)
 
 

@@ -22,11 +22,13 @@ class PagerClosed(Exception):
 
 
 @contextmanager
-def paged(wanted: bool, *, at_end: bool = False, at_text: str = "") -> Iterator[Write]:
+def paged(wanted: bool, *, at_end: bool = False, at_text: str = "", heading: str = "") -> Iterator[Write]:
     """Yield a function that writes rows, each with its line break, to a pager or to standard output.
 
     With ``at_end``, less opens at the last row; with ``at_text``, around the first row that has this text. Leaving
     early, by quitting the pager or closing the pipe, ends the block without a word.
+
+    Only a pager gets the ``heading``. It repeats what was printed before, because the pager covers that.
     """
     command = _pager() if wanted and sys.stdout.isatty() else None
     if command is None:
@@ -42,7 +44,7 @@ def paged(wanted: bool, *, at_end: bool = False, at_text: str = "") -> Iterator[
     pager = subprocess.Popen(command, shell=True, stdin=subprocess.PIPE, env=environment)
     try:
         with suppress(PagerClosed, KeyboardInterrupt):  # Ctrl-C is the pager's
-            yield _writer(pager)
+            yield _headed(heading, _writer(pager))
     finally:
         _wait(pager)
 
@@ -68,6 +70,12 @@ def _writer(pager: subprocess.Popen[bytes]) -> Write:
         except BrokenPipeError:
             raise PagerClosed from None
 
+    return write
+
+
+def _headed(heading: str, write: Write) -> Write:
+    with suppress(PagerClosed):  # the next write notices that, too
+        write(heading)
     return write
 
 

@@ -2,7 +2,11 @@
 
 import hashlib
 import json
+import os
+import pty
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -56,6 +60,21 @@ def test_changed_code_is_named_and_a_moved_folder_runs_nothing(tmp_path, monkeyp
     monkeypatch.chdir(shutil.copytree(tmp_path / "lab", tmp_path / "sent", symlinks=True))
     refused = run_raftkit("logs", TEST)
     assert (refused.returncode, refused.stdout, "has been moved" in refused.stderr) == (4, "", True)
+
+
+@pytest.mark.slow
+def test_a_pager_does_not_hide_that_the_code_has_changed(monkeypatch):
+    passes("test", TEST, "--seed", "7")
+    with open("raft.py", "a") as source:
+        source.write("print('new code')\n")
+    monkeypatch.setenv("RAFTKIT_PAGER", "head -n 1 > paged.txt")
+    ours, terminal = pty.openpty()
+    try:
+        subprocess.run([sys.executable, "-m", "raftkit", "logs", TEST], stdout=terminal, check=True)
+    finally:
+        os.close(ours)
+        os.close(terminal)
+    assert Path("paged.txt").read_text().startswith("note: raft.py has changed")
 
 
 @pytest.mark.slow

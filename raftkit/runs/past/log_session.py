@@ -55,6 +55,8 @@ class LogsOptions:
     color: bool | None = None
     pager: bool = True
     width: int | None = None
+    notes: tuple[str, ...] = ()
+    """What has been said about the source on standard error."""
 
 
 def show_logs(options: LogsOptions) -> int:
@@ -77,9 +79,10 @@ def _show(options: LogsOptions) -> int:
     topics: set[str] = set()
     is_paged, at_end = options.pager and not options.follow, _opens_at_failure(source, options.wanted)
     step = _wrong_step(source, options.wanted) if at_end and is_paged and sys.stdout.isatty() else None
+    heading = "".join(f"{note}\n" for note in options.notes)
     with (
         open_source(source, grows=options.follow) as lines,
-        paged(is_paged, at_end=at_end, at_text=WRONG_STEP if step else "") as write,
+        paged(is_paged, at_end=at_end, at_text=WRONG_STEP if step else "", heading=heading) as write,
     ):
         peeked, lines = _peek(lines, 1 if source == STDIN or options.follow else PEEKED_LINES)
         page = _page(options, _servers(peeked))
