@@ -12,6 +12,7 @@ from raftkit.cli.naming import answer_as_asked
 from raftkit.course.names import rename_tests, shown_part
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_error, print_text
+from raftkit.support.text import pluralize
 
 NAME_WIDTH = 34
 
@@ -90,7 +91,7 @@ def check(
             for mistake in all_mistakes(error):
                 print_error(str(mistake))
         else:
-            print_text(f"{path}: ok, {len(suite.tests)} tests")
+            print_text(f"{path}: ok, {pluralize(len(suite.tests), 'test')}")
     return Exit.USAGE if refused else Exit.PASSED
 
 

@@ -19,7 +19,7 @@ from raftkit.runs.batch.run_folder import case_folder, suite_of
 from raftkit.runs.batch.spec import load_spec
 from raftkit.runs.past.history import STRESS_FILE, SavedRun
 from raftkit.runs.past.replay import changes_since, replay_file
-from raftkit.runs.past.untraced import UntracedRun, UntracedRuns, load_untraced
+from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, load_untraced
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
@@ -72,6 +72,11 @@ def _of_test(folder: Path, test: str, seed: str) -> UntracedRuns | None:
     """Return what ``raftkit test`` has stored, with only the runs that fit."""
     stored = load_untraced(folder)
     if stored is None:
+        if (folder / UNTRACED_FILE).exists():
+            raise NoSuchRun(
+                f"{test} cannot be repeated: {folder / UNTRACED_FILE} is damaged or unreadable",
+                advice="run the test again, and then give this command again",
+            )
         return None
     test = name_among(test, {run.name.rpartition("-")[0] for run in stored.runs})
     runs = [run for run in stored.runs if run.name == case_folder(test, run.seed)]

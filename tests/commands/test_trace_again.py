@@ -78,6 +78,14 @@ def test_a_pager_does_not_hide_that_the_code_has_changed(monkeypatch):
 
 
 @pytest.mark.slow
+def test_a_damaged_record_of_the_passes_is_named():
+    passes("test", TEST, "--seed", "7")
+    (LAST / "untraced.json").write_text("")
+    refused = run_raftkit("logs", TEST)
+    assert (refused.returncode, "untraced.json is damaged" in " ".join(refused.stderr.split())) == (4, True)
+
+
+@pytest.mark.slow
 def test_a_changed_suite_is_noticed():
     suite = "part: X\ntests:\n  TestWait: {title: wait, servers: 3, steps: [sleep: 1s, check_one_leader]}\n"
     Path("own.yaml").write_text(suite)
