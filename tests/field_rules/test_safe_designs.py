@@ -208,7 +208,7 @@ def test_a_right_cut_is_not_blamed_for_the_loss_of_a_committed_entry(tmp_path):
 
 @pytest.mark.parametrize(("term", "is_lost"), [(None, False), (0, True)])
 def test_a_term_that_cannot_be_read_after_a_restart_is_not_a_lost_one(term, is_lost):
-    assert bool(saving._first_difference(None, State(term=1, vote=0), State(term=term))) is is_lost
+    assert any(saving._differences(None, State(term=1, vote=0), State(term=term))) is is_lost
 
 
 def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):
