@@ -74,6 +74,49 @@ def test_a_condition_that_skips_the_yes_is_marked_and_why_shows_what_ran(tmp_pat
     assert re.search(r"- \d+ +self.votedFor = args.CandidateId +│ did not run", text)
 
 
+def test_the_outcome_of_an_earlier_round_does_not_stand_beside_a_condition(tmp_path):
+    rest = f"\n{'':16}elif"
+    failure = watched(tmp_path, f"self._broadcast(){rest}", f"pass{rest}", "2B::TestFailAgree2B").blamed()
+    lines = {line.text.strip(): line for line in failure.code.in_full}
+    assert lines["if self.state == LEADER:"].values.startswith("True")
+    other = lines["elif now >= self.electionTime:"]
+    assert (other.values, bool(other.has_run)) == ("", False)
+
+
+def test_the_lines_around_a_step_are_of_its_own_call(tmp_path):
+    code = watched(tmp_path, "count += 1", "pass").blamed().code
+    values = {line.text.strip(): line.values for line in code.in_full}
+    # The step follows the first reply. Only in later calls does the last server have the entry, too.
+    assert "self.matchIndex[i] = 0" in values["if i != self.me and self.matchIndex[i] >= n:"]
+    assert values["for i in range(len(self.peers)):"] == ""
+
+
+def test_no_line_that_ran_is_called_skipped(tmp_path):
+    lines = [
+        "for attempt in range(3):",
+        "    if attempt == 0:",
+        "        first_round = True",
+        "    time.sleep(0.001)",
+        "if (attempt == 7 or",
+        "        attempt == 8): return reply",
+        "if attempt == 9:",
+        "    skipped = True",
+        "last = self.log[99]",
+    ]
+    failure = watched(tmp_path, "last = self.log[-1]", f"\n{'':12}".join(lines)).blamed()
+    has_run = {line.text.strip(): line.has_run for line in failure.code.in_full}
+    assert [line.strip() for line in lines if has_run[line.strip()] is False] == ["skipped = True"]
+
+
+def test_a_crash_in_the_log_is_explained_if_only_another_server_has_a_start_of_the_log(tmp_path):
+    source = ORDINARY.read_text().replace("self.commitIndex = newCommit", "last = self.log[99]")
+    source = source.replace("votes = 1", "votes = 1; self.lastIncludedIndex = 0")
+    (tmp_path / "raft.py").write_text(source)
+    failure = watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()
+    assert marked(failure) == "last = self.log[99]"
+    assert {fact.name for fact in failure.fields} & {"log", "lastIncludedIndex"} == {"log"}
+
+
 def test_a_crash_leads_to_the_write_of_another_thread(tmp_path):
     raft = edited(
         tmp_path,

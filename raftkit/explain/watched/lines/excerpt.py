@@ -51,21 +51,34 @@ class _Function(NamedTuple):
 
 
 class Excerpt:
-    """The lines around some leads. Each function is shown in one call: that of its nearest lead."""
+    """The lines around some leads. Each function is shown in one call: that of the step, or of its nearest lead."""
 
-    def __init__(self, program: Program, code: Code, leads: Iterable[Lead], begun: set[int]) -> None:
-        """``begun`` are the sites that may have run without a record."""
+    def __init__(self, program: Program, code: Code, leads: list[Lead], begun: set[int]) -> None:
+        """The first lead is the step. ``begun`` are the sites that may have run without a record."""
         self._program, self._code, self._begun = program, code, begun
         self._told = {(line.file, line.line): line for line in code.lines}
         self._functions: dict[_Key, _Function] = {}
         self._distances = {key: FARTHEST if line.function else NEXT_LINE for key, line in self._told.items()}
+        self._function_of(leads[0])
         for lead in sorted(leads, key=lambda each: each.distance):
             self._spread(lead)
-            if lead.note:
-                site = lead.statement.site
+            site = lead.statement.site
+            if lead.note or self._is_test_of_other_call(lead):
                 self._told[site.file, site.line] = program.line(
                     site.file, site.line, site.function, lead.note
                 )
+
+    def _is_test_of_other_call(self, lead: Lead) -> bool:
+        """Whether a condition has not run in the call that is shown. Its outcome would contradict that call."""
+        test, site = lead.statement, lead.statement.site
+        if (
+            site.kind is not SiteKind.CONDITION
+            or test.ran is None
+            or (site.file, site.line) not in self._told
+        ):
+            return False
+        run = self._function_of(lead).run
+        return test.number not in run.statements and run.is_in_own_function(site)
 
     def _function_of(self, lead: Lead) -> _Function:
         site = lead.statement.site

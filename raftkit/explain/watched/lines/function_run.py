@@ -20,7 +20,9 @@ class FunctionRun:
     def __init__(self, program: Program, execution: Execution, anchor: Statement, begun: set[int]) -> None:
         """``begun`` are sites that may have run without a record, because they have raised."""
         self._program, self.execution, self.anchor = program, execution, anchor
-        earlier = [*islice(execution.before_in_thread(anchor.position, anchor.thread), LONGEST)]
+        # An anchor without a record has borrowed the position of another statement, which has run, too.
+        end = anchor.position if anchor.ran else anchor.position + 1
+        earlier = [*islice(execution.before_in_thread(end, anchor.thread), LONGEST)]
         later = [*islice(execution.after(anchor.position, anchor.thread, execution.life.end_ns), LONGEST)]
         self._at_ns = earlier[0].at_ns if anchor.ran is None and earlier else anchor.at_ns
         before, after = [*self._in_call(earlier, -1)], [*self._in_call(later, 1)]
@@ -31,6 +33,10 @@ class FunctionRun:
         # Within a batch, only the last execution of a site is recorded. That may belong to another call.
         batches = {each.batch for each in own}
         self._doubtful = begun | {each.number for each in (*earlier, *later) if each.batch in batches}
+        # Of a loop that takes time, only the nearest rounds were read. The others may have taken any branch.
+        unread = [*earlier[len(before) :][:1], *later[len(after) :][:1]]
+        loops = {loop for each in unread for loop in self._loops_around(each.number)}
+        self._cut_loops = loops - self._loops_around(anchor.number)
         self._first, self._last = min(each.site.line for each in own), max(each.site.line for each in own)
         self._has_returned = any(each.site.kind is SiteKind.RETURN and each.ran for each in own)
 
@@ -52,19 +58,33 @@ class FunctionRun:
         site = self._program.sites[number]
         if number in self.statements:
             return True
-        if number in self._doubtful or self._closure_of(site) != self._closure_of(self.anchor.site):
+        if number in self._doubtful or not self.is_in_own_function(site):
+            return None
+        if self._cut_loops & self._loops_around(number):
             return None
         is_passed = self._first < site.line and (site.line < self._last or self._has_returned)
         return False if is_passed or self._is_in_other_branch(number) else None
 
+    def is_in_own_function(self, site: Site) -> bool:
+        """Whether a site is in the same closure as the anchor, or like it in none."""
+        return self._closure_of(site) == self._closure_of(self.anchor.site)
+
     def has_values_of(self, statement: Statement) -> bool:
         """Whether a statement's values belong to the anchor's round. A loop keeps only those of its last one."""
-        anchor, sites = self.anchor, self._program.sites
-        around = [statement.number, *dict(self._program.conditions_of(statement.number))]
-        if not any(sites[number].syntax.form in (Form.LOOP, Form.RANGE) for number in around):
+        anchor = self.anchor
+        if not self._loops_around(statement.number):
             return True
+        has_entered = any(each.site.parent == statement.number for each in self.statements.values())
+        has_ended = statement.ran is not None and statement.ran.outcome is False
+        if statement.site.syntax.form is Form.RANGE and has_entered and has_ended:
+            return False  # its last `False` would read as if the list had been empty
         is_in_order = (statement.site.line < anchor.site.line) == (statement.position < anchor.position)
         return statement is anchor or (is_in_order and statement.batch == anchor.batch)
+
+    def _loops_around(self, number: int) -> set[int]:
+        """Return the heads of the loops to which a site belongs."""
+        around = [number, *dict(self._program.conditions_of(number))]
+        return {each for each in around if self._program.sites[each].syntax.form in (Form.LOOP, Form.RANGE)}
 
     def _is_in_other_branch(self, number: int) -> bool:
         for condition, needed in self._program.conditions_of(number):

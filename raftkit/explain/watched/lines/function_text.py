@@ -37,6 +37,8 @@ class FunctionText:
             site = program.sites[number]
             end = min([site.last_line, *(closure.line for closure in site.syntax.all(Form.FUNCTION))])
             lines = range(max(site.line, first), min(max(site.line, end), last) + 1)
+            if self.sites.get(site.line) == site.parent:  # it shares the last line of its condition
+                lines = lines[1:]
             self.sites.update(dict.fromkeys(lines, number))
         idle = {number for number in own if is_idle(program, program.sites[number])}
         self.code = [

@@ -289,7 +289,7 @@ class Origin:
             moment=self.moment_of(self.use.statement),
         )
         raised = {number for _, each in self._history.records_of(None, Caught) for number in each.stack}
-        excerpt = Excerpt(self.flow.program, code, self._leads(extra), {*raised, *self.step.place.stack})
+        excerpt = Excerpt(self.flow.program, code, [*self._leads(extra)], {*raised, *self.step.place.stack})
         lines = excerpt.ranked_lines()
         return replace(code, excerpt=lines, in_full=excerpt.whole_function(lines))
 
