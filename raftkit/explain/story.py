@@ -75,7 +75,7 @@ def _cause_of(context: FailureContext) -> Cause:
     """Return what a finder proves; or else the first thing that every Raft does, and that has never happened.
 
     The second says less about a function that is written. But while start() returns the handout's placeholder, any
-    finding is only a result of that.
+    other cause is only a result of that.
     """
     history, cause = context.history, find_cause(context)
     has_placeholder = bool(history.starts) and history.starts[0].term == PLACEHOLDER

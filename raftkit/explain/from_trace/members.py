@@ -107,15 +107,15 @@ def wrong_members(context: FailureContext) -> Iterator[Cause]:
 
     It keeps a change that was overwritten, it forgot its members at a restart, or it did not follow its log.
     """
-    history, step, findings = context.history, context.last, context.failure.findings
+    history, step, evidence = context.history, context.last, context.failure.findings
     if type(step) is not MembersRead:
         return
     in_log, *in_use = (
-        findings.changes
+        evidence.changes
     )  # the second one is there if the reported members are those of some change
-    proofs = [request for change in findings.changes for request in _first_sent(history, change)]
+    proofs = [request for change in evidence.changes for request in _first_sent(history, change)]
     last_other, first_wrong = _start_of_report(history, step)
-    if in_use and findings.is_change_replaced:
+    if in_use and evidence.is_change_replaced:
         got_change = min([first_wrong, *_messages_with(history, step.server, in_use[0])], key=history.line)
         keeper = _what_kept_change(history, step.server, got_change)
         yield _overwritten_change_cause(step, in_use[0], in_log, keeper, proofs)

@@ -58,30 +58,28 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     )
 
 
-def _unless_never_run(
-    failure: Failure, history: History, unwritten: Cause, finding: WrongStep | None
-) -> Cause:
+def _unless_never_run(failure: Failure, history: History, unwritten: Cause, wrong: WrongStep | None) -> Cause:
     """A function also seems unwritten if its call lacks an ``await``, or if the event loop is blocked."""
     calls, program = list(missing_awaits(history)), history.program
-    if finding is None or finding.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
+    if wrong is None or wrong.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
         statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
-        finding = find_leading_to(program, calls, statements)
-    if finding:
-        return cause_of_step(failure, history, finding, ())
+        wrong = find_leading_to(program, calls, statements)
+    if wrong:
+        return cause_of_step(failure, history, wrong, ())
     return replace(unwritten, also_seen=[each.text for each in calls[:1]])
 
 
-def _not_told_yet(findings: list[WrongStep], cause: Cause, failure: Failure) -> list[WrongStep]:
+def _not_told_yet(steps: list[WrongStep], cause: Cause, failure: Failure) -> list[WrongStep]:
     """Return the first step of each kind but the cause's. Two rules may find one step, and it is told only once."""
     texts = [cause.text or (failure.explanation.broken_by if failure.explanation else "")]
     kinds, news = {cause.name}, []
-    for finding in findings:
-        if (kind := finding.name) in kinds:
+    for wrong in steps:
+        if (kind := wrong.name) in kinds:
             continue
         kinds.add(kind)
-        if not any(text and (finding.text in text or text in finding.text) for text in texts):
-            texts.append(finding.text)
-            news.append(finding)
+        if not any(text and (wrong.text in text or text in wrong.text) for text in texts):
+            texts.append(wrong.text)
+            news.append(wrong)
     return news
 
 
@@ -100,9 +98,9 @@ def _findings(failure: Failure, history: History, cause: Cause, steps: WrongStep
             yield UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
 
 
-def _is_in_handler_of(cause: Cause, finding: WrongStep) -> bool:
+def _is_in_handler_of(cause: Cause, wrong: WrongStep) -> bool:
     """Whether a step is in the handler whose reply is the cause. A package sends a reply a moment after its handler."""
-    request = finding.step.place.message_at_hand()
+    request = wrong.step.place.message_at_hand()
     if request is None or type(request.event) is not RpcDelivered or type(cause.step) is not RpcReplied:
         return False
     return request.event.call == cause.step.call
@@ -126,22 +124,17 @@ def _best_cause(
     shown: Origin | None,
     uses: tuple[Origin, ...],
 ) -> Cause:
-    """Return the cause for a rule's finding; or else for a wrong input of the failure's own step; or only that line."""
-    finding = steps.cause
+    """Return the cause for a rule's step; or else for a wrong input of the failure's own step; or only that line."""
+    wrong = steps.cause
     has_short_timeout = failure.explanation is not None and failure.explanation.cause == SHORT_TIMEOUT
-    if finding and finding.delay_ns and has_short_timeout:
-        finding = None  # the delays follow from the timeout, which the trace has proved too short
-    if (
-        finding is None
-        and failure.kind == "SnapshotMismatch"
-        and failure.servers
-        and failure.index is not None
-    ):
-        finding = refused_snapshot(history, failure.servers[0], failure.index)
-    if finding is None and shown and (finding := wrong_input(history, shown, failure.kind)):
-        finding = _with_source(steps.chains, history, finding)
-    if finding:
-        return cause_of_step(failure, history, finding, uses)
+    if wrong and wrong.delay_ns and has_short_timeout:
+        wrong = None  # the delays follow from the timeout, which the trace has proved too short
+    if wrong is None and failure.kind == "SnapshotMismatch" and failure.servers and failure.index is not None:
+        wrong = refused_snapshot(history, failure.servers[0], failure.index)
+    if wrong is None and shown and (wrong := wrong_input(history, shown, failure.kind)):
+        wrong = _with_source(steps.chains, history, wrong)
+    if wrong:
+        return cause_of_step(failure, history, wrong, uses)
     if (
         shown
         and shown.basis is CodeBasis.CRASH
@@ -172,15 +165,15 @@ def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongSt
 
 
 def _unwritten(
-    failure: Failure, history: History, finding: WrongStep | None, crash_inputs: Collection[str]
+    failure: Failure, history: History, wrong: WrongStep | None, crash_inputs: Collection[str]
 ) -> Cause | None:
     """Return the first function that is not written yet, unless another rule was broken before it was needed."""
     for requirement, cause in unmet_requirements(history.trace, failure):
         if requirement.name == NO_INSTALL and _crashes_elsewhere(history, crash_inputs):
             continue
         line = history.trace.line(cause.step) if cause.step else 0
-        is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not requirement.rule
-        if finding and is_forbidden and finding.at.line < line:
+        is_forbidden = wrong and wrong.delay_ns is None and wrong.breach.rule is not requirement.rule
+        if wrong and is_forbidden and wrong.at.line < line:
             continue
         if found := unwritten_function(history, requirement):
             code, text = found
@@ -201,35 +194,35 @@ def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
     return is_known and history.name(Field.NEXT) not in crash_inputs
 
 
-def cause_of_step(failure: Failure, history: History, finding: WrongStep, uses: tuple[Origin, ...]) -> Cause:
-    """Return a finding as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
-    finding = with_remedy(history, finding)
-    origin = origin_of(history, finding.step, _inputs(finding))
-    if origin and (mixed := request_of_two_terms(finding, origin.use.statement.position)):
-        finding, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
-    stale = origin and find_stale_read(history, origin, finding)
-    earlier = wrong_input(history, origin) if origin and not (uses or stale or finding.pattern) else None
-    if origin and earlier and earlier.at.position <= finding.step.place.position:
+def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tuple[Origin, ...]) -> Cause:
+    """Return a step as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
+    wrong = with_remedy(history, wrong)
+    origin = origin_of(history, wrong.step, _inputs(wrong))
+    if origin and (mixed := request_of_two_terms(wrong, origin.use.statement.position)):
+        wrong, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
+    stale = origin and find_stale_read(history, origin, wrong)
+    earlier = wrong_input(history, origin) if origin and not (uses or stale or wrong.pattern) else None
+    if origin and earlier and earlier.at.position <= wrong.step.place.position:
         # The step has only used a value that was wrong already, so the write of that value is the cause.
-        finding, uses = (
+        wrong, uses = (
             with_remedy(
-                history, replace(earlier, text=f"{earlier.text}. Then {finding.text}{origin.step.remark}")
+                history, replace(earlier, text=f"{earlier.text}. Then {wrong.text}{origin.step.remark}")
             ),
             (origin,),
         )
-        origin = origin_of(history, finding.step, _inputs(finding))
-        stale = origin and find_stale_read(history, origin, finding)
+        origin = origin_of(history, wrong.step, _inputs(wrong))
+        stale = origin and find_stale_read(history, origin, wrong)
     cause = replace(
-        _at_step(failure, history, finding.step),
-        name=finding.name,
-        text=finding.text + (origin.remark if origin and not stale else ""),
-        advice=_advice(finding, origin),
-        rule=finding.rule or finding.breach.rule,
-        wrong_field=finding.wrong_field,
-        code=_excerpt(history, finding, origin, uses) if origin else None,
+        _at_step(failure, history, wrong.step),
+        name=wrong.name,
+        text=wrong.text + (origin.remark if origin and not stale else ""),
+        advice=_advice(wrong, origin),
+        rule=wrong.rule or wrong.breach.rule,
+        wrong_field=wrong.wrong_field,
+        code=_excerpt(history, wrong, origin, uses) if origin else None,
     )
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
-    return _as_pattern(cause, finding.pattern, _advice(finding, origin)) if finding.pattern else cause
+    return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
 
 
 def _as_pattern(cause: Cause, pattern: BugPattern, remedy: str) -> Cause:
@@ -254,20 +247,20 @@ def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause
     )
 
 
-def _advice(finding: WrongStep, origin: Origin | None) -> str:
-    """Return what to do about a finding; nothing if the code that is shown already does what the advice would ask."""
-    if finding.advice is not None:
-        return finding.advice
+def _advice(wrong: WrongStep, origin: Origin | None) -> str:
+    """Return what to do about a step; nothing if the code that is shown already does what the advice would ask."""
+    if wrong.advice is not None:
+        return wrong.advice
     attempt = origin.step.attempt if origin else StepAttempt.NONE
     if attempt is StepAttempt.WRITTEN:
-        return ADVICE_IF_WRITTEN.get(finding.breach, finding.breach.advice)
-    return "" if attempt is StepAttempt.HANDED_OVER else finding.breach.advice
+        return ADVICE_IF_WRITTEN.get(wrong.breach, wrong.breach.advice)
+    return "" if attempt is StepAttempt.HANDED_OVER else wrong.breach.advice
 
 
-def _excerpt(history: History, finding: WrongStep, origin: Origin, uses: tuple[Origin, ...]) -> Code:
-    """Return the lines to show for a finding. A missing write that no statement could make is called unwritten."""
-    code = origin.code(f"{finding.at.who} {finding.breach.words}", uses)
-    if isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
+def _excerpt(history: History, wrong: WrongStep, origin: Origin, uses: tuple[Origin, ...]) -> Code:
+    """Return the lines to show for a wrong step. A missing write that no statement could make is called unwritten."""
+    code = origin.code(f"{wrong.at.who} {wrong.breach.words}", uses)
+    if isinstance(wrong.step, Omitted) and (name := never_set(history, wrong.step)):
         return replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
     return code
 
@@ -281,9 +274,9 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
     )
 
 
-def _inputs(finding: WrongStep) -> Inputs:
-    """Return what the broken rule decides by: the finding's own list, or else that of its kind."""
-    return finding.breach.inputs if finding.inputs is None else finding.inputs
+def _inputs(wrong: WrongStep) -> Inputs:
+    """Return what the broken rule decides by: the wrong step's own list, or else that of its kind."""
+    return wrong.breach.inputs if wrong.inputs is None else wrong.inputs
 
 
 def _with_end(failure: Failure, lines: set[int]) -> list[int]:

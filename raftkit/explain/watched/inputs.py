@@ -255,7 +255,7 @@ def _acknowledged_so_far(history: History, place: Place) -> dict[int, int]:
 def _committed_on_few_replies(
     history: History, commit: Write, acknowledged: dict[int, int]
 ) -> Iterator[WrongStep]:
-    """Yield a finding if the leader and the followers that have acknowledged a committed index are no majority."""
+    """Yield a wrong step if the leader and the followers that have acknowledged a committed index are no majority."""
     holders = {commit.server, *(peer for peer, index in acknowledged.items() if index >= commit.new)}
     if not history.quorum.is_majority(holders):
         text = (
@@ -343,14 +343,14 @@ def _range_text(log: Log | None) -> str:
 def _set_out_of_range(history: History, write: Write, slot: str, value: int, log: Log | None) -> WrongStep:
     """Describe a write of an index outside the log. A next index may have come from the follower's hint."""
     text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(log)}"
-    finding = WrongStep(
+    wrong = WrongStep(
         Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE), advice=_IN_RANGE[write.variable]
     )
-    return _from_sender(history, finding, value) if write.variable is Field.NEXT else finding
+    return _from_sender(history, wrong, value) if write.variable is Field.NEXT else wrong
 
 
 def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[WrongStep]:
-    """Yield a finding if a change has moved the start of the log beyond ``lastApplied``."""
+    """Yield a wrong step if a change has moved the start of the log beyond ``lastApplied``."""
     write, log = change.write_of(*OF_THE_LOG), change.after.log
     if log and last_applied < log.base:
         text = (

@@ -40,7 +40,8 @@ def wrong_applies(history: History) -> Iterator[WrongStep]:
                 elif event.index < reached:
                     yield _snapshot_went_back(history, place, event.index, reached)
             elif event.index != reached + 1:
-                yield from _out_of_order(history, place, event.index, reached, snapshot)
+                for wrong in _out_of_order(history, place, event.index, reached, snapshot):
+                    yield replace(wrong, entries=range(reached + 1, reached + 2))
             else:
                 yield from _wrong_entry(history, place, event, is_commit_field_late=is_commit_field_late)
             reached, snapshot = event.index, place if isinstance(event, SnapshotApplied) else None

@@ -139,11 +139,11 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
 
 def too_few_copies(history: History, commit: Write, text: str, copies: int) -> WrongStep:
     """Describe a wrong count of an entry's copies. Exactly half comes from a median that only suits odd numbers."""
-    finding = WrongStep(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies))
+    wrong = WrongStep(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies))
     if 2 * copies != (size := history.quorum.size):
-        return finding
+        return wrong
     return replace(
-        finding,
+        wrong,
         text=f"{text}. Half of an even number is no majority",
         advice=remedies.more_than_half(size),
         pattern=BugPattern.HALF_AS_MAJORITY,

@@ -32,8 +32,8 @@ def unelected_leaders(history: History) -> Iterator[WrongStep]:
         if history.names_term_never_led(act, term):
             continue  # the server rightly leads, and only the number that it names is wrong
         is_elected = history.quorum.is_majority(history.voters(act.server, term, act.position))
-        if not is_elected and (finding := _how_it_came_to_lead(history, act, term)):
-            yield finding
+        if not is_elected and (wrong := _how_it_came_to_lead(history, act, term)):
+            yield wrong
         elif is_elected and (write := _term_taken_as_leader(history, act, term)):
             yield replace(_stayed_leader(write, term), may_be_safe=True)
 

@@ -132,7 +132,7 @@ def snapshot_index(history: History, got: TraceMark) -> int | None:
 
 
 def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[WrongStep]:
-    """Yield a finding where a follower has overwritten an entry, and kept those behind it: terms 1 2 2 become 1 3 2."""
+    """Yield a step where a follower has overwritten an entry, and kept those behind it: terms 1 2 2 become 1 3 2."""
     for (index, term), (_, next_term) in pairwise(new.runs):
         is_overwritten = old.term_at(index) != term
         is_next_old = old.term_at(index + 1) == next_term

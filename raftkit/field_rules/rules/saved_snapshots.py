@@ -233,7 +233,7 @@ def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_i
 
 
 def cut_without_saved_snapshot(history: History, write: Write, index: int) -> Iterator[WrongStep]:
-    """Yield a finding unless a snapshot is saved shortly before or after the write that shortens a log."""
+    """Yield a wrong step unless a snapshot is saved shortly before or after the write that shortens a log."""
     around = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
     if any(mark.saves_snapshot for mark in around):
         return

@@ -50,7 +50,7 @@ def unread_by_saves(history: History) -> Iterator[WrongStep]:
 
 
 def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
-    """Yield a finding for each of term, vote and log that the code of a save never reads."""
+    """Yield a wrong step for each of term, vote and log that the code of a save never reads."""
     if not any(_statements_saving(history, save, variable) for variable in _HARMS):
         return  # it gets them in a way that the source does not show, such as ``vars(self)``
     for variable, harm in _HARMS.items():
@@ -60,7 +60,7 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
 
 
 def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[WrongStep]:
-    """Yield a finding if a message of the server's present term relies on a write that its last save lacks."""
+    """Yield a wrong step if a message of the server's present term relies on a write that its last save lacks."""
     call = place.call
     if call is None or place.state.term != call.term:
         return
@@ -70,7 +70,7 @@ def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[Wro
         return
     if not is_saved_ahead(history, write):
         yield replace(
-            _not_saved_finding(place, call, saved, write), may_be_safe=not _is_promise(history, place, call)
+            _unsaved_write(place, call, saved, write), may_be_safe=not _is_promise(history, place, call)
         )
 
 
@@ -129,7 +129,7 @@ def _first_unsaved_index(state: State, saved: State) -> int | None:
     return next((index for index, _ in state.log.lacking_in(saved.log)), None)
 
 
-def _not_saved_finding(place: TraceMark, call: PaperCall, saved: State, write: Write) -> WrongStep:
+def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write) -> WrongStep:
     """Describe a write that was not saved before the message at ``place`` left the server."""
     what = {
         Field.TERM: f"term {call.term}",
@@ -172,11 +172,11 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
         )
     since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
     for place in since_save:
-        for finding in _not_saved(history, place, saved):
-            variable = next(each for each, harm in _HARMS.items() if harm is finding.harm)
+        for wrong in _not_saved(history, place, saved):
+            variable = next(each for each, harm in _HARMS.items() if harm is wrong.harm)
             yield replace(
-                finding,
-                text=f"{finding.text}. It restarted {restart.when} without it",
+                wrong,
+                text=f"{wrong.text}. It restarted {restart.when} without it",
                 only=None,
                 lost=variable,
             )

@@ -31,7 +31,7 @@ class _Answer(NamedTuple):
     def is_of_start(self) -> bool:
         return self.command_index is not None
 
-    def finding(self, claim: str, step: Taken | Omitted, advice: str | None = None) -> WrongStep:
+    def as_wrong(self, claim: str, step: Taken | Omitted, advice: str | None = None) -> WrongStep:
         """Describe this answer as wrong, given what it claims and what contradicts that."""
         method = "start()" if self.is_of_start else "get_state()"
         text = f"{self.place.who} said in {method} {self.place.when} that {claim}"
@@ -58,8 +58,8 @@ def wrong_answer(history: History) -> Iterator[WrongStep]:
             # A leader may refuse commands for a while. That is a standstill only if none is ever accepted again.
             if not answer.is_of_start or answer.place.event.at_ns > last_command_ns:
                 yield _denies_leading(answer)
-        elif finding := _wrong_term_or_role(answer, states):
-            yield finding
+        elif wrong := _wrong_term_or_role(answer, states):
+            yield wrong
         elif answer.leads and answer.command_index is not None and history.layout.counts_commands:
             yield from _wrong_index(answer, answer.command_index)
 
@@ -106,7 +106,7 @@ def _called_ns(history: History, answer: TraceMark) -> int:
 def _denies_leading(answer: _Answer) -> WrongStep:
     """Describe a leader that says it is none. That can only hold a test up."""
     claim = f"it does not lead, but it is the leader of term {answer.place.state.term}"
-    return replace(answer.finding(claim, answer.blame_role(Flaw.REFUSAL)), delay_ns=ONCE_NS, only=DELAY)
+    return replace(answer.as_wrong(claim, answer.blame_role(Flaw.REFUSAL)), delay_ns=ONCE_NS, only=DELAY)
 
 
 def _wrong_term_or_role(answer: _Answer, states: list[State]) -> WrongStep | None:
@@ -114,9 +114,9 @@ def _wrong_term_or_role(answer: _Answer, states: list[State]) -> WrongStep | Non
     now = answer.place.state
     has_term = answer.leads or not answer.is_of_start  # a refusal of ``start`` may have any term, such as -1
     if has_term and all(state.term != answer.term for state in states):
-        return answer.finding(f"its term is {answer.term}, but it is {now.term}", answer.blame_term())
+        return answer.as_wrong(f"its term is {answer.term}, but it is {now.term}", answer.blame_term())
     if answer.leads and all(state.role not in (None, LEADER) for state in states):
-        return answer.finding(f"it leads, but it is a {now.role}", answer.blame_role(Flaw.VALUE))
+        return answer.as_wrong(f"it leads, but it is a {now.role}", answer.blame_role(Flaw.VALUE))
     return None
 
 
@@ -128,13 +128,13 @@ def _wrong_index(answer: _Answer, index: int) -> Iterator[WrongStep]:
     write = place.life.last_write(Field.LOG, place.position, lambda each: each.position > born)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:
-            yield answer.finding(f"{claim}, but it has put it at index {log.last}", Taken(place, 0), _INDEX)
+            yield answer.as_wrong(f"{claim}, but it has put it at index {log.last}", Taken(place, 0), _INDEX)
     elif answer.term != place.state.term:
         return  # the call was held up, and a later leader may have deleted the entry meanwhile
     elif delay_ns := overdue_ns(place, lambda state: state.log is None or state.log.last >= index):
         step, advice = Omitted(place, (Field.LOG,)), "append the command to the log"
-        finding = answer.finding(f"{claim}, but its log never reaches that index", step, advice)
-        yield replace(finding, delay_ns=delay_ns, only=DELAY)
+        wrong = answer.as_wrong(f"{claim}, but its log never reaches that index", step, advice)
+        yield replace(wrong, delay_ns=delay_ns, only=DELAY)
 
 
 @rule(not_with=RunSort.SERVICE, certainty=Certainty.HINT)

@@ -141,22 +141,22 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
     """Describe a second vote in one term. If the server had forgotten the first one, that is the wrong step."""
     place, before = reply.place, reply.request.state
     text = f"{_granted_text(reply)}, although it had voted for S{first.candidate} in that term {first.place.when}"
-    finding = _forgotten(history, first, until=place.position, second_candidate=reply.call.source)
-    finding = finding or WrongStep(Breach.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
+    wrong = _forgotten(history, first, until=place.position, second_candidate=reply.call.source)
+    wrong = wrong or WrongStep(Breach.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
     # A candidate that has given up will never count its own vote. So that vote cannot make a second leader.
     has_given_up = (
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
     )
     is_void = first.candidate == place.server and place.server not in history.leaders_of(first.term)
     gives_up_now = is_void and place.state.role == FOLLOWER
-    finding = replace(finding, may_be_safe=has_given_up or gives_up_now)
-    return replace(finding, only=Harm.VOTES) if has_given_up else finding
+    wrong = replace(wrong, may_be_safe=has_given_up or gives_up_now)
+    return replace(wrong, only=Harm.VOTES) if has_given_up else wrong
 
 
 def _forgotten(
     history: History, vote: CastVote, until: int = END, second_candidate: int | None = None
 ) -> WrongStep | None:
-    """Return a finding if ``votedFor`` was changed within the term of a vote, or was never set to that vote.
+    """Return a wrong step if ``votedFor`` was changed within the term of a vote, or was never set to that vote.
 
     A change to ``second_candidate`` does not count: that write is the second vote itself.
     """

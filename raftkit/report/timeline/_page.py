@@ -23,7 +23,7 @@ from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import WRONG_STEP, Failure
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
-from raftkit.report.failure_layout import suite_path
+from raftkit.report.failure_layout import other_steps, suite_path
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import repeat_stored
 from raftkit.report.service_rows import call_rows
@@ -115,7 +115,7 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
         shown["reason"] = short_headline(str(shown["reason"]))
     failure = shown.get("failure")
     if known := read_failure(failure):  # not for a result that is not of our making
-        shown["answer"] = _answer(known)
+        shown["answer"] = _answer(known) | _other_mistakes(known)
         if known.blame:
             shown["blame"] = {"title": known.title, "text": known.blame.text}
             call = known.explanation.call if known.explanation else None
@@ -166,6 +166,22 @@ def _answer(known: Failure) -> dict[str, Any]:
         "source": source,
         "fields": fact_lines(known.fields),
         "stack": other_line_in_stack(known),
+    }
+
+
+def _other_mistakes(known: Failure) -> dict[str, Any]:
+    """Return the findings of a failed run with their source, and the sentences on its further steps."""
+    findings = [
+        {
+            "text": step.text,
+            "code": code_place(step.code),
+            "source": msgspec.to_builtins(listing(step.code)),
+            "advice": step.advice,
+        }
+        for step in (known.explanation.all_findings if known.explanation else ())
+    ]
+    return {
+        name: value for name, value in (("findings", findings), ("also_seen", other_steps(known))) if value
     }
 
 

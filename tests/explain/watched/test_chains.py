@@ -8,6 +8,7 @@ from watching import edited, watch
 
 from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.model import Explanation, Failure, OracleSet
+from raftkit.report.timeline._page import _other_mistakes
 
 CLEARS_VOTE = (
     "        self.role = FOLLOWER  # a candidate",
@@ -62,6 +63,9 @@ def test_three_bugs_get_three_lines_and_three_remedies(tmp_path):
     ]
     assert all(each.advice for each in told.findings)
     assert told.unrelated == told.findings[0]
+    on_page = _other_mistakes(failure)["findings"]
+    # The cleared vote is a wrong line. The save is only missing.
+    assert [any(row["mark"] == ">" for row in each["source"]) for each in on_page] == [True, False]
 
 
 def test_a_next_index_that_stays_behind_does_not_hold_up_a_follower_that_has_all(tmp_path):

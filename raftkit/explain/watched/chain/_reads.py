@@ -164,6 +164,8 @@ def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:
 def _indexes_of(wrong: WrongStep) -> range:
     """Return the indexes of the log that a step is about."""
     place = wrong.step.place
+    if wrong.entries:
+        return wrong.entries
     if isinstance(place, TraceMark) and type(place.event) is Applied:
         return only(place.event.index)
     if isinstance(place, Write) and place.variable is Field.COMMIT:
@@ -172,4 +174,4 @@ def _indexes_of(wrong: WrongStep) -> range:
         return only(
             max((index for peer, index in (place.new or {}).items() if place.concerns(peer)), default=None)
         )
-    return wrong.entries or ALL
+    return ALL

@@ -14,6 +14,7 @@ from raftkit.field_rules.rule import rule
 from raftkit.field_rules.rules.requests import PREV_INDEX
 from raftkit.field_rules.wrong_step import STALL_NS, Omitted, Taken, WrongStep, overdue_ns
 from raftkit.model import seconds
+from raftkit.trace import RpcAnswered
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name, places_to_retry
 
@@ -100,8 +101,21 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> WrongStep:
         field, index = hint
         text += f". Its refusal asks for index {index}, which does not help"
         return WrongStep(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns)
+    if (other := _last_other_reply(history, got, call.target)) is not None:
+        # A leader that repairs a log by a snapshot may well let its heartbeats be refused meanwhile.
+        text += f". S{call.target} has also answered requests of another kind, the last one {other.when}"
+        return WrongStep(Breach.REFUSALS_REPEAT, text, Omitted(other, (Field.NEXT,)), delay_ns, advice="")
     advice = _SKIP_SNAPSHOT if log and lowest < log.base else None
     return WrongStep(Breach.REFUSALS_REPEAT, text, _step_after_refusal(got, call), delay_ns, advice=advice)
+
+
+def _last_other_reply(history: History, refusal: TraceMark, peer: int) -> TraceMark | None:
+    """Return the last reply of a follower since a refusal, to a request that raftkit cannot read."""
+    for got in reversed(refusal.life.received_between(refusal.at_ns, refusal.life.end_ns)):
+        call = history.trace.call_of(got.event) if got.shows(RpcAnswered) and got.call is None else None
+        if call and call.target == peer and not (call.is_append or call.is_vote_request):
+            return got
+    return None
 
 
 def _refusals_text(streak: list[_Refusal], lowest: int, followers_log: Log | None) -> str:

@@ -29,21 +29,19 @@ def win_ignored(history: History) -> Iterator[WrongStep]:
                 f"{history.quorum.size} servers, and did not become the leader"
             )
             step = Omitted(got, (Field.ROLE,), "lead", within_ns=delay_ns)
-            finding = WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
-            yield (
-                _with_open_call(finding, history, got.server, call.term) if history.trace.is_app else finding
-            )
+            wrong = WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
+            yield (_with_open_call(wrong, history, got.server, call.term) if history.trace.is_app else wrong)
 
 
-def _with_open_call(finding: WrongStep, history: History, server: int, term: int) -> WrongStep:
+def _with_open_call(wrong: WrongStep, history: History, server: int, term: int) -> WrongStep:
     """Many apps count votes behind ``gather``. So if one can win at all, name the request without a reply."""
     asked = (each for each in history.trace.sent_by(server) if each.is_vote_request and each.term == term)
     silent = {each.target for each in asked if each.answer is None}
     if not silent or not history.trace.appends:
-        return finding
+        return wrong
     return replace(
-        finding,
-        text=f"{finding.text}. {servers_text(silent)} never answered its request",
+        wrong,
+        text=f"{wrong.text}. {servers_text(silent)} never answered its request",
         advice="count each vote when it comes, and lead at a majority, without waiting for the other replies",
     )
 

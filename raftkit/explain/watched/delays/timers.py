@@ -231,25 +231,25 @@ def _no_election(history: History, reset: Place) -> WrongStep:
         f"and began no election for {seconds(end_ns - reset.at_ns)}"
     )
     step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
-    finding = WrongStep(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
+    wrong = WrongStep(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
     if role == LEADER:
         text += f". Its {history.name(Field.ROLE)} has been leader since it started"
-        return replace(finding, text=text, advice="start every server as a follower")
+        return replace(wrong, text=text, advice="start every server as a follower")
     old = _last_of_steady_replies(reset, _answers_old_term)
     if old and (restart := _timer_restart(history, old)):
         text += f". Requests of an old term kept restarting its timer, the last one {restart.place.when}"
         advice = "do not restart the election timer for a request of an old term"
-        return replace(finding, text=text, step=restart, advice=advice)
+        return replace(wrong, text=text, step=restart, advice=advice)
     refusal = _last_of_steady_replies(reset, _refuses_vote)
     if refusal and (restart := _timer_restart(history, refusal)):
         text += f". It kept refusing votes, and the last refusal restarted its timer {restart.place.when}"
         advice = "restart the election timer for a RequestVote only if the vote is granted"
-        return replace(finding, text=text, step=restart, advice=advice)
+        return replace(wrong, text=text, step=restart, advice=advice)
     if old:
-        return replace(finding, text=f"{text}, while requests of an old term kept coming")
+        return replace(wrong, text=f"{text}, while requests of an old term kept coming")
     if role == CANDIDATE:
-        return replace(finding, advice="let a candidate start a new election, too, when its timeout ends")
-    return finding
+        return replace(wrong, advice="let a candidate start a new election, too, when its timeout ends")
+    return wrong
 
 
 def _answers_old_term(place: TraceMark) -> bool:

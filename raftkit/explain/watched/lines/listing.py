@@ -125,7 +125,9 @@ class Origin:
         rivals = self._far_leads.rivals[:1] if self._is_proved and self.step.flaw is not Flaw.EXACT else ()
         places = (each.statement.site for each in rivals)
         has_rival = any(each.file != site.file or abs(each.line - site.line) > SAME_PLACE for each in places)
-        return CodeBasis.RULE if self._is_proved and not has_rival else CodeBasis.PATH
+        # A write that is not saved is right in itself. It only shows where the missing step belongs.
+        precedes_missing = self._missing is not None and self.step.place is self._missing.place
+        return CodeBasis.RULE if self._is_proved and not (has_rival or precedes_missing) else CodeBasis.PATH
 
     @cached_property
     def _far_leads(self) -> Leads:

@@ -248,15 +248,12 @@ class _OmissionSearch:
         if last:
             return Taken(self.execution.place_of(last), flaw=Flaw.UNKNOWN)
         if isinstance(place, Write) and not step.idle:  # the step belongs right behind this write
-            if not step.variables:
-                return Taken(place, flaw=_flaw_of_write(self.history, place))
-            # To enter a term with the vote or the role of the last one is a wrong step of its own.
-            return Taken(place, flaw=Flaw.EXACT if place.variable is Field.TERM else Flaw.MISSING)
+            return Taken(place, flaw=Flaw.MISSING if step.variables else _flaw_of_write(self.history, place))
         return Taken(place, flaw=Flaw.UNKNOWN)
 
 
 def _flaw_of_write(history: History, place: Place) -> Flaw:
-    """Say whether a write or its caller is blamed for a step that should have followed it, such as a save.
+    """Say whether a write or its caller is shown for a step that should have followed it, such as a save.
 
     A function that writes a field of the server could have saved, too. A method of a log class could not.
     """

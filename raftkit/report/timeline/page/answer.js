@@ -57,7 +57,8 @@ function reason({ result }) {
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
     ...fields(result),
     ...part("setup", result.drawn && el("p", {}, visible(result.drawn))),
-    ...part("also seen", failure?.explanation?.also_seen?.length ? el("p", {}, visible(failure.explanation.also_seen.join(". "))) : undefined),
+    ...(answer?.findings ?? []).flatMap(finding),
+    ...part("also seen", answer?.also_seen && el("p", {}, visible(answer.also_seen.join(". ")))),
     repeat ? copyable(visible(repeat)) : null);
 }
 
@@ -65,14 +66,26 @@ function reason({ result }) {
 function source(result) {
   const { answer } = result;
   if (!answer?.source?.length) return [];
-  const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed, is_skipped: isSkipped }) => (number === null
+  return [
+    el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), sourceTable(answer.source),
+    ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))),
+  ];
+}
+
+/** Another mistake of the run. @param {import("./load.js").Finding} found */
+function finding(found) {
+  return part("finding, not known to lead to this failure", el("div", {},
+    el("p", {}, visible(found.text)), el("p", { class: "code" }, visible(found.code)), sourceTable(found.source),
+    found.advice ? el("p", {}, visible(`Try: ${found.advice}`)) : null));
+}
+
+/** @param {import("./load.js").SourceRow[]} lines */
+function sourceTable(lines) {
+  const rows = lines.map(({ number, text, values, is_blamed: isBlamed, is_skipped: isSkipped }) => (number === null
     ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
     : el("tr", isBlamed ? { "aria-current": "true" } : isSkipped ? { class: "skipped" } : {},
       el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
-  return [
-    el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows),
-    ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))),
-  ];
+  return el("table", { class: "source" }, ...rows);
 }
 
 /** The facts about fields. One of a server leads to all changes of that field. @param {import("./load.js").Result} result */

@@ -22,7 +22,6 @@
  * @property {number} [cause_line]
  * @property {number | null} [cause_ns]  The time of a wrong step that is no event; ``cause_line`` is the event before it.
  * @property {number[]} [servers]
- * @property {string[]} [also_seen]
  * @property {number[]} [key_lines]
  * @property {CopyReply | null} [copy_reply]  The wrong step, where only a copy took it.
  */
@@ -47,6 +46,8 @@
  * @typedef {{number: number | null, text: string, values: string, is_blamed: boolean, is_skipped: boolean}} SourceRow
  */
 
+/** @typedef {{text: string, code: string, source: SourceRow[], advice: string}} Finding */
+
 /**
  * What is shown of a result; all of it may be missing.
  * @typedef {object} Result
@@ -63,7 +64,7 @@
  * @property {{title: string, text: string}} [blame]  Raft or the service: the failure's kind with these words, and why.
  * @property {{rows: [string, string][], waits: string[]}} [service]  The call that failed, and where threads wait.
  * @property {number[]} [operations]  The calls of clerks that cannot be ordered, or the one that has not returned.
- * @property {{label: string, text: string, code: string, source?: SourceRow[], stack?: string, fields?: string[], no_cause?: string}} [answer]  As the console says it.
+ * @property {{label: string, text: string, code: string, source?: SourceRow[], stack?: string, fields?: string[], no_cause?: string, findings?: Finding[], also_seen?: string[]}} [answer]  As the console says it.
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */
 
