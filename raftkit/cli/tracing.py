@@ -65,9 +65,9 @@ def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
     from raftkit.report.terminal import open_screen
     from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
-    from raftkit.runs.past.watch_saved import find_unwatched
+    from raftkit.runs.past.examine_saved import find_unexamined
 
-    if watch := find_unwatched(failure):
+    if unexamined := find_unexamined(failure):
         with closing(open_screen()) as screen, interrupt_on_signals():
-            screen.live(lambda: f"running {watch.result.id} again, to find the line")
-            watch.make_with_picture()
+            screen.live(lambda: f"running {unexamined.result.id} again, to find the line")
+            unexamined.make_with_picture()

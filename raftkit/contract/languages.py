@@ -25,7 +25,7 @@ class Ability(Flag):
     )  # run it on raftkit's own kernel: for a debugger, --preempt, `timeouts` and --when-decided
     DELVE = auto()  # debug it with Go's debugger
     RACES = auto()
-    WATCHING = auto()
+    RECORDING = auto()
     REAL_CLOCK = auto()
     SLOW_PLACES = auto()
     SHARED_PROCESS = auto()  # run all servers of a test in one process
@@ -73,7 +73,7 @@ def python_files(folder: Path) -> Iterator[Path]:
 PYTHON = Language(
     name="Python",
     title="an implementation in Python",
-    can=Ability.INLINE | Ability.RACES | Ability.WATCHING | Ability.SHARED_PROCESS | Ability.SLOW_PLACES,
+    can=Ability.INLINE | Ability.RACES | Ability.RECORDING | Ability.SHARED_PROCESS | Ability.SLOW_PLACES,
     sources=lambda file, root: list(dict.fromkeys([file, *python_files(root)]))[:MOST_FILES],
     suffixes=(".py",),
 )
@@ -82,7 +82,7 @@ GO = Language(
     title="a Go lab",
     can=Ability.DELVE
     | Ability.RACES
-    | Ability.WATCHING
+    | Ability.RECORDING
     | Ability.REAL_CLOCK
     | Ability.SHARED_PROCESS
     | Ability.SLOW_PLACES,

@@ -34,7 +34,10 @@ class Form(IntEnum):
 
     OTHER = 0
     RECEIVER = 1
-    """The object of a method, such as ``rf`` or ``self``. In a watched Go lab, any variable of the server's type."""
+    """The object of a method, such as ``rf`` or ``self``.
+
+    In an instrumented Go lab, any variable of the server's type.
+    """
     VARIABLE = 2
     """A local variable or a parameter."""
     NAME = 3

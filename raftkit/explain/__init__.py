@@ -6,9 +6,9 @@
 - ``unwritten.py`` knows what every Raft does, and so finds a function that is not written yet.
 - ``files/`` and ``slow_timers.py`` prove a cause by repeating the run with one difference.
 - ``go_source.py`` finds three mistakes in the text of a Go lab.
-- ``watched/`` finds the wrong step and its line in a run that has recorded the servers' statements and fields.
+- ``instrumented/`` finds the wrong step and its line in a run that has recorded the servers' statements and fields.
 - ``wording/`` puts a single event into words, here and in all views of a trace.
 
-Programs and long runs cannot be watched, and few watched rules hold while members change. A new cause for a Raft with
-fixed members is a watched rule. Add one to ``from_trace/`` only if watching cannot see the bug.
+Programs and long runs cannot be recorded, and few field rules hold while members change. A new cause for a Raft with
+fixed members is a field rule. Add one to ``from_trace/`` only if the fields do not show the bug.
 """

@@ -33,7 +33,7 @@ def _showing_events(
     failure: Failure, history: RunHistory, index: int | None, term: int | None
 ) -> Iterator[Event | None]:
     """Yield the events that make the run a failure. The story is chosen from what can have influenced these."""
-    if second_vote := failure.findings.second_vote:
+    if second_vote := failure.any_evidence.second_vote:
         # A copy of the voter gave that vote after the run, so the run itself shows only the first one.
         yield _vote_at(history, failure.servers[0], second_vote.first_ns)
         return
@@ -69,7 +69,7 @@ def _last_crash(history: RunHistory, server: int) -> list[Event]:
 def _noticed_at(failure: Failure, history: RunHistory) -> Event | None:
     """Return the event at which a failure was noticed. For a check that fires at an event, the test ends just after."""
     if failure.kind == "Deadlock" and failure.servers:
-        return _last_step_before_deadlock(history, failure.servers[0], failure.findings.lock_left_ns)
+        return _last_step_before_deadlock(history, failure.servers[0], failure.any_evidence.lock_left_ns)
     events = history.events
     fires_at_event = has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
     if fires_at_event and len(events) > 1 and type(events[-1]) is TestEnded:

@@ -16,7 +16,7 @@ def raising_adapter(run: FailedRun) -> Cause | None:
     failure, variations, headline = run.failure, run.variations, "the adapter raised an error"
     if variations is None or not _may_follow_from_error(run) or not variations.adapter:
         return None
-    frames, exception = [*stack_frames(failure.details)], failure.findings.exception
+    frames, exception = [*stack_frames(failure.details)], failure.any_evidence.exception
     if (
         exception and frames and variations.adapter.endswith(frames[-1].file)
     ):  # the failure is that very error

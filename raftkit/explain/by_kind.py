@@ -147,7 +147,7 @@ HARMS = {
     "ReadNotServed": Harm(0),
     "ReadNeverEnds": Harm.THREADS,
 }
-"""Which wrong steps of a watched run can lead to a kind, where its traits do not tell."""
+"""Which wrong steps of an instrumented run can lead to a kind, where its traits do not tell."""
 
 
 def harm_of(failure: Failure) -> Harm:

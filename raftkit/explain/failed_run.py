@@ -60,13 +60,13 @@ class FailedRun:
 
     Attributes:
         failure: That of the result, as the finders so far have explained it.
-        watched: The servers' statements and fields.
+        recorded: The servers' statements and fields.
         go_package: The files of the Raft, if it is a Go lab.
     """
 
     result: Result
     failure: Failure
     history: RunHistory
-    watched: "History | None" = None
+    recorded: "History | None" = None
     go_package: list[GoFile] | None = None
     variations: Variations | None = None

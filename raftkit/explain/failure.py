@@ -24,18 +24,18 @@ from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.explain.watched.states import ServerState
+    from raftkit.explain.instrumented.states import ServerState
     from raftkit.field_rules.recording.history import History
     from raftkit.field_rules.recording.records import Recording
 
 
 def _wrong_step(run: FailedRun) -> Cause | None:
-    """Ask the watched rules, if the run was watched."""
-    if run.watched is None:
+    """Ask the field rules, if the run was examined."""
+    if run.recorded is None:
         return None
-    from raftkit.explain.watched.conclusion import wrong_step  # only a watched run needs the rules
+    from raftkit.explain.instrumented.conclusion import wrong_step  # only an instrumented run needs the rules
 
-    return wrong_step(run.failure, run.watched)
+    return wrong_step(run.failure, run.recorded)
 
 
 FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
@@ -67,30 +67,30 @@ def explain(
     states: list[ServerState] = []
     if result.failure:
         history = events if isinstance(events, RunHistory) else RunHistory(events)
-        watched = None
+        recorded = None
         if recording is not None:
-            from raftkit.explain.watched.server_states import states_of
+            from raftkit.explain.instrumented.server_states import states_of
             from raftkit.field_rules.recording.history import History
 
-            watched = History(recording, history)
-            states = states_of(watched)
-        result = _explained(FailedRun(result, result.failure, history, watched, go_package, variations))
+            recorded = History(recording, history)
+            states = states_of(recorded)
+        result = _explained(FailedRun(result, result.failure, history, recorded, go_package, variations))
         # The report of a race has its own lines.
-        if watched and result.failure and not result.failure.code and result.failure.kind != "DataRace":
+        if recorded and result.failure and not result.failure.code and result.failure.kind != "DataRace":
             result = replace(
-                result, failure=replace(result.failure, watch_note=_unseen(watched, result.failure))
+                result, failure=replace(result.failure, watch_note=_unseen(recorded, result.failure))
             )
     if go_package:
         result = result_in_go(result, fork_of(go_package[0].path.parent))
     return result, states
 
 
-def _unseen(watched: "History", failure: Failure) -> str:
-    """Say why a watched run has found no line."""
-    if not watched.recording.is_complete:
+def _unseen(recorded: "History", failure: Failure) -> str:
+    """Say why an instrumented run has found no line."""
+    if not recorded.recording.is_complete:
         return "the recording reached its size limit before the failure, so later statements are unknown"
-    if watched.trace.starts and not watched.layout.reads_log:
-        if watched.trace.is_app:
+    if recorded.trace.starts and not recorded.layout.reads_log:
+        if recorded.trace.is_app:
             return "raftkit could not match the log with the indexes in messages, which it needs to find most lines"
         return "raftkit could not read the log from the servers' fields, which it needs to find most lines"
     return "" if failure.explanation and failure.explanation.waits else NO_STATEMENT
@@ -107,8 +107,8 @@ def _explained(run: FailedRun) -> Result:
         if cause := finder(run):
             run = replace(run, failure=_with_cause(run.failure, run.history, cause))
             last = cause
-    if run.watched:
-        run = replace(run, failure=_with_facts(run.failure, run.watched, last))
+    if run.recorded:
+        run = replace(run, failure=_with_facts(run.failure, run.recorded, last))
     result = replace(run.result, failure=run.failure)
     if run.failure.explanation and run.failure.explanation.cause == UNSENT_FIELD:
         # The usual advice for a field that messages lack is to declare its name. That cannot help here.
@@ -121,25 +121,25 @@ def _with_line_of_step(run: FailedRun) -> Failure:
     from raftkit.explain.wrong_steps import find_step_again  # only such a failure needs the rules
 
     failure = replace(run.failure, explanation=None)
-    if run.watched is None or (cause := find_step_again(failure, run.watched)) is None:
+    if run.recorded is None or (cause := find_step_again(failure, run.recorded)) is None:
         return run.failure if run.failure.explanation else _with_cause(failure, run.history, NO_CAUSE)
     evidence = [run.history.line(cause.step)] if cause.step else []
     return _with_cause(replace(failure, observed=""), run.history, replace(cause, evidence=evidence))
 
 
-def _with_facts(failure: Failure, watched: "History", cause: Cause) -> Failure:
-    """Add what a watched run shows beside the cause: who waits for whom, and the last changes of fields."""
-    from raftkit.explain.watched.facts import field_facts  # only a watched run needs these
-    from raftkit.explain.watched.stuck import stuck_threads
+def _with_facts(failure: Failure, recorded: "History", cause: Cause) -> Failure:
+    """Add what an instrumented run shows beside the cause: who waits for whom, and the last changes of fields."""
+    from raftkit.explain.instrumented.facts import field_facts  # only an instrumented run needs these
+    from raftkit.explain.instrumented.stuck import stuck_threads
 
     if (told := failure.explanation) and not told.waits:
-        waits = stuck_threads(watched, failure)
+        waits = stuck_threads(recorded, failure)
         # Without a cause, the advice for a call that hangs is only to find out what it waits for.
-        is_answered = waits and failure.findings.unreturned_call and not told.cause
+        is_answered = waits and failure.any_evidence.unreturned_call and not told.cause
         failure = replace(
             failure, explanation=replace(told, waits=waits), advice="" if is_answered else failure.advice
         )
-    return replace(failure, fields=cause.fields or field_facts(watched, failure, cause.place))
+    return replace(failure, fields=cause.fields or field_facts(recorded, failure, cause.place))
 
 
 def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:

@@ -1,4 +1,4 @@
-"""Three mistakes that the source of a Go lab shows, and that a watched run cannot."""
+"""Three mistakes that the source of a Go lab shows, and that an instrumented run cannot."""
 
 import re
 from collections.abc import Sequence

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 
-from raftkit.explain.watched.states import ServerState, read_states
+from raftkit.explain.instrumented.states import ServerState, read_states
 from raftkit.explain.wording import held_text
 from raftkit.model import MS, CodeBasis, CodeMoment, Failure, Result, machine_name, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -135,7 +135,7 @@ class _Search:
             again = self._repeat(last)
             self._fails_with[last] = again is not None and _sort_of(again) == _sort_of(self._failure)
             if again is not None and self._fails_with[last]:
-                self.sites[pause] = again.findings.pause_site
+                self.sites[pause] = again.any_evidence.pause_site
         return self._fails_with[last]
 
 

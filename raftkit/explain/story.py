@@ -33,7 +33,7 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
     """Return what the events prove, with their story. It has no name if they prove no cause."""
     failure, history = run.failure, run.history
     if failure.explanation or not history.events:
-        return None  # it was explained before it was watched, or has no trace
+        return None  # it was explained before it was examined, or has no trace
     context = context_of(failure, history)
     if follows_service(failure):
         cause, moments = follow(context)
@@ -89,7 +89,7 @@ def _cause_of(context: FailureContext) -> Cause:
 
 def _hung_call_text(failure: Failure) -> str:
     """Say which call of the tester has not returned, if that is why the test ran out of time."""
-    call = failure.findings.unreturned_call
+    call = failure.any_evidence.unreturned_call
     return f"{call} has not returned" if call and failure.kind == "TestLimitExceeded" else ""
 
 

@@ -1,8 +1,8 @@
 """What has never happened on any server although it was due: the usual sign of a function that is not written yet.
 
-Each requirement is a fact of the trace, so it holds for any Raft. A watched run then looks at the source
-(``watched/unwritten.py``). If a statement exists that would meet it, the function is written and wrong, and the
-watched rules explain it.
+Each requirement is a fact of the trace, so it holds for any Raft. An instrumented run then looks at the source
+(``instrumented/unwritten.py``). If a statement exists that would meet it, the function is written and wrong, and the
+field rules explain it.
 """
 
 from collections.abc import Callable, Iterator
@@ -71,7 +71,9 @@ class Requirement:
 def _stands_still(history: RunHistory, failure: Failure, since: Event) -> bool:
     """Whether a test has waited in vain, for long after an event. A crash, breach or hung call has another cause."""
     has_waited = has_trait(failure.kind, Trait.BY_STEP) or failure.kind in ("TooFewRPCs", "TooFewBytes")
-    has_other_cause = has_trait(failure.kind, Trait.SAFETY | Trait.RAISED) or failure.findings.unreturned_call
+    has_other_cause = (
+        has_trait(failure.kind, Trait.SAFETY | Trait.RAISED) or failure.any_evidence.unreturned_call
+    )
     return has_waited and not has_other_cause and history.end_ns - since.at_ns > PATIENCE_NS
 
 

@@ -1,7 +1,7 @@
 """Words a wrong step that a check of fields has found as a failure, so that all reports can show it."""
 
 from raftkit.explain.cause import Cause
-from raftkit.explain.watched.conclusion import cause_of_step
+from raftkit.explain.instrumented.conclusion import cause_of_step
 from raftkit.field_rules.check import mistakes_in
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.wrong_step import WrongStep

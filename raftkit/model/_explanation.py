@@ -156,7 +156,7 @@ class Explanation:
         findings: The other mistakes of the run, each with its line. No chain leads to them from the failure.
         unrelated: The first of the findings. Results up to version 1.3.0 have only this one.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.
-        is_final: Whether each wrong step that a watched run could find would only follow from this cause.
+        is_final: Whether each wrong step that an instrumented run could find would only follow from this cause.
     """
 
     source: str
@@ -304,7 +304,7 @@ MOST_FIELD_FACTS = 3
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FieldFact:
-    """What a watched run knows of a field that bears on a failure. All its texts are untrusted.
+    """What an instrumented run knows of a field that bears on a failure. All its texts are untrusted.
 
     Attributes:
         server: None for the field of a request, such as ``AppendEntries.Term``.

@@ -48,10 +48,10 @@ class Failure:
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
-        code: The line that took the wrong step, if a watched run has found it.
-        is_watch_deferred: Whether a watched run would have taken too long; ``raftkit why`` makes it.
-        watch_note: Why the watched run has shown less than usual, as a sentence; mostly empty.
-        fields: The last changes of the fields that bear on it, if it has been watched.
+        code: The line that took the wrong step, if an instrumented run has found it.
+        is_watch_deferred: Whether an instrumented run would have taken too long; ``raftkit why`` makes it.
+        watch_note: Why the instrumented run has shown less than usual, as a sentence; mostly empty.
+        fields: The last changes of the fields that bear on it, if it has been examined.
         blame: Raft or the service, if the implementation is a key/value service.
         pause: The pause at a slow place that it needs, if repeats have shown one.
     """
@@ -84,7 +84,7 @@ class Failure:
         return f"{self.kind} {self.blame.words}" if self.blame else self.kind
 
     @property
-    def findings(self) -> Evidence:
+    def any_evidence(self) -> Evidence:
         """The evidence, which is empty for a failure without any."""
         return self.evidence or NO_EVIDENCE
 

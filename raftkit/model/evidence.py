@@ -106,7 +106,7 @@ class Flood:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
-    """The findings of one failure; most failures have only one of them.
+    """What a failure rests on; most failures have only one of these fields.
 
     Attributes:
         lock_left_ns: When a thread ended without releasing its lock.

@@ -10,13 +10,13 @@ from pathlib import Path
 
 from raftkit.field_rules.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
-from raftkit.pytest_plugin._watching import wait_for_threads
+from raftkit.pytest_plugin._examining import wait_for_threads
 from raftkit.pytest_plugin.chosen_runs import ChosenRuns
 from raftkit.pytest_plugin.options import Settings
 from raftkit.report.terminal import open_screen
+from raftkit.runner.examining_limits import can_be_checked
 from raftkit.runner.request import RunRequest
 from raftkit.runner.tested_source import Implementation
-from raftkit.runner.watch_limits import can_be_checked
 from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.findings import Findings
 from raftkit.runs.batch.journal import Entry

@@ -87,7 +87,7 @@ _HELP = {
     "--result-json": "The file for the results. It is updated while tests run.",
     "--live-logs": "Show what implementations log.",
     "--storms-last": SUPPRESS,  # for raftkit test, which puts them last
-    "--watch-later": SUPPRESS,  # for raftkit test, which watches one failure of each defect at the end
+    "--watch-later": SUPPRESS,  # for raftkit test, which examines one failure of each defect at the end
 }
 _OPTIONS: dict[str, dict[str, Any]] = {
     **{name: {"metavar": metavar} for name, metavar in _METAVARS.items()},
@@ -147,7 +147,7 @@ class Settings:
         trace_dir: Where every trace is kept, or None.
         json: Where results are written, or None.
         storms_last: Whether storms and scenarios wait until all other tests have passed. Storms then have more seeds.
-        watches_later: Whether the workers leave it to the command to look for the lines of failures.
+        examines_later: Whether the workers leave it to the command to look for the lines of failures.
     """
 
     implementation: str
@@ -161,7 +161,7 @@ class Settings:
     mode: RunMode = field(default_factory=RunMode)
     check_determinism: bool = False
     storms_last: bool = False
-    watches_later: bool = False
+    examines_later: bool = False
 
     def request(self, suite: str, test: str, seed: int, trace_file: str) -> RunRequest:
         """Return what a runner child needs to run a test."""
@@ -225,7 +225,7 @@ def _understand(config: pytest.Config) -> Settings:
         ),
         check_determinism=bool(config.getoption("raftkit_check_determinism", False)),
         storms_last=bool(config.getoption("raftkit_storms_last", False)),
-        watches_later=bool(config.getoption("raftkit_watch_later", False)),
+        examines_later=bool(config.getoption("raftkit_watch_later", False)),
     )
 
 

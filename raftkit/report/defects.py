@@ -27,7 +27,7 @@ class Defect:
     """Results with one reason. If they are all inconclusive, the reason may not be in the implementation.
 
     Attributes:
-        likely: Further results that probably have this reason: vacuous ones, and failures that were not watched.
+        likely: Further results that probably have this reason: vacuous ones, and failures that were not examined.
     """
 
     records: list[ReportedResult]
@@ -96,7 +96,7 @@ def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
 
 
 def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
-    """Return the defects. A failure that was not watched is likely to share that of the one watched in its place."""
+    """Return the defects. A failure that was not examined is likely to share that of the one examined in its place."""
     keys = {record.folder: defect_key(record) for record in records if record.folder}
 
     def is_guessed(record: ReportedResult) -> bool:
@@ -219,7 +219,7 @@ def _is_likely_from(results: Defect, reason: Defect) -> bool:
     """Whether results without a line probably follow from a defect that has one.
 
     A test cannot reach its situation while a function of its part is unwritten: no server restarts from a snapshot if
-    ``Snapshot`` is empty. A failure that was too long to be watched goes with watched ones of the same check.
+    ``Snapshot`` is empty. A failure that was too long to be examined goes with examined ones of the same check.
     """
     if all(each.result.verdict is Verdict.VACUOUS for each in results.records):
         return reason.is_unwritten and reason.part == results.part

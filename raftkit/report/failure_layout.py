@@ -52,7 +52,7 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
     room = _room(width)
     result, failure = record.result, record.failure
     rows = (
-        ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
+        ("code", deferred_line(record) if failure.is_watch_deferred else ""),
         ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
         ("where", _places(where_text(failure.where), width)),
         ("needs", _prose(record.needs.text_with_evidence if record.needs else "", room)),
@@ -148,8 +148,8 @@ def noticed_elsewhere(failure: Failure) -> str:
     return f". That is the wrong step; a check failed later, on S{failure.servers[0]}"
 
 
-def deferred_watch(record: ReportedResult) -> str:
-    """Say how the line is found, if the failure has not been watched to save time."""
+def deferred_line(record: ReportedResult) -> str:
+    """Say how the line is found, if the failure has not been examined to save time."""
     return with_argument("`raftkit why` runs the test again, and looks for the line", record.argument)
 
 

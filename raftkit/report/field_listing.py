@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from raftkit.errors import NoSuchRun
-from raftkit.explain.watched.field_changes import (
+from raftkit.explain.instrumented.field_changes import (
     MOST_CHANGES,
     MOST_FIELD_NAMES,
     MOST_SERVICE_PATHS,

@@ -26,7 +26,7 @@ def finding_reason(finding: ReportedFinding) -> str:
     """Return ``S2 became leader with too few votes (election.go:88)``."""
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     # After Ctrl-C, a finding may have only its kind and its summary.
-    is_broken_rule = failure.kind == WRONG_STEP or failure.findings.rule_broken_ns is not None
+    is_broken_rule = failure.kind == WRONG_STEP or failure.any_evidence.rule_broken_ns is not None
     if not is_broken_rule and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
         is_stuck = finding.has_pauses and failure.kind == "TestLimitExceeded"

@@ -1,4 +1,4 @@
-"""The servers' logs side by side, as in Figure 7 of the paper, and their fields, from the states of a watched run.
+"""The servers' logs side by side, as in Figure 7 of the paper, and their fields, from an instrumented run.
 
 The timeline draws the same for any moment (``timeline/page/log_columns.js`` folds in the same way).
 """
@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise
 from pathlib import Path
 
-from raftkit.explain.watched.states import ServerState, read_states
+from raftkit.explain.instrumented.states import ServerState, read_states
 from raftkit.model import CodeBasis, Failure, seconds
 from raftkit.report.failure_layout import LABEL_WIDTH, PROSE_WIDTH
 from raftkit.support.text import sanitize_line, shorten
@@ -49,7 +49,7 @@ def with_crashes(states: Iterable[ServerState], events: Iterable[Event]) -> list
 
 
 def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
-    """Return the servers' fields and logs after the wrong step, else at the end; nothing if the run was not watched."""
+    """Return the servers' fields and logs after the wrong step, else at the end; nothing if none were recorded."""
     if not (states := read_states(trace)):
         return []
     try:

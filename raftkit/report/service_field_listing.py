@@ -5,8 +5,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from raftkit.errors import NoSuchRun
-from raftkit.explain.watched.field_changes import FieldChanges, FieldHistory
-from raftkit.explain.watched.field_paths import paths_meant, pattern_of
+from raftkit.explain.instrumented.field_changes import FieldChanges, FieldHistory
+from raftkit.explain.instrumented.field_paths import paths_meant, pattern_of
 from raftkit.report.field_listing import (
     change_text,
     command_text,

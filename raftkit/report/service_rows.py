@@ -10,7 +10,7 @@ from raftkit.model import SAVED_SIZES, SLOW_CALLS, Basis, Failure, Layer
 def call_rows(failure: Failure) -> list[tuple[str, str]]:
     """Return the labels and the texts with which the report of a service begins. A Raft's has none."""
     call = failure.explanation.call if failure.explanation else None
-    rows = ("call", call.text if call else ""), ("values", failure.findings.difference)
+    rows = ("call", call.text if call else ""), ("values", failure.any_evidence.difference)
     return [(label, text) for label, text in rows if text]
 
 

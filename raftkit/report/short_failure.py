@@ -28,7 +28,7 @@ from raftkit.report.failure_layout import (
     NOT_IN_COURSE,
     blame_text,
     code_lines,
-    deferred_watch,
+    deferred_line,
     noticed_elsewhere,
     other_steps,
 )
@@ -243,7 +243,7 @@ def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[st
     if in_stack:
         return [_whole("code", f"{in_stack} ({BASIS_WORDS[CodeBasis.CRASH]})" if has_crashed else in_stack)]
     return _row(
-        "code", deferred_watch(record) if failure.is_watch_deferred else "", _room(width), LONGEST_HEAD
+        "code", deferred_line(record) if failure.is_watch_deferred else "", _room(width), LONGEST_HEAD
     )
 
 
@@ -286,14 +286,14 @@ def cause_and_code(
     detail: Detail = WHOLE,
     argument: str | None = "",
 ) -> list[str]:
-    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was watched."""
+    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was examined."""
     if failure is None:
         return []
     note = with_argument(DEFERRED if failure.is_watch_deferred else _note(failure), argument)
     if failure.is_watch_deferred and not failure.explanation:
         return _cut(f"{'':{margin}}{'note':<9}", note, _room(width), LONGEST_HEAD)
-    is_watched = failure.code or failure.fields or failure.watch_note or _waits(failure)
-    if not (is_watched or failure.blame or note or _line_of_test(failure)):
+    is_examined = failure.code or failure.fields or failure.watch_note or _waits(failure)
+    if not (is_examined or failure.blame or note or _line_of_test(failure)):
         return []
     rows = [
         *((label, text, detail.prose) for label, text in _call_rows(failure, detail)),
@@ -347,7 +347,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
             return "cause", failure.observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
             return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
-        if (exception := failure.findings.exception) and exception.values:
+        if (exception := failure.any_evidence.exception) and exception.values:
             return "cause", f"{blamed}: {failure.observed}, with {exception.values}"
         return "seen", f"{blamed}: {failure.observed}" if failure.observed else ""
     if explanation and explanation.call:  # its own row says more than the story's summary of it
@@ -355,7 +355,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
     if general := _general(failure):
         return "seen", general
     seen, where = failure.observed.strip().replace("\n", "; "), failure.where
-    is_dated = has_trait(failure.kind, Trait.DATED | Trait.NAMES_STEP) or failure.findings.unreturned_call
+    is_dated = has_trait(failure.kind, Trait.DATED | Trait.NAMES_STEP) or failure.any_evidence.unreturned_call
     if where is None or not seen or is_dated:
         return "seen", seen
     return "seen", f"{seen} (t={seconds(where.at_ns)})"
@@ -369,7 +369,7 @@ def _general(failure: Failure) -> str:
 
 def _summary(failure: Failure) -> str:
     """What broke; of an exception only its message, as the line below says who raised it, and where."""
-    exception, explanation = failure.findings.exception, failure.explanation
+    exception, explanation = failure.any_evidence.exception, failure.explanation
     if explanation and explanation.cause == "adapter_raised":
         return "the adapter raised an error" + (" before this failure" if explanation.is_final else "")
     if exception and exception.message and explanation and explanation.broken_by:

@@ -22,7 +22,7 @@ from raftkit.worlds.sandbox import startup_progress
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import TimeDebugger
-    from raftkit.runner.side_runs.watcher import Watcher
+    from raftkit.runner.side_runs.collector import RecordCollector
 
 
 def assemble_test(
@@ -31,12 +31,12 @@ def assemble_test(
     seed: str,
     trace: Trace,
     debugger: "TimeDebugger | None",
-    watcher: "Watcher | None" = None,
+    collector: "RecordCollector | None" = None,
 ) -> RaftGroup:
     """Return the group for a test, with the network and the services that the test asks for."""
     simulation = Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
-    if watcher is not None:
-        watcher.attach(simulation, trace, request)
+    if collector is not None:
+        collector.attach(simulation, trace, request)
     schedule = test.schedule_in(request.mode.schedule)
     edition = edition_for(request.location, request.mode)
     has_snapshots = edition.has_snapshots and (test.takes_snapshots or test.max_raft_state > 0)
@@ -77,7 +77,7 @@ def assemble_test(
 def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
     # It must end as it did beside the first run, so it has neither a debugger's probes nor a recorder.
-    plain = replace(request, probed_program="", is_watched=False)
+    plain = replace(request, probed_program="", is_instrumented=False)
     simulation = Simulation(make_world(plain, test, seed, None), seed)
     options = ClusterOptions(
         servers=test.servers, voters=test.voters, disk=request.mode.disk, is_app=request.location.is_app

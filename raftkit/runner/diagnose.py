@@ -128,7 +128,7 @@ class Diagnosis:
             failure = replace(failure, where=self.where())
         if fact := self._oracle_runner.excuse(error.unless):
             return Verdict.NOT_APPLICABLE, ruled_out(failure, fact)
-        if self._test.part in (STORM, SWARM, CHAOS) and failure.findings.lacks_snapshots:
+        if self._test.part in (STORM, SWARM, CHAOS) and failure.any_evidence.lacks_snapshots:
             return Verdict.NOT_APPLICABLE, no_snapshots(failure)
         if failure.kind == MemoryError.__name__:  # Python gives it no message
             limit = size_text(ADDRESS_FACTOR * self._request.limits.memory_bytes, gap=" ")
@@ -178,7 +178,7 @@ class Diagnosis:
         from raftkit.runner.service_threads import service_threads  # a run that passes has no need of it
 
         places = service_threads(threads, service, self._test.servers, isolate=self._request.mode.isolate)
-        return replace(failure, evidence=replace(failure.findings, threads=places))
+        return replace(failure, evidence=replace(failure.any_evidence, threads=places))
 
     def _handlers_first(self, thread: StuckThread) -> tuple[bool, bool, int]:
         """The oldest handler, then the calls of clerks: the first stack names the failure's line."""

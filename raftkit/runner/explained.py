@@ -44,13 +44,13 @@ def explained(
         return result_in_go(result, _fork_of(package[0].path.parent)) if package else result
     # A run that passes has no need of these.
     from raftkit.explain.failure import explain
-    from raftkit.explain.watched.states import write_states
+    from raftkit.explain.instrumented.states import write_states
 
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         if events is None:
             events = list(read_trace(result.trace_file)) if result.trace_file else []
-        if failure and recording is not None and request.watches_service:
-            from raftkit.explain.watched.service import with_service_fields
+        if failure and recording is not None and request.records_service:
+            from raftkit.explain.instrumented.service import with_service_fields
             from raftkit.trace.run_history import RunHistory
 
             if failure.explanation is None:
@@ -62,7 +62,7 @@ def explained(
             result, events, recording, go_package=package, variations=variations if events else None
         )
         if recording is not None:
-            from raftkit.explain.watched.recorded_changes import changes_of
+            from raftkit.explain.instrumented.recorded_changes import changes_of
 
             with suppress(OSError):
                 write_states(result.trace_file, states, changes_of(recording, events))

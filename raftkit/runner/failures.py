@@ -214,8 +214,8 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
 
 def traced_reason(failure: Failure) -> str:
     """Return the reason with which a trace ends. A seed's trace never changes, so it keeps an earlier wording."""
-    if failure.findings.traced_as:
-        return failure.findings.traced_as
+    if failure.any_evidence.traced_as:
+        return failure.any_evidence.traced_as
     is_reworded = (failure.kind, failure.variant) == ("Deadlock", NO_CIRCLE)
     return f"{failure.kind}: {_IN_A_CIRCLE.format(failure.servers[0]) if is_reworded else failure.summary}"
 

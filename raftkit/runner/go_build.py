@@ -11,20 +11,20 @@ from raftkit.course.go.unsent_fields import unsent_fields
 from raftkit.model import Clock, RunMode, schedules
 from raftkit.runner import progress
 from raftkit.runner.go_lab import declared_names, edition_for
-from raftkit.runner.isolation import hidden_with_runs, shared_watch
+from raftkit.runner.isolation import hidden_with_runs, shared_watchdog
 from raftkit.runner.lookups import once_for_each_lab
 from raftkit.runner.request import RunRequest
 from raftkit.worlds.go import (
     GoProcess,
     GoWorld,
+    InstrumentedGoWorld,
     IsolatedGoProcess,
     RaceGoWorld,
     RecordedGoProcess,
-    WatchedGoWorld,
     build,
+    build_instrumented,
     build_notes,
     build_progress,
-    build_watched,
     forget_recorded_processes,
     go_reader,
     keep_in_cache,
@@ -45,18 +45,18 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
     """
     location, clock, isolate = request.location, request.mode.clock, request.mode.isolate
     race = request.mode.race
-    is_watched = request.is_watched and clock is Clock.VIRTUAL
+    is_instrumented = request.is_instrumented and clock is Clock.VIRTUAL
     program, sources = (
-        build_watched(
-            location, isolate=isolate, watches_service=request.watches_service, schedule=request.mode.schedule
+        build_instrumented(
+            location, isolate=isolate, records_service=request.records_service, schedule=request.mode.schedule
         )
-        if is_watched
+        if is_instrumented
         else (_world_program(location, request.mode), [])
     )
     # In real time, the wall clock limits a busy loop.
     limits = replace(request.limits, cpu_seconds=math.inf) if clock is Clock.REAL else request.limits
     limits = limits_for(limits, request.mode)
-    watch = shared_watch(limits)
+    make_watchdog = shared_watchdog(limits)
     start: Callable[..., GoProcess | IsolatedGoProcess] = (
         partial(IsolatedGoProcess, hidden=hidden_with_runs(request), processes=processes)
         if isolate
@@ -69,11 +69,18 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
 
     def make(seed: str) -> GoWorld:
         process = start(
-            program, location.roots[0], seed, clock, limits, watch, schedule=schedule, is_watched=is_watched
+            program,
+            location.roots[0],
+            seed,
+            clock,
+            limits,
+            make_watchdog,
+            schedule=schedule,
+            is_instrumented=is_instrumented,
         )
         keeps_dates = not schedules.GO_OUTPUT_WITHOUT_DATES.is_in(schedule)
-        if is_watched:
-            return WatchedGoWorld(process, sources, keeps_dates=keeps_dates)
+        if is_instrumented:
+            return InstrumentedGoWorld(process, sources, keeps_dates=keeps_dates)
         if race:
             assert isinstance(process, GoProcess), "--race with --isolate has been refused"
             return RaceGoWorld(process, location.roots[0], keeps_dates=keeps_dates)

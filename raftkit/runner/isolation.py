@@ -23,7 +23,7 @@ from raftkit.worlds.sandbox import (
 _told: set[str] = set()
 
 
-def shared_watch(limits: Limits) -> Callable[..., Watchdog]:
+def shared_watchdog(limits: Limits) -> Callable[..., Watchdog]:
     """Return what makes the watchdog of each process of a test. The limits count for all of them together."""
     return partial(SharedWatchdog, limits, {})
 

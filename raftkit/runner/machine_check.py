@@ -42,7 +42,7 @@ def may_be_the_machines(result: Result) -> bool:
 
 def was_killed(result: Result) -> bool:
     """Whether the run's process got a signal that usually comes from another program."""
-    return result.failure is not None and result.failure.findings.was_killed
+    return result.failure is not None and result.failure.any_evidence.was_killed
 
 
 def as_error(result: Result, fault: MachineFault) -> Result:

@@ -13,7 +13,7 @@ from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock, schedules
 from raftkit.runner import progress
 from raftkit.runner.go_lab import edition_for
-from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watch
+from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watchdog
 from raftkit.runner.left_out import refuse_mode
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import seed_for_servers
@@ -128,22 +128,25 @@ def _python_worlds(
             deviations=deviations,
             schedule=schedule,
         )
-    limits, watch = request.limits, shared_watch(request.limits)
+    limits, make_watchdog = request.limits, shared_watchdog(request.limits)
     order = partial(
         spawn_request_for, location, instrument=instrument, deviations=deviations, schedule=schedule
     )
     return lambda seed: SandboxWorld(
-        SandboxProcess(order(seed, limits, hidden_from(request)), limits, watch), is_app=location.is_app
+        SandboxProcess(order(seed, limits, hidden_from(request)), limits, make_watchdog),
+        is_app=location.is_app,
     )
 
 
 def _program_worlds(request: RunRequest) -> _MakeWorld:
     from raftkit.worlds.program import LockedProgram, ProgramProcess, ProgramWorld
 
-    limits, watch = request.limits, shared_watch(request.limits)
+    limits, make_watchdog = request.limits, shared_watchdog(request.limits)
     start: Callable[[], ProgramProcess | LockedProgram]
     if request.mode.isolate:
-        start = partial(LockedProgram, request.location.path, hidden_with_runs(request), limits, watch)
+        start = partial(
+            LockedProgram, request.location.path, hidden_with_runs(request), limits, make_watchdog
+        )
     else:
-        start = partial(ProgramProcess, request.location.path, limits, watch)
+        start = partial(ProgramProcess, request.location.path, limits, make_watchdog)
     return lambda seed: ProgramWorld(start, Random(f"{seed}/program").getrandbits(SEED_BITS))

@@ -1,4 +1,4 @@
-"""Judges one Raft group by its events: runs the oracles, and watches for required facts and the effects of faults."""
+"""Judges one Raft group by its events: runs the oracles, and looks for required facts and the effects of faults."""
 
 # Protocols are asked for here, and never made.
 # mypy: disable-error-code="type-abstract"
@@ -45,7 +45,7 @@ UNTRACED_REMARKS = frozenset({"OlderSnapshotSaved"})
 
 
 class OracleRunner:
-    """Gives the events of one Raft group to its own record and oracles, and reports their findings.
+    """Gives the events of one Raft group to its own record and oracles, and reports their objections.
 
     Args:
         test: The test, which may turn off some oracles.
@@ -56,7 +56,7 @@ class OracleRunner:
         record: What the oracles know about the group's calls.
         facts: The required facts that have not happened yet.
         fault_effects: Which faults have had no effect.
-        fetching: Whether followers fetch entries; only watched where the test assumes that they do not.
+        fetching: Whether followers fetch entries; only checked where the test assumes that they do not.
         step_remarks: The remarks of the test's steps and of the services.
     """
 

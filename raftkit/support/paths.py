@@ -30,7 +30,7 @@ def new_run_folder(seed: int) -> Path:
 
 
 def states_file(trace_file: str | Path) -> Path:
-    """Return where the servers' states of a run are kept. The file exists only if the run was watched."""
+    """Return where the servers' states of a run are kept. The file exists only if the run was examined."""
     return Path(trace_file).with_suffix(".states")
 
 

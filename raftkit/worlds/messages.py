@@ -8,8 +8,8 @@ decoded views are MessagePack, which is data and nothing else.
 A server has *incarnations*: each start makes a new one, and what an old one still says is ignored by
 the harness because its number is out of date.
 
-In a watched run (``CreateServer.is_watched``) a world also sends ``SourceLoaded`` and ``Recorded``. They change nothing
-else: the world stops at the same moments with the same other outputs, and they never reach the trace.
+In an instrumented run (``CreateServer.is_instrumented``) a world also sends ``SourceLoaded`` and ``Recorded``. They
+change nothing else: the world stops at the same moments with the same other outputs, and they never reach the trace.
 """
 
 from enum import StrEnum
@@ -43,8 +43,8 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     """Load the implementation afresh and construct server ``server`` of ``servers``.
 
     Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Without ``draws``,
-    chance decides the numbers that it draws. ``is_watched`` is the same for all servers of a run. With
-    ``watches_service``, the service is recorded in place of its Raft. With ``fields_only``, no statement is.
+    chance decides the numbers that it draws. ``is_instrumented`` is the same for all servers of a run. With
+    ``records_service``, the service is recorded in place of its Raft. With ``fields_only``, no statement is.
 
     ``servers`` counts the machines with a Raft; the numbers of clerks follow theirs. A clerk's ``peers`` are these
     servers, in the order in which it gets them. A key/value server takes a snapshot near ``max_state`` bytes of saved
@@ -66,8 +66,8 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     ahead_ns: int = 0
     drift_ppm: int = 0
     draws: DrawPlaces | None = None
-    is_watched: bool = False
-    watches_service: bool = False
+    is_instrumented: bool = False
+    records_service: bool = False
     fields_only: bool = False
     role: Role = Role.RAFT
     peers: tuple[int, ...] = ()
@@ -195,7 +195,7 @@ class Invoke(_Message, frozen=True, tag="Invoke", gc=False):
 class DeliverRequest(_Message, frozen=True, tag="DeliverRequest", gc=False):
     """Run the handler ``method`` of server ``target``; it answers with an RpcReply of this ``call``.
 
-    In a watched run, ``line`` is the line of the trace that shows this message. The world copies it into the
+    In an instrumented run, ``line`` is the line of the trace that shows this message. The world copies it into the
     ``Received`` record of the thread that gets the message.
     """
 
@@ -237,7 +237,7 @@ class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
 
 
 class ReportLocks(_Message, frozen=True, tag="ReportLocks", gc=False):
-    """A watched run has ended: record each ``HeldLock`` and ``Waiting`` of the server, after a ``Turn`` of its thread.
+    """The run has ended: record each ``HeldLock`` and ``Waiting`` of the server, after a ``Turn`` of its thread.
 
     The harness sends one for each running server, and lets the world run up to the present moment. It takes the
     ``Recorded`` of that stop, ignores all other outputs, and closes the world.
@@ -561,7 +561,9 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
 
 
 class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):
-    """A file of the implementation, in a watched run. It comes before the first record that names one of its sites.
+    """A file of the implementation, in an instrumented run.
+
+    It comes before the first record that names one of its sites.
 
     ``file`` is its path from the implementation's folder. ``sites`` is a MessagePack array of ``Site``, all of this
     file; their numbers begin at ``first_site``, which is the number of sites in the world's earlier files. Where each
@@ -577,7 +579,7 @@ class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):
 
 
 class Recorded(_Message, frozen=True, tag="Recorded", gc=False):
-    """What a watched world has recorded since its last ``Recorded``: a MessagePack array of ``Record``.
+    """What an instrumented world has recorded since its last ``Recorded``: a MessagePack array of ``Record``.
 
     It never makes a world stop. The world puts one among its outputs just before another output, and as the last
     output of every stop, unless there are no records. So a stop at the given moment may bring this output alone.

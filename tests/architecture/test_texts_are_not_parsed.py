@@ -32,7 +32,7 @@ ALLOWED = {
     ("support/stored_texts.py", "details"): "the same",
     ("support/stored_texts.py", "broken_by"): "the same",
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
-    ("explain/watched/chain/_reads.py", "summary"): "it looks for Go's own message",
+    ("explain/instrumented/chain/_reads.py", "summary"): "it looks for Go's own message",
     ("explain/from_trace/threads.py", "summary"): "it looks for Python's or Go's own message",
     ("runner/gotest/complaints.py", "summary"): "the words are those of the lab's own tester",
 }

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.explain.watched.field_changes import FieldChanges, FieldHistory
-from raftkit.explain.watched.states import write_states
+from raftkit.explain.instrumented.field_changes import FieldChanges, FieldHistory
+from raftkit.explain.instrumented.states import write_states
 
 
 def offered(words: str, cwd: Path) -> list[str]:

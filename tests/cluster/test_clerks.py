@@ -108,7 +108,7 @@ def test_the_last_reads_find_a_lost_write(model: DataModel) -> None:
     bench = Bench(model)
     failure = bench.run(bench.put, bench.store.clear, bench.check)
     assert failure is not None
-    assert (failure.kind, failure.findings.operations) == ("NotLinearizable", (1, 0))
+    assert (failure.kind, failure.any_evidence.operations) == ("NotLinearizable", (1, 0))
     assert failure.summary.startswith("clerk 2 ")
 
 
@@ -131,7 +131,7 @@ def test_a_call_that_never_returns_fails(wait: bool) -> None:
     bench.answer = lambda method, key, *rest: WAITS if key == "k" else None
     failure = bench.run(lambda: bench.put(wait=wait), bench.check)
     assert failure is not None
-    assert (failure.kind, failure.findings.operations) == ("CallNeverReturned", (0,))
+    assert (failure.kind, failure.any_evidence.operations) == ("CallNeverReturned", (0,))
     assert 20 * SECOND <= bench.cluster.now_ns < 21 * SECOND
 
 

@@ -29,7 +29,7 @@ def test_the_report_names_an_adapter_without_messages(tmp_path, old, new, cause)
     file.write_text(file.read_text().replace(old, new))
     explanation = first_test(file).failure.explanation
     assert (explanation.cause if explanation.cause.startswith("adapter_") else "") == cause
-    assert explanation.is_final == cause.endswith("nothing")  # a watched run would call tick unwritten
+    assert explanation.is_final == cause.endswith("nothing")  # an instrumented run would call tick unwritten
 
 
 LIBRARY = """

@@ -7,8 +7,8 @@ from msgspec import structs
 from stories import Story
 
 from raftkit.cluster.clients import history_failure
+from raftkit.explain.instrumented.service import with_service_fields
 from raftkit.explain.value_text import difference
-from raftkit.explain.watched.service import with_service_fields
 from raftkit.field_rules.recording.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.linearizability import Action, Kind, Operation, Outcome, Register, check, excerpt
 from raftkit.model import Basis, Blame, Failure, Layer

@@ -36,7 +36,7 @@ RAFTS = {
     "never_elects": ("TestLostRepliesStormKV", "probably in Raft", None),
     "waits_for_the_tick": ("TestSpeed3A", "probably in Raft", None),
 }
-"""By mutant: a test that convicts it, the blame, and the function that the watched run must find."""
+"""By mutant: a test that convicts it, the blame, and the function that the instrumented run must find."""
 
 
 @pytest.fixture(scope="module")
@@ -59,7 +59,7 @@ def first_failure(child: RunnerClient, service: Path, test: str) -> Failure:
         result = child.run(request, RunInfo(part="kv", title="", servers=3))
         if result.verdict.is_failure:
             # The usual 10 s are too few on a slow machine.
-            failure = child.watch(request, result, 120).failure
+            failure = child.examine(request, result, 120).failure
             assert failure is not None
             return failure
     pytest.fail(f"{test} has not failed")
@@ -96,7 +96,7 @@ def test_a_wrong_service_is_blamed_and_its_call_is_followed(
         assert (failure.fields[0].text[:15], failure.fields[0].function) == ("lost that write", "_restore")
     if name == "reads_without_the_log":
         assert failure.fields[0].name == f'state.values["{failure.explanation.call.key}"]'
-    if failure.findings.operations:
+    if failure.any_evidence.operations:
         assert " was sent " in failure.explanation.moments[0].text
         assert failure.explanation.call is not None
     if failure.kind == "CallNeverReturned":  # also where the service has several files

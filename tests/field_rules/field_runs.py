@@ -11,8 +11,8 @@ from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Limits, Result, RunMode
 from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS, DEFAULT_STORMS
 from raftkit.runner import RunRequest
-from raftkit.runner.side_runs.watched_run import record
-from raftkit.runner.side_runs.watcher import Watcher
+from raftkit.runner.side_runs.collector import RecordCollector
+from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.suite import find_tests
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Event
@@ -53,8 +53,8 @@ def run_with_fields(
         mode=RunMode(**mode),
         fields_only=fields_only,
     )
-    watcher = Watcher(keeps_events=True)
-    return FieldRun(*record(request, watcher), watcher.events)
+    collector = RecordCollector(keeps_events=True)
+    return FieldRun(*record(request, collector), collector.events)
 
 
 def raft_of(source: str | dict[str, str], folder: Path) -> Path:

@@ -7,10 +7,10 @@ from typer.testing import CliRunner
 
 from raftkit.cli import app
 from raftkit.errors import NoSuchRun
-from raftkit.explain.watched import recorded_changes
-from raftkit.explain.watched.field_changes import MOST_FIELD_NAMES, FieldChanges
-from raftkit.explain.watched.recorded_changes import changes_of
-from raftkit.explain.watched.states import ServerState, read_changes, read_states, write_states
+from raftkit.explain.instrumented import recorded_changes
+from raftkit.explain.instrumented.field_changes import MOST_FIELD_NAMES, FieldChanges
+from raftkit.explain.instrumented.recorded_changes import changes_of
+from raftkit.explain.instrumented.states import ServerState, read_changes, read_states, write_states
 from raftkit.field_rules.recording.records import (
     Changed,
     EntriesChanged,

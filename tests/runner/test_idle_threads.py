@@ -27,14 +27,14 @@ def found(threads: list[StuckThread], alive: list[int], now_ns: int) -> Failure:
 
 def idle_threads(threads: list[StuckThread], alive: list[int], now_ns: int) -> str:
     failure = found(threads, alive, now_ns)
-    assert bool(failure.details) == bool(failure.findings.idle_servers)
+    assert bool(failure.details) == bool(failure.any_evidence.idle_servers)
     return failure.details
 
 
 def missing_threads(threads: list[StuckThread], alive: list[int]) -> str:
     failure = found(threads, alive, 0)
     lines = [line for line in failure.details.splitlines() if "has no thread in" in line]
-    assert bool(lines) == bool(failure.findings.ended_threads)
+    assert bool(lines) == bool(failure.any_evidence.ended_threads)
     return "\n".join(lines)
 
 
@@ -49,7 +49,7 @@ def test_servers_that_all_sleep_for_long_are_told_with_the_first_to_wake() -> No
     assert "server 0, thread 'ticker' waits for its sleep to end, until t=600.000s at the latest" in text
     assert "server 1, thread 'ticker' waits for its sleep to end, until t=500.000s at the latest" in text
     assert "report" not in text
-    assert found(threads, [0, 1], 5 * SECOND).findings.idle_servers == IdleServers(500 * SECOND)
+    assert found(threads, [0, 1], 5 * SECOND).any_evidence.idle_servers == IdleServers(500 * SECOND)
 
 
 def test_servers_without_a_timer_are_told() -> None:

@@ -16,7 +16,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
 from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Ready
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
-from raftkit.runner.isolation import shared_watch
+from raftkit.runner.isolation import shared_watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
@@ -216,7 +216,7 @@ def test_the_memory_of_a_tests_processes_counts_together(monkeypatch, first, sec
     monkeypatch.setattr(
         "raftkit.runner.child.watchdog.sample_of", lambda pid: sample(pid, {1: first_now}[pid])
     )
-    watch = shared_watch(Limits(memory_bytes=100 * MIB))
+    watch = shared_watchdog(Limits(memory_bytes=100 * MIB))
     one, other = (watch(0.0, sample(pid, 0)) for pid in (1, 2))
 
     assert one.look(0.1, sample(1, first)) is None

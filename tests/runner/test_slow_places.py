@@ -264,7 +264,7 @@ def test_shrinking_first_tries_without_them():
     assert the_test(tree).keys() - the_test(candidate).keys() == {"slow_places"}
 
 
-def watched_failure(implementation, folder, test="TestCrashStorm", seed=1):
+def examined_failure(implementation, folder, test="TestCrashStorm", seed=1):
     request = RunRequest(
         suite=str(suites_dir() / "storm.yaml"),
         test=test,
@@ -274,14 +274,14 @@ def watched_failure(implementation, folder, test="TestCrashStorm", seed=1):
         trace_file=str(folder / "trace.jsonl"),
     )
     with closing(RunnerClient()) as child:
-        result = child.watch(request, run_test(request), 120)
+        result = child.examine(request, run_test(request), 120)
     return result.failure, list(read_trace(folder / "trace.jsonl"))
 
 
 @pytest.mark.slow
 def test_the_report_names_the_pause_in_the_gap(tmp_path):
     file = IMPLS / "mutants" / "unlocks_before_it_takes_a_command.py"
-    failure, events = watched_failure(file, tmp_path)
+    failure, events = examined_failure(file, tmp_path)
     line = file.read_text().split("\n").index("        with self._lock:") + 1
     assert failure.pause.lines == (f"{file.name}:{line}",)
     assert events[failure.pause.trace_line - 1].is_in_gap
@@ -298,7 +298,7 @@ def test_a_pause_before_a_candidate_leads_is_shown_as_a_stale_check(tmp_path):
     lab = shutil.copytree(IMPLS / "go" / "2022", tmp_path / "lab")
     file = lab / "src" / "raft" / "election.go"
     file.write_text(file.read_text().replace("\t\trf.lead()", "\n".join(gap)))
-    failure, _ = watched_failure(locate(str(lab)).spec, tmp_path, "TestLateMessagesStorm", seed=5)
+    failure, _ = examined_failure(locate(str(lab)).spec, tmp_path, "TestLateMessagesStorm", seed=5)
     assert failure.code.basis is CodeBasis.STALE
     assert [line.text.strip() for line in failure.code.lines[1:]] == gap
     assert failure.code.line == failure.code.lines[-1].line
@@ -308,7 +308,7 @@ def test_a_pause_before_a_candidate_leads_is_shown_as_a_stale_check(tmp_path):
 
 @pytest.mark.slow
 def test_no_pause_is_named_for_a_bug_that_needs_none(tmp_path):
-    failure, events = watched_failure(
+    failure, events = examined_failure(
         wrong(tmp_path, ("index = have[(len(have) - 1) // 2]", "index = have[-1]")), tmp_path
     )
     assert any(type(each) is Held for each in events)

@@ -18,7 +18,7 @@ RAISED = {
 def test_an_old_exception_gets_its_message_its_values_and_its_moment() -> None:
     failure = read_failure(RAISED)
     assert failure is not None
-    assert failure.findings.exception == RaisedException("'a in b'", "6 items in self.log, i = 7")
+    assert failure.any_evidence.exception == RaisedException("'a in b'", "6 items in self.log, i = 7")
     assert failure.explanation is not None
     assert failure.explanation.bare_cause == BareCause(1, 1_301_500_000)
 
@@ -47,7 +47,7 @@ def test_an_old_refusal_says_whether_a_module_was_missing() -> None:
 
 
 def test_both_old_names_of_a_cause_get_todays_name() -> None:
-    """The trace and the watched run of older versions had a name each for this bug."""
+    """The trace and the instrumented run of older versions had a name each for this bug."""
     for old_name in ("too_few_votes", "elected_by_few"):
         failure = read_failure({**RAISED, "explanation": {**RAISED["explanation"], "cause": old_name}})
         assert failure is not None

@@ -16,7 +16,7 @@ def not_linearizable(found: Counterexample, history: Sequence[Operation]) -> Run
     numbers = {(each.client, each.called_ns): number for number, each in enumerate(history)}
     shown = dict.fromkeys(numbers[each.client, each.called_ns] for each in (found.blocked, *found.operations))
     failure = history_failure(found, caller="clerk")
-    return RunFailed(replace(failure, evidence=replace(failure.findings, operations=tuple(shown))))
+    return RunFailed(replace(failure, evidence=replace(failure.any_evidence, operations=tuple(shown))))
 
 
 def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int, limit_ns: int) -> RunFailed:

@@ -7,7 +7,7 @@ from raftkit.commands.bisect.json_report import bisect_report
 from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.bisect.summary import bisect_ending
 from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
-from raftkit.commands.stress.command import USUAL_RUNS, first_lines, matching_tests, watch_folders
+from raftkit.commands.stress.command import USUAL_RUNS, examine_folders, first_lines, matching_tests
 from raftkit.contract import locate
 from raftkit.model import Limits
 from raftkit.model.exit_codes import Exit
@@ -66,7 +66,9 @@ def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
     if not progress.was_interrupted:
         blamed = [kind.folder for kind in compared.compared().kinds.values() if compared.blame(kind)]
         with after_verdict(SEARCH_FOR_CAUSES, progress.warn):
-            watch_folders(progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores()))
+            examine_folders(
+                progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores())
+            )
     if options.json:
         progress.reports.add(options.json, JsonSummary(lambda: bisect_report(compared)).content)
     progress.reports.add(

@@ -103,7 +103,7 @@ def dry_run_of_gotest(
     if titles := _group_titles(stored / TRACE_FILE):
         plan.write(path, sites)
         (tapped := scratch / "tapped").mkdir()
-        replace(program, watched="").run_test(kept.id, seed, tapped)
+        replace(program, recorded_servers="").run_test(kept.id, seed, tapped)
         plan = replace(plan, numbers=_server_numbers(RunLayout(read_taps(tapped / SHARED_FILE)), titles))
         forget_recorded_processes(path)
     plan.write(path, sites)

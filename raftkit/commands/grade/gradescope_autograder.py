@@ -115,7 +115,7 @@ def grade_one(
         grading.run(pool, lambda _: None)
         grading.check_messages(pool, lambda _: None)
         with after_verdict(SEARCH_FOR_CAUSES, print_error):
-            grading.watch(pool, lambda _: None)
+            grading.examine(pool, lambda _: None)
     finally:
         pool.close()
         write()

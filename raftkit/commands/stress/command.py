@@ -15,9 +15,9 @@ from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
 from raftkit.report.terminal import print_text
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.examining_limits import EXAMINING_SECONDS, expected_seconds
 from raftkit.runner.subject import name_for, scope_for
 from raftkit.runner.tested_source import Implementation
-from raftkit.runner.watch_limits import WATCH_SECONDS, expected_seconds
 from raftkit.runs.batch.counts import Line
 from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.journal import Entry
@@ -35,8 +35,8 @@ from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_
 from raftkit.runs.batch.suite_worker import SuiteWorker
 from raftkit.runs.batch.task import BatchTask, TaskWorker
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
+from raftkit.runs.past.examine_saved import find_unexamined
 from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.watch_saved import find_unwatched
 from raftkit.runs.shown_build import go_lines, make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.text import pluralize, sanitize_line
@@ -105,7 +105,7 @@ class StressCommand(BatchCommand):
         return JsonSummary(lambda: stress_report(progress))
 
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
-        watch_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
+        examine_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
         self._search.wait()
         from raftkit.commands.needs.session import find_needs  # only failures need it
@@ -116,18 +116,18 @@ class StressCommand(BatchCommand):
         return "" if progress.findings.first_runs else next_step(progress.spec, progress.done)
 
 
-def watch_folders(batch: Path, folders: list[str], jobs: int) -> None:
-    """Watch the failures in these folders of a batch, on this machine."""
-    watches = [watch for folder in folders if (watch := find_unwatched(SavedRun(batch, folder)))]
+def examine_folders(batch: Path, folders: list[str], jobs: int) -> None:
+    """Examine the failures in these folders of a batch, on this machine."""
+    saved = [failure for folder in folders if (failure := find_unexamined(SavedRun(batch, folder)))]
     failures = [
-        FailureToExplain(run=watch, symptom=watch, seconds=expected_seconds(watch.result.cpu_seconds))
-        for watch in watches  # the batch has grouped them already
+        FailureToExplain(run=failure, symptom=failure, seconds=expected_seconds(failure.result.cpu_seconds))
+        for failure in saved  # the batch has grouped them already
     ]
-    allowed = {watch: seconds for chosen, seconds in choose_explained(failures) for watch in chosen}
+    allowed = {failure: seconds for chosen, seconds in choose_explained(failures) for failure in chosen}
     with closing(LocalPool(jobs, RunnerClient)) as pool:
         # The others are too long for the usual time. They get their blame, and the note that `why` finds the line.
         for _ in pool.each(
-            watches, lambda child, watch: watch.make(child, allowed.get(watch, WATCH_SECONDS))
+            saved, lambda child, failure: failure.make(child, allowed.get(failure, EXAMINING_SECONDS))
         ):
             pass
 

@@ -43,7 +43,7 @@ def _last_given(history: RunHistory, step: Applied | SnapshotApplied) -> _Given 
 
 def out_of_order(context: FailureContext) -> Iterator[Cause]:
     """Tell apart three ways to apply a wrong index: an old one again, the next two swapped, or one left out."""
-    history, step, late = context.history, context.last, context.failure.findings.late_index
+    history, step, late = context.history, context.last, context.failure.any_evidence.late_index
     if type(step) is not Applied:
         return
     previous = _last_given(history, step)
@@ -122,7 +122,7 @@ def never_applied(context: FailureContext) -> Iterator[Cause]:
 
     Raft may lose a command that a leader has accepted, but not committed.
     """
-    missing = context.failure.findings.missing_commands
+    missing = context.failure.any_evidence.missing_commands
 
     def applies_one_of_them(event: Event) -> bool:
         return type(event) is Applied and _as_listed(event.command) in missing

@@ -79,7 +79,7 @@ def _miscounted_copies(context: FailureContext, commit: _Commit, to_others: list
 
 def _misread_answer(context: FailureContext, commit: _Commit, call: Call) -> Suspect | None:
     """Return how a leader may have mistaken an answer of its term for an acknowledgement of the committed index."""
-    answer, follower, grown = call.answer, f"S{call.target}", context.failure.findings.grown_entries
+    answer, follower, grown = call.answer, f"S{call.target}", context.failure.any_evidence.grown_entries
     if answer is None or call.term != commit.term or call.is_accepted is None:
         return None
     if not call.is_accepted:

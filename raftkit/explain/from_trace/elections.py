@@ -61,7 +61,7 @@ def is_refused_everywhere(context: FailureContext) -> bool:
 
 def no_acceptor(context: FailureContext) -> Iterator[Cause]:
     """If a suite's check has failed because no server accepted a command, look for an old leader that is in the way."""
-    if context.failure.findings.no_acceptor:
+    if context.failure.any_evidence.no_acceptor:
         yield from old_term_accepted(context)
         yield from timer_restarted_by_old_leader(context)
 
@@ -393,7 +393,7 @@ def _excuse_for_pause(history: RunHistory, during: list[Call]) -> str:
 
 def _during_pause_text(context: FailureContext, last: Candidacy | None, during: list[Call]) -> str:
     """Say what the servers did instead of beginning an election, as far as the trace or their threads show it."""
-    idle = context.failure.findings.idle_servers
+    idle = context.failure.any_evidence.idle_servers
     if sum(call.is_ballot for call in during) >= MANY:
         return ", though servers still asked for votes in old terms"
     if idle is not None:

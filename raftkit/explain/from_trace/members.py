@@ -65,7 +65,7 @@ def wrong_change(context: FailureContext) -> Iterator[Cause]:
     if type(step) is not RpcSent or failure.kind not in _WRONG_CHANGES:
         return
     name, why = _WRONG_CHANGES[failure.kind]
-    change, previous = failure.findings.changes
+    change, previous = failure.any_evidence.changes
     text = f"it sent a change at index {change.index}, {why.format(before=previous.index, term=change.term)}"
     proofs = [*_last_asked(history, step.source), *_first_sent(history, previous)]
     yield Cause(name, (step.source,), f"{who(step)}: {text}", step=step, proofs=proofs)
@@ -107,7 +107,7 @@ def wrong_members(context: FailureContext) -> Iterator[Cause]:
 
     It keeps a change that was overwritten, it forgot its members at a restart, or it did not follow its log.
     """
-    history, step, evidence = context.history, context.last, context.failure.findings
+    history, step, evidence = context.history, context.last, context.failure.any_evidence
     if type(step) is not MembersRead:
         return
     in_log, *in_use = (
@@ -158,7 +158,7 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
     The check has said which servers these were. This collects their answers as the proof.
     """
     history, step, failure = context.history, context.last, context.failure
-    count = failure.findings.count
+    count = failure.any_evidence.count
     if step is None or count is None or (server := server_of(step)) is None:
         return
     is_election = failure.kind == "ElectedWithoutMajority"
@@ -262,7 +262,7 @@ def _miscounted_members_cause(
     context: FailureContext, server: int, step: Event, proofs: list[Event]
 ) -> Cause:
     """Say with which servers a leader won or committed, and which of them are no voters."""
-    failure, count = context.failure, context.failure.findings.count
+    failure, count = context.failure, context.failure.any_evidence.count
     assert count is not None
     if failure.kind == "ElectedWithoutMajority":
         action = f"led term {failure.term} with the votes of"

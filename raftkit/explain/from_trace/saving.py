@@ -83,7 +83,7 @@ def term_not_saved(context: FailureContext) -> Iterator[Cause]:
 
 def wrong_index_after_restart(context: FailureContext) -> Iterator[Cause]:
     """The first entry that a restarted server applied is not the one after its saved snapshot (Raft §7)."""
-    history, step, late = context.history, context.last, context.failure.findings.late_index
+    history, step, late = context.history, context.last, context.failure.any_evidence.late_index
     if type(step) is not Applied or (restart := history.restart(step.server)) is None:
         return
     if history.has_files:

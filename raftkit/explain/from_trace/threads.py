@@ -83,7 +83,7 @@ def deadlock(context: FailureContext) -> Iterator[Cause]:
     failure, step = context.failure, context.last
     if step is None or not failure.servers:
         return
-    server, left_ns = failure.servers[0], failure.findings.lock_left_ns
+    server, left_ns = failure.servers[0], failure.any_evidence.lock_left_ns
     if left_ns is None:
         yield Cause(
             "deadlock", (server,), f"S{server}: it has done nothing since {at(step)}", step=step, is_bare=True
@@ -115,7 +115,7 @@ def threads_ended(context: FailureContext) -> Iterator[Cause]:
 
     The last leader is never named, because a leader may rightly have other threads than its followers.
     """
-    history, ended = context.history, context.failure.findings.ended_threads
+    history, ended = context.history, context.failure.any_evidence.ended_threads
     if ended is None or ended.server == history.last_leader:
         return
     server, functions = ended.server, " and ".join(ended.functions)

@@ -186,7 +186,7 @@ def needless_term(context: FailureContext) -> Iterator[Cause]:
 
     Its election came soon after its leader's last request, or soon after its own start.
     """
-    history, terms = context.history, context.failure.findings.compared_terms
+    history, terms = context.history, context.failure.any_evidence.compared_terms
     if len(set(terms)) < 2:
         return  # the check was not about two different terms
     yield from short_timeout(context)

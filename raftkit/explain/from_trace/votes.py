@@ -277,7 +277,7 @@ def _elected_without_majority_cause(
 
 def vote_of_copy(failure: Failure) -> CopyReply | None:
     """Describe the second vote, which a copy of the voter gave after the run; None for other failures."""
-    vote = failure.findings.second_vote
+    vote = failure.any_evidence.second_vote
     if vote is None:
         return None
     voter, candidate, rival = failure.servers

@@ -70,7 +70,7 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     failure, history = context.failure, context.history
     assert failure.blame is not None
     operations = operations_of(history)
-    shown = [operations[number] for number in failure.findings.operations if number in operations]
+    shown = [operations[number] for number in failure.any_evidence.operations if number in operations]
     if is_at_limit := failure.kind == "TestLimitExceeded":  # it is stuck at its oldest call, or else slow
         waiting = (each for each in operations.values() if not each.returned)
         shown = [each for each in waiting if not history.is_recent(each.called, 2 * LONG_NS)]
@@ -79,7 +79,7 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     if blocked is None:
         cause = pace(history, list(operations.values())) if is_at_limit else _of_server(context)
     elif blocked.returned is None:
-        cause = stuck_call(blocked, failure.findings.threads)
+        cause = stuck_call(blocked, failure.any_evidence.threads)
     else:
         cause, followed = wrong_answer(blocked, shown, list(operations.values()))
         followed = list(dict.fromkeys(followed))
@@ -89,7 +89,7 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     failed = followed[-1] if followed else _call_of_clerk(context, list(operations.values()))
     if failed is None and failure.servers:  # as for a deadlock
         cause = replace(
-            cause, waits=threads_of_call(failure.findings.threads, failure.servers[0], None, None)
+            cause, waits=threads_of_call(failure.any_evidence.threads, failure.servers[0], None, None)
         )
     return (_with_call(context, cause, failed) if failed else cause), moments
 
@@ -107,7 +107,7 @@ def _with_call(context: FailureContext, cause: Cause, operation: ClerkOperation)
     return replace(
         cause,
         call=call,
-        waits=threads_of_call(context.failure.findings.threads, server, clerk, call.operation),
+        waits=threads_of_call(context.failure.any_evidence.threads, server, clerk, call.operation),
     )
 
 

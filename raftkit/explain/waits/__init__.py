@@ -7,8 +7,8 @@
     └ sender reads rf.wake, but waits for rf.mu at raft.go:143
 
 A chain states facts, and blames nobody. It is made of the threads' stacks and the syntax of their lines, so it is the
-same for a Raft and a service, in Go and in Python. A watched run also knows who has taken a lock, and which threads
-have ended. With only stacks, the source tells which locks a thread must hold.
+same for a Raft and a service, in Go and in Python. An instrumented run also knows who has taken a lock, and which
+threads have ended. With only stacks, the source tells which locks a thread must hold.
 """
 
 from raftkit.explain.waits._chain import Thread, WaitGraph

@@ -59,7 +59,7 @@ _ALWAYS_EMPTY = LogPositions("", "[]", 1)
 _ANY_NAME = re.compile("|".join(_NAMES.values()))
 
 
-def may_be_watched(path: str) -> bool:
+def may_be_variable(path: str) -> bool:
     """Whether the name of a scalar or a list of numbers may stand for one of the variables."""
     return bool(_ANY_NAME.search(normalize_name(path)))
 

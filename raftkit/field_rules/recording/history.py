@@ -1,4 +1,4 @@
-"""The true state of a watched run: what every server has had, voted for and committed, and since when."""
+"""The true state of an instrumented run: what every server has had, voted for and committed, and since when."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
@@ -57,7 +57,7 @@ class Reply(NamedTuple):
 
 
 class History:
-    """A watched run. Every list is in the order of the recording.
+    """An instrumented run. Every list is in the order of the recording.
 
     Attributes:
         layout: Which field of the implementation is which variable of Figure 2.

@@ -1,4 +1,4 @@
-"""What one incarnation of a server did in a watched run: its writes, and the messages that it got and sent."""
+"""What one incarnation of a server did in an instrumented run: its writes, and the messages that it got and sent."""
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict

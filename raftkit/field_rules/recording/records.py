@@ -1,4 +1,4 @@
-"""What a world records of its servers' code in a watched run. The records are the same for every language.
+"""What a world records of its servers' code in an instrumented run. The records are the same for every language.
 
 A recorder knows nothing of Raft. It reports which statements ran, and how the small fields of the server's object
 changed. Everything in a recording comes from the implementation's process, and is untrusted.
@@ -6,7 +6,7 @@ changed. Everything in a recording comes from the implementation's process, and 
 A recording of fields alone has no ``Ran``, nothing about locks, and only the turns in which something is recorded. In
 Python, its replies have no stack.
 
-A run watches either the Raft or the service above it. A service has only ``Turn``, ``Received``, ``Took``,
+A run records either the Raft or the service above it. A service has only ``Turn``, ``Received``, ``Took``,
 ``PathRead`` and ``Changed``. Each element of its data has a path of its own, such as ``shards[3].State``, and its
 strings are in quotes.
 """

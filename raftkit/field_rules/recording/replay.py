@@ -11,7 +11,7 @@ from typing import Any
 from msgspec import structs
 
 from raftkit.field_rules.recording.agreement import FieldSample
-from raftkit.field_rules.recording.fields import FieldReading, may_be_watched
+from raftkit.field_rules.recording.fields import FieldReading, may_be_variable
 from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Entries
 from raftkit.field_rules.recording.records import (
@@ -150,7 +150,7 @@ def _sample_fields(
     values: dict[tuple[int, int], dict[str, Any]] = defaultdict(dict)
     shapes: dict[str, set[type]] = {}
     samples: list[FieldSample] = []
-    servers, has_fitting_name = _servers(events), cache(may_be_watched)
+    servers, has_fitting_name = _servers(events), cache(may_be_variable)
     stride = len(events) // (3 * SAMPLES) + 1  # a long run is thinned out
     for position, turn, record in records:
         own = values[turn.server, turn.incarnation]

@@ -11,7 +11,7 @@ NOBODY = -1
 
 
 class Field(StrEnum):
-    """The variables that are watched. Each value is the attribute of :class:`State`."""
+    """The variables that are recorded. Each value is the attribute of :class:`State`."""
 
     TERM = "term"
     VOTE = "vote"

@@ -94,7 +94,7 @@ def _has_effect(history: History, reply: Reply) -> bool:
 
 
 def _entries_not_stored(reply: Reply) -> Iterator[WrongStep]:
-    """Yield a step for the first accepted entry that the follower's log did not have at any time in the handler."""
+    """Yield a step for the first accepted entry that the follower's log never had during the handler."""
     logs = [state.log for state in reply.states() if state.log]
     if len(logs) < len(reply.states()):
         return  # a log that cannot be read may have had them

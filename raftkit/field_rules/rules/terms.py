@@ -70,7 +70,7 @@ def _answered_text(reply: Reply) -> str:
 
 
 def wrong_reply_term(reply: Reply) -> WrongStep | None:
-    """Return a step if a reply's term is neither that of the request, nor one that the server had in the handler."""
+    """Return a step if a reply's term is neither the request's, nor one that the server had in the handler."""
     if reply.term is None or reply.term == reply.call.term:
         return None
     if any(state.term in (reply.term, None) for state in reply.states()):

@@ -10,7 +10,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.explain.watched.states import read_changes, read_states
+from raftkit.explain.instrumented.states import read_changes, read_states
 from raftkit.report.server_logs import with_crashes
 from raftkit.report.timeline._fields import fields_for_page
 from raftkit.report.timeline._reading import read_for_page
@@ -88,7 +88,7 @@ def packed_past(events: Sequence[Event], shown: Mapping[str, Any]) -> str:
 
 
 def packed_states(trace: Path, events: Sequence[Event]) -> str:
-    """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not watched."""
+    """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not examined."""
     states = read_states(trace)
     return _pack(msgspec.json.encode(with_crashes(states, events))) if states else ""
 

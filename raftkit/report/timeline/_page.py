@@ -55,7 +55,7 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
     """Write a page that shows a trace; it replaces ``out`` whole, or not at all.
 
     Args:
-        trace: A trace, JSON lines. The states of a watched run are taken from beside it.
+        trace: A trace, JSON lines. The states of an instrumented run are taken from beside it.
         result: The test's ``result.json`` or its content; None shows the trace alone.
 
     Raises:
@@ -119,7 +119,7 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
         if known.blame:
             shown["blame"] = {"title": known.title, "text": known.blame.text}
             call = known.explanation.call if known.explanation else None
-            shown["operations"] = known.findings.operations or ([call.operation] if call else [])
+            shown["operations"] = known.any_evidence.operations or ([call.operation] if call else [])
         if (waits := wait_lines(known, "")) or known.blame:
             shown["service"] = {"rows": call_rows(known), "waits": waits}
     if isinstance(failure, dict):

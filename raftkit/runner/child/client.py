@@ -22,6 +22,7 @@ from raftkit.runner.child.messages import (
     CheckRefused,
     CommandReceived,
     Done,
+    ExamineCommand,
     FieldsChecked,
     FromChild,
     Heartbeat,
@@ -33,22 +34,21 @@ from raftkit.runner.child.messages import (
     Ready,
     RunCommand,
     ToChild,
-    WatchCommand,
 )
 from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
 from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog, harness_limits
-from raftkit.runner.first_blame import with_first_blame
-from raftkit.runner.machine_check import checked_run, may_be_the_machines, was_killed
-from raftkit.runner.request import LogEvent, RunRequest
-from raftkit.runner.watch_limits import (
-    WATCH_FACTOR,
-    WATCH_SECONDS,
-    can_be_watched,
+from raftkit.runner.examining_limits import (
+    EXAMINING_FACTOR,
+    EXAMINING_SECONDS,
+    can_be_examined,
     deferred,
     expected_seconds,
     has_open_blame,
     without_line,
 )
+from raftkit.runner.first_blame import with_first_blame
+from raftkit.runner.machine_check import checked_run, may_be_the_machines, was_killed
+from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.support.text import describe_exit_code
@@ -90,7 +90,7 @@ def never_cancel() -> bool:
 
 
 def without_cause(result: Result, why: str) -> Result:
-    """Return a failed result whose explanation has broken off. A watched run explains it again."""
+    """Return a failed result whose explanation has broken off. An instrumented run explains it again."""
     assert result.failure is not None
     warning = f"the search for the cause of {result.id} did not finish: {why}"
     failure = replace(result.failure, is_watch_deferred=True)
@@ -225,12 +225,12 @@ class RunnerClient:
             return FieldsChecked(blind_spot=f"the checked run did not finish: {answer.reason}")
         return answer
 
-    def watch(self, request: RunRequest, result: Result, seconds: float = WATCH_SECONDS) -> Result:
-        """Repeat a failed run watched, and return its result with what was found. Only its ``failure`` can change.
+    def examine(self, request: RunRequest, result: Result, seconds: float = EXAMINING_SECONDS) -> Result:
+        """Repeat a failed run instrumented, and return its result with what was found. Only its ``failure`` can change.
 
-        If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that the watch is
+        If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that this is
         deferred. If it fails in any other way, the failure says why it has no line. For a key/value service, further
-        runs first decide whether its Raft is to blame, and so which is watched. Last come the repeats that look for
+        runs first decide whether its Raft is to blame, and so which is recorded. Last come the repeats that look for
         the pause at a slow place which the failure needs.
         """
         about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
@@ -241,7 +241,7 @@ class RunnerClient:
                 result = with_final_blame(
                     request, result, lambda side_run: self.run(side_run, about), seconds
                 )
-        result = self._watched(request, result, about, seconds)
+        result = self._examined(request, result, about, seconds)
         # For a finding, each of those repeats would need a check of its own.
         if result.verdict.is_failure and result.slow_ns and not request.mode.sought_step:
             from raftkit.runner.side_runs.fewer_pauses import with_pause  # slow to import
@@ -250,29 +250,29 @@ class RunnerClient:
                 result = with_pause(request, result, lambda side_run: self.run(side_run, about))
         return result
 
-    def _watched(
+    def _examined(
         self, request: RunRequest, result: Result, about: abnormal_result.RunInfo, seconds: float
     ) -> Result:
-        unwatched = deferred(request, result)
+        unexamined = deferred(request, result)
         is_too_long = expected_seconds(result.cpu_seconds) >= seconds
-        if result.failure is None or is_too_long or not can_be_watched(request, result):
-            return unwatched
+        if result.failure is None or is_too_long or not can_be_examined(request, result):
+            return unexamined
         result = replace(result, failure=replace(result.failure, is_watch_deferred=False, watch_note=""))
         limits = harness_limits(request.limits)
-        most_seconds = WATCH_FACTOR * limits.cpu_seconds
+        most_seconds = EXAMINING_FACTOR * limits.cpu_seconds
         limits = replace(limits, cpu_seconds=min(seconds, most_seconds))
         request = replace(request, limits=limits, trace_file="")
         try:
-            answer: Result = self._ask(WatchCommand(request, result), request, about, None)
+            answer: Result = self._ask(ExamineCommand(request, result), request, about, None)
         except ContractError as error:
             return without_line(result, f"could not begin: {error.message}")
         except RunCancelled:
-            return unwatched
+            return unexamined
         if answer.trace_digest == result.trace_digest:
             return replace(result, failure=answer.failure)
         is_late = answer.failure is not None and answer.failure.kind == "CpuLimit"
         if is_late and seconds < most_seconds:
-            return unwatched
+            return unexamined
         if is_late or not answer.trace_digest:
             return without_line(result, f"did not finish: {answer.reason}")
         if answer.verdict is result.verdict is Verdict.BUSY:
@@ -298,7 +298,7 @@ class RunnerClient:
             if trouble:
                 return self._bury(ending.never_started(trouble))
             return self._wait_for_answer(
-                ending, on_frame, counts_harness=isinstance(frame, WatchCommand | CheckFieldsCommand)
+                ending, on_frame, counts_harness=isinstance(frame, ExamineCommand | CheckFieldsCommand)
             )
         except BaseException:
             try:

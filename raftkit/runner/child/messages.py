@@ -27,8 +27,8 @@ class RunCommand(msgspec.Struct, frozen=True, tag="run"):
     request: RunRequest
 
 
-class WatchCommand(msgspec.Struct, frozen=True, tag="watch"):
-    """Repeat the run that had this result, watched. Answered with the result, whose failure may say more now."""
+class ExamineCommand(msgspec.Struct, frozen=True, tag="examine"):
+    """Repeat the run that had this result, instrumented. Answered with the result, whose failure may say more now."""
 
     request: RunRequest
     result: Result
@@ -41,7 +41,7 @@ class CheckFieldsCommand(msgspec.Struct, frozen=True, tag="check fields"):
     result: Result
 
 
-ToChild = CheckCommand | RunCommand | WatchCommand | CheckFieldsCommand
+ToChild = CheckCommand | RunCommand | ExamineCommand | CheckFieldsCommand
 
 DUMP_SIGNAL = signal.SIGUSR1
 """Makes a child write down its Python stacks, and go on."""

@@ -9,7 +9,7 @@ from raftkit.model import Result, Verdict
 from raftkit.runner import progress
 from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed, read_answer
 from raftkit.runner.find_test import find_test
-from raftkit.runner.isolation import hidden_from, shared_watch
+from raftkit.runner.isolation import hidden_from, shared_watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import Test
@@ -53,13 +53,13 @@ def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
     # Apart, each process has a copy of what the servers share here: a claim must not pass where the usual way fails.
     memory = request.limits.memory_bytes // (test.servers if request.mode.apart else 1)
     limits = replace(request.limits, cpu_seconds=CPU_SHARE * request.limits.cpu_seconds, memory_bytes=memory)
-    watch = shared_watch(limits)
+    make_watchdog = shared_watchdog(limits)
     location, instrument = locate(request.implementation), request.mode.instrumentation
     order = spawn_request_for(location, "", limits, hidden_from(request), instrument=instrument)
     inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))
     question = Payload(pickle.dumps(ClaimOrder(inside, test, lessons.detached())))
     with progress.reported_by(startup_progress):
-        process = _WholeRunProcess(order, limits, watch, zygote_for(ZYGOTE))
+        process = _WholeRunProcess(order, limits, make_watchdog, zygote_for(ZYGOTE))
     with progress.reported_by(lambda: process.progress + startup_progress()):
         try:
             return read_answer(process.ask(question, (Payload,)).data)

@@ -181,14 +181,14 @@ class SeedRunner:
             ending=ending,
             histories=histories,
             has_pauses=program.has_pauses,
-            has_fields=program.watched == FIELDS_OF_ALL,
+            has_fields=program.recorded_servers == FIELDS_OF_ALL,
         )
 
 
 def with_taps(program: GoTestProgram, *, has_fields: bool = False) -> GoTestProgram:
     """Return the twin of a program that records what the oracles read, and perhaps the fields."""
     assert program.tapped is not None
-    return replace(program, path=program.tapped, watched=FIELDS_OF_ALL if has_fields else NO_SERVERS)
+    return replace(program, path=program.tapped, recorded_servers=FIELDS_OF_ALL if has_fields else NO_SERVERS)
 
 
 def _moved(stacks: str, old: str, new: str) -> str:

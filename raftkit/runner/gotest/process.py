@@ -17,7 +17,7 @@ from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
 from raftkit.runner.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
 from raftkit.runner.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
-from raftkit.worlds.go import WATCHED_SERVERS, runtime_settings
+from raftkit.worlds.go import RECORDED_SERVERS, runtime_settings
 from raftkit.worlds.messages import SourceLoaded
 from raftkit.worlds.sandbox import kill_running_thread, sample_of
 
@@ -68,7 +68,7 @@ class GoTestProgram:
 
     Attributes:
         hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
-        watched: For a program with taps, the servers whose statements it records; see ``WATCHED_SERVERS``.
+        recorded_servers: For a program with taps, the servers whose statements it records; see ``RECORDED_SERVERS``.
         stop_ns: When to end a test, in place of its limit.
         has_pauses: Whether its slow places hold goroutines.
         last_pause: Where the slow places end, in a run that looks for the pause that mattered.
@@ -82,7 +82,7 @@ class GoTestProgram:
     limits: Limits
     isolate: bool = False
     hidden: tuple[str, ...] = ()
-    watched: str | None = None
+    recorded_servers: str | None = None
     stop_ns: int | None = None
     has_pauses: bool = False
     last_pause: LastPause | None = None
@@ -131,9 +131,9 @@ class GoTestProgram:
         with open(folder / SHARED_FILE, "w+b", 0) as shared, open(output, "a+b") as printed:
             shared.write(bytes(TAPS_AT))  # a hole would end the process on a full disk
             virtual = self.virtual_settings
-            if self.watched is not None:
+            if self.recorded_servers is not None:
                 shared.truncate(TAPS_AT + TAP_BYTES)
-                virtual[WATCHED_SERVERS] = self.watched
+                virtual[RECORDED_SERVERS] = self.recorded_servers
             launch = Launch(
                 program=self.path,
                 arguments=arguments,
@@ -148,7 +148,7 @@ class GoTestProgram:
             began = time.monotonic()
             test = IsolatedTest(launch, self.limits, self.hidden) if self.isolate else ChildTest(launch)
             try:
-                if strike := self._watch(test, launch, should_stop):
+                if strike := self._supervise(test, launch, should_stop):
                     _ask_for_stacks(test)
             finally:
                 wall = time.monotonic() - began
@@ -163,7 +163,9 @@ class GoTestProgram:
                 notes=read_notes(shared.fileno()),
             )
 
-    def _watch(self, test: ChildTest | IsolatedTest, launch: Launch, should_stop: Callable[[], bool]) -> str:
+    def _supervise(
+        self, test: ChildTest | IsolatedTest, launch: Launch, should_stop: Callable[[], bool]
+    ) -> str:
         """Wait for a process to end; return the limit that it exceeds before that, if any."""
         began = looked = time.monotonic()
         watchdog, seen_ns = SharedWatchdog(self.limits, {}, began, None), 0  # all that it uses is the test's

@@ -1,7 +1,7 @@
 """What the pass of a lab's own test would hide: a check that did not finish, or a reason for ``go test`` to fail.
 
 A loop counts as polling once it has spun for a virtual second in all, in one test. A computation that is long enough
-to be put to sleep can be taken for that. Loops are not watched with ``--real``.
+to be put to sleep can be taken for that. Loops are not checked with ``--real``.
 """
 
 from collections.abc import Sequence

@@ -72,7 +72,7 @@ def build_with_taps(
 
     def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
         sources[:] = put_taps(
-            seen, survey, files, raft, records=layer is not None, watches_service=layer is Layer.SERVICE
+            seen, survey, files, raft, records=layer is not None, records_service=layer is Layer.SERVICE
         )
 
     folder = Path(mkdtemp(prefix="tapped-", dir=parent))

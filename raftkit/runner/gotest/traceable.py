@@ -28,7 +28,7 @@ AFTER_RULE_NS = 20 * MS
 
 def is_broken_rule(result: Result) -> bool:
     """Whether an oracle has failed a run, and not its tester."""
-    return result.failure is not None and result.failure.findings.rule_broken_ns is not None
+    return result.failure is not None and result.failure.any_evidence.rule_broken_ns is not None
 
 
 def can_be_traced(result: Result) -> bool:
@@ -40,11 +40,11 @@ def can_be_traced(result: Result) -> bool:
 
 def early_stops(result: Result) -> list[int]:
     """Return the times at which the second run of a hang or a broken rule may end, the earliest first."""
-    if result.failure and (broken_ns := result.failure.findings.rule_broken_ns) is not None:
-        last_ns = result.failure.findings.checked_until_ns or broken_ns
+    if result.failure and (broken_ns := result.failure.any_evidence.rule_broken_ns) is not None:
+        last_ns = result.failure.any_evidence.checked_until_ns or broken_ns
         # A run that ends at about that time anyway could end before it is stopped.
         return [last_ns + AFTER_RULE_NS] if last_ns + SECOND < result.lab_ns else []
-    progress = result.failure.findings.progress if result.failure else None
+    progress = result.failure.any_evidence.progress if result.failure else None
     if progress is None or not progress.stuck_since_ns:
         return []
     return [stop for after in AFTER_HANG_NS if (stop := progress.settled_ns + after) < result.lab_ns]
@@ -59,14 +59,14 @@ def explaining_flood(result: Result) -> Flood | None:
         return None
     kind = kind_meant(failure)
     is_symptom = failure.kind == "TestLimitExceeded" or is_overdue(kind) or has_trait(kind, Trait.TRAFFIC)
-    return failure.findings.flood if is_symptom else None
+    return failure.any_evidence.flood if is_symptom else None
 
 
 def tracing_seconds(result: Result) -> float:
     """Return about how much processor time the second run and its explanation take."""
     if flood := explaining_flood(result):
         return TRACE_FACTOR * result.cpu_seconds * flood.rpcs_before / flood.rpcs
-    if result.failure and result.failure.findings.flood:
+    if result.failure and result.failure.any_evidence.flood:
         return FLOOD_FACTOR * result.cpu_seconds
     stops = early_stops(result)
     return TRACE_FACTOR * result.cpu_seconds * (stops[0] / result.lab_ns if stops else 1)

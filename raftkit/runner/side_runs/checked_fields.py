@@ -9,8 +9,8 @@ from raftkit.model import Result, Verdict
 from raftkit.runner import progress
 from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.request import RunRequest
+from raftkit.runner.side_runs.instrumented_run import record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
-from raftkit.runner.side_runs.watched_run import record_passed
 
 
 def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:

@@ -11,10 +11,10 @@ from raftkit.errors import ContractError
 from raftkit.model import Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.examining_limits import can_be_checked
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
-from raftkit.runner.watch_limits import can_be_checked
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.run_folder import remove_run_folder, suite_of
 from raftkit.runs.batch.second_runs import CheckPlan
@@ -68,7 +68,7 @@ class SuiteWorker:
 
     def explain_finding(self, task: BatchTask, result: Result, seconds: float) -> Result:
         """Add the line to the failed result of a task, unless that takes more than so many seconds."""
-        return self._child.watch(_request_for(task), result, seconds)
+        return self._child.examine(_request_for(task), result, seconds)
 
     def _run(self, task: BatchTask, request: RunRequest) -> Result:
         test = task.test

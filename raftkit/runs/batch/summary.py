@@ -35,7 +35,7 @@ from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
-from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
+from raftkit.runs.past.text import blame_in, drawn_in, explanation_lines
 from raftkit.support.paths import relative_path
 from raftkit.support.processes.stats import command_seconds
 from raftkit.support.run_names import (
@@ -300,14 +300,14 @@ def _defect_lines(
         rows += [(label, commands[name]) for name, label in _LABELS.items() if name in commands]
     elif more := more_text(defect.shown, is_short=True):
         rows += [("more", more)]
-    watched = (
-        watched_lines(progress.folder / kept.folder, 9, width, detail, is_kept=progress.is_kept)
+    examined = (
+        explanation_lines(progress.folder / kept.folder, 9, width, detail, is_kept=progress.is_kept)
         if kept
         else []
     )
     return [
         shorten(title, width * detail.prose),
-        *watched,
+        *examined,
         *(f"{'':9}{label:<9}{text}" for label, text in rows),
     ]
 

@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING, TypeVar
 
 from raftkit.model import Result, Verdict
 from raftkit.report.terminal import open_screen
+from raftkit.runner.examining_limits import LONG_EXAMINING_SECONDS
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.traceable import tracing_seconds
-from raftkit.runner.watch_limits import LONG_WATCH_SECONDS
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.result_writer import record_cause
-from raftkit.runs.batch.second_runs import LONGEST_SECONDS, WATCHING, FailureToExplain, choose_explained
+from raftkit.runs.batch.second_runs import EXAMINING, LONGEST_SECONDS, FailureToExplain, choose_explained
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.task import BatchTask
 from raftkit.runs.gotest.worker import GoTestWorker
@@ -101,7 +101,7 @@ def explain_failures(
     pool = LocalPool(jobs, partial(GoTestWorker, package, program))
     with closing(open_screen()) as screen, closing(pool):
         for tries, _ in choose_explained(failures, lambda entry: entry.folder in with_line):
-            screen.live(lambda: WATCHING)
+            screen.live(lambda: EXAMINING)
             for entry, result in pool.each(tries, explain):
                 explained = record_cause(folder, spec, entry, result)
                 if explained.has_line:
@@ -134,5 +134,5 @@ def failure_to_explain(
         symptom=symptom,
         seconds=tracing_seconds(result),
         first_seconds=result.cpu_seconds,
-        most_seconds=LONGEST_SECONDS if is_always_long else LONG_WATCH_SECONDS,
+        most_seconds=LONGEST_SECONDS if is_always_long else LONG_EXAMINING_SECONDS,
     )

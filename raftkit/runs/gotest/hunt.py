@@ -49,7 +49,7 @@ def other_finding(run: GoTestRun) -> FailureSignature | None:
     """
     if run.ending is None or run.failure is None or run.failure.kind == WRONG_STEP:
         return None
-    is_of_oracle = run.failure.findings.rule_broken_ns is not None
+    is_of_oracle = run.failure.any_evidence.rule_broken_ns is not None
     may_be_harm = run.check and run.check.wrong_steps and not is_of_oracle
     return None if may_be_harm else run.ending.signature(run.ended.lab_ns)
 

@@ -203,7 +203,7 @@ def _run_again(
     assert result is not None
     if recorded and result.failure:
         # Earlier versions knew neither of these, and traced a hang or a flood up to the test's end.
-        stored, evidence = (kept.failure or {}).get("evidence") or {}, result.failure.findings
+        stored, evidence = (kept.failure or {}).get("evidence") or {}, result.failure.any_evidence
         is_cut = str((kept.failure or {}).get("watch_note")).startswith(SHOWN_UP_TO)
         evidence = replace(
             evidence,

@@ -207,7 +207,7 @@ class Replay(ReplayPlan):
             return False
         failure = read_failure(self.kept.failure)
         moment = failure.code.moment if failure and failure.code else None
-        wrong_ns = moment.at_ns if moment else failure.findings.rule_broken_ns if failure else None
+        wrong_ns = moment.at_ns if moment else failure.any_evidence.rule_broken_ns if failure else None
         next_events = (*self.parting.first[:1], *self.parting.second[:1])
         return wrong_ns is None or any(event.at_ns < wrong_ns for event in next_events)
 
@@ -266,7 +266,7 @@ def _run(request: RunRequest, about: RunInfo) -> Result:
         child.start()
         spec = child.check(request.implementation, isolate=request.mode.isolate)
         request = replace(request, implementation=spec)
-        return child.watch(request, child.run(request, about))
+        return child.examine(request, child.run(request, about))
 
 
 def replay_file(folder: Path, name: str = REPLAY_FILE) -> Path:

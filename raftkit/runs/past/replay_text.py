@@ -14,7 +14,7 @@ from raftkit.runner.recipe import SavedFailure
 from raftkit.runs.options import gotest_options, mode_options, one_test_limits
 from raftkit.runs.past.replay import Replay, unchanged_text
 from raftkit.runs.past.test_names import test_name
-from raftkit.runs.past.text import watched_lines
+from raftkit.runs.past.text import explanation_lines
 from raftkit.support.paths import relative_path
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
@@ -60,7 +60,7 @@ def _code_lines(done: Replay) -> list[_Line]:
     # `why` opens the recorded failure, and this one may differ.
     lines = cause_and_code(done.result.failure, done.request.implementation, 4, width, argument=None)
     is_same = done.is_repeated and not done.changes
-    lines = lines or (watched_lines(done.trace.parent, 4, width) if is_same else [])
+    lines = lines or (explanation_lines(done.trace.parent, 4, width) if is_same else [])
     return [(line, line_style(line)) for line in (*lines, "")]
 
 

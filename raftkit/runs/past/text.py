@@ -176,7 +176,7 @@ def failure_in_short(run: SavedRun, width: int, rows: int) -> list[str]:
     return shrunk(lambda detail, _: in_short(record, width, detail), width, rows)
 
 
-def watched_lines(
+def explanation_lines(
     folder: Path, margin: int, width: int | None, detail: Detail = WHOLE, *, is_kept: bool = True
 ) -> list[str]:
     """Return the cause and the code of the failure in a folder; nothing if its line of code is not known."""

@@ -25,7 +25,7 @@ class PaperCall(Call, eq=False, kw_only=True):
         named_index: The candidate's last entry, the entry before the new ones, or the last entry of the snapshot.
         named_term: The term of that entry.
         covered_index: The last index that the request brings or vouches for.
-        inferred_entries: For entries that cannot be read, what a watched run knows of them from the sender's log.
+        inferred_entries: For entries that cannot be read, what an instrumented run knows of them from the sender's log.
     """
 
     if TYPE_CHECKING:

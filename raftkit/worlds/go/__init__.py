@@ -5,7 +5,14 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_probed, build_watched, compile_library, run_build, try_build
+from raftkit.worlds.go._build import (
+    build,
+    build_instrumented,
+    build_probed,
+    compile_library,
+    run_build,
+    try_build,
+)
 from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library_mark, notes_file
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._driver import put_slow_places
@@ -31,7 +38,7 @@ from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._tapping import FIELDS_OF_ALL, NO_SERVERS, WATCHED_SERVERS, put_taps
+from raftkit.worlds.go._tapping import FIELDS_OF_ALL, NO_SERVERS, RECORDED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
     Toolchain,
     find_toolchain,
@@ -43,21 +50,22 @@ from raftkit.worlds.go._toolchain import (
     why_chosen,
 )
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
-from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
+from raftkit.worlds.go._world import GoWorld, InstrumentedGoWorld, RaceGoWorld
 
 __all__ = [
     "FIELDS_OF_ALL",
     "NOT_OPTIMIZED",
     "NO_SERVERS",
+    "RECORDED_SERVERS",
     "RESERVED_BYTES",
     "SOURCE_NAMES",
-    "WATCHED_SERVERS",
     "BuildInputs",
     "FileRole",
     "GoProcess",
     "GoSource",
     "GoWorld",
     "Goroutine",
+    "InstrumentedGoWorld",
     "IsolatedGoProcess",
     "ProbeSite",
     "RaceGoWorld",
@@ -65,14 +73,13 @@ __all__ = [
     "Replacements",
     "Survey",
     "Toolchain",
-    "WatchedGoWorld",
     "build",
     "build_from_one_source",
+    "build_instrumented",
     "build_notes",
     "build_probed",
     "build_progress",
     "build_settings",
-    "build_watched",
     "built_edition",
     "cache",
     "cached",

@@ -21,7 +21,7 @@ from raftkit.worlds.sandbox import (
     Command,
     CrashOutput,
     LockedProcess,
-    MakeWatch,
+    MakeWatchdog,
     SpawnRequest,
     SupervisedChild,
     folder_use,
@@ -48,19 +48,19 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         seed: str,
         clock: Clock,
         limits: Limits,
-        make_watch: MakeWatch,
+        make_watchdog: MakeWatchdog,
         *,
         schedule: int,
-        is_watched: bool,
+        is_instrumented: bool,
         hidden: tuple[str, ...],
         processes: int = 1,
     ) -> None:
         self._root = root
-        self._is_watched = is_watched
+        self._is_instrumented = is_instrumented
         self._crash_dump = CrashDump(None, "", "", "")
         self.last_records = b""
         self._folder = os.path.realpath(tempfile.mkdtemp(prefix="raftkit-go-"))
-        arguments = [str(root), *pause_arguments(seed, schedule), *(["records=3"] if is_watched else [])]
+        arguments = [str(root), *pause_arguments(seed, schedule), *(["records=3"] if is_instrumented else [])]
         settings = runtime_settings(clock, limits, processes) | _time_zone() | {"TMPDIR": self._folder}
         order = SpawnRequest(
             path=str(program.resolve()),
@@ -76,7 +76,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
             command=Command(arguments, settings, self._folder),
         )
         try:
-            super().__init__(order, limits, make_watch)
+            super().__init__(order, limits, make_watchdog)
         except BaseException:
             remove_folder(self._folder)
             raise
@@ -106,7 +106,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
 
     def _read_remains(self) -> CrashOutput:
         self._crash_dump = read_dump(self._pipes.output, self._root)
-        if self._is_watched:
+        if self._is_instrumented:
             self.last_records = read_records(self._pipes.faults.fileno())
         remove_folder(self._folder)
         return self._crash_dump.words

@@ -27,7 +27,7 @@ from raftkit.worlds.go._tinykv import put_adapter
 DRIVER = "raftkit_world"
 """The package that is added to the student's module: ``source/world``, which hands the lab to the driver."""
 RECORDER = f"{DRIVER}/recorder"
-"""Another, in the build of a watched world."""
+"""Another, in the build of an instrumented world."""
 # Lines of our files that a lab without these parts could not compile.
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
@@ -128,7 +128,7 @@ def _put_main(seen: Replacements, root: Path, shape: LabLayout, location: Locati
     seen.put(root / DRIVER / "main.go", text)
 
 
-def put_watched_main(seen: Replacements, location: Location) -> None:
+def put_instrumented_main(seen: Replacements, location: Location) -> None:
     """Let the world's program hand the recorder to the driver."""
     paths = {"DRIVER": DRIVER_MODULE, "RECORDER": f"{module_of(location)}/{RECORDER}"}
     seen.put(location.roots[0] / DRIVER / "watched.go", our_source("world/watched.go", "main", paths))

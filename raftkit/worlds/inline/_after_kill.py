@@ -86,7 +86,7 @@ GRACE_NS = 2 * SECOND_NS
 WATCH_NS = 10 * SECOND_NS
 """How long the threads are watched after that."""
 MIN_STEPS_OF_SURVIVOR = 3
-"""A server with this many steps while it is watched runs forever. A long sleeper may run once and end."""
+"""A server with this many steps while it is instrumented runs forever. A long sleeper may run once and end."""
 MOST_STEPS = 200_000
 """The most steps of all servers together in one period; more would show nothing new."""
 

@@ -15,11 +15,11 @@ from raftkit.support.processes.group import LOOK_SECONDS, GroupLeader, end_group
 from raftkit.support.processes.stats import sample_of
 from raftkit.support.text import describe_exit_code
 from raftkit.worlds.program._lines import LineProcess
-from raftkit.worlds.sandbox import CrashOutput, LockedProcess, MakeWatch, SpawnRequest, die_with_parent
+from raftkit.worlds.sandbox import CrashOutput, LockedProcess, MakeWatchdog, SpawnRequest, die_with_parent
 
 LAST_WORDS_BYTES = 8 * 1024
 ADDRESS_SPACE_BYTES = 1 << 40
-"""Runtimes of other languages reserve much that they do not use; the watch measures what they use."""
+"""Runtimes of other languages reserve much that they do not use; the watchdog measures what they use."""
 SYSTEM_TOOLS = ("/bin", "/usr/bin", "/usr/local/bin", "/usr/share", "/etc/alternatives")
 LONGEST_FIRST_LINE = 1_000
 END_SECONDS = 1.0
@@ -33,7 +33,7 @@ class ProgramProcess(LineProcess):
         ContractError: The system cannot run it.
     """
 
-    def __init__(self, path: Path, limits: Limits, make_watch: MakeWatch) -> None:
+    def __init__(self, path: Path, limits: Limits, make_watchdog: MakeWatchdog) -> None:
         self._file = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115 — closed in end()
         fcntl.fcntl(self._file, fcntl.F_SETFL, os.O_APPEND)
         self._left: CrashOutput | None = None
@@ -56,7 +56,7 @@ class ProgramProcess(LineProcess):
         os.set_blocking(requests, False)
         os.set_blocking(answers, False)
         self._log = self._file.fileno()
-        super().__init__(self._popen.pid, requests, answers, limits, make_watch)
+        super().__init__(self._popen.pid, requests, answers, limits, make_watchdog)
 
     def end(self) -> CrashOutput:
         """End the program and everything that it has started; return its last words."""
@@ -80,7 +80,9 @@ class LockedProgram(LockedProcess, LineProcess):
         hidden: Files and folders that it must not see.
     """
 
-    def __init__(self, path: Path, hidden: tuple[str, ...], limits: Limits, make_watch: MakeWatch) -> None:
+    def __init__(
+        self, path: Path, hidden: tuple[str, ...], limits: Limits, make_watchdog: MakeWatchdog
+    ) -> None:
         order = SpawnRequest(
             path=str(path),
             roots=[str(path.parent)],
@@ -93,7 +95,7 @@ class LockedProgram(LockedProcess, LineProcess):
             cpu_seconds=int(limits.cpu_seconds * 2) + 10,
             tools=tools_of(path),
         )
-        super().__init__(order, limits, make_watch)
+        super().__init__(order, limits, make_watchdog)
         self._log = self._pipes.output.fileno()
 
     def _gone(self) -> RunFailed:

@@ -150,7 +150,7 @@ class ProgramWorld:
         return []
 
     def deadlock(self, *, certain: bool) -> list[StuckThread]:
-        """None: a program that waits for itself is never done, and the watch ends it."""
+        """None: a program that waits for itself is never done, and the watchdog ends it."""
         return []
 
     def grown_lists(self) -> list[GrownList]:
@@ -167,7 +167,7 @@ class ProgramWorld:
             self._process.end()
 
     def progress(self) -> int:
-        """A number that grows while the program answers, or while the watch looks at it."""
+        """A number that grows while the program answers, or while the watchdog looks at it."""
         return 0 if self._process is None else self._process.progress
 
     @property

@@ -18,7 +18,7 @@ from raftkit.worlds.sandbox._spawn_request import (
     SpawnFailed,
     SpawnRequest,
 )
-from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatch, WatchedProcess
+from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatchdog, WatchedProcess
 from raftkit.worlds.sandbox._zygote_client import Files, ZygoteClient, zygote_client
 
 KEEPER_SECONDS = 20.0
@@ -30,14 +30,14 @@ class LockedProcess(WatchedProcess):
 
     Args:
         order: What is to live in it.
-        limits: What it may use; the watch judges it, the reports name it.
+        limits: What it may use; the watchdog judges it, the reports name it.
     """
 
     def __init__(
         self,
         order: SpawnRequest,
         limits: Limits,
-        make_watch: MakeWatch,
+        make_watchdog: MakeWatchdog,
         zygote: ZygoteClient | None = None,
         files: Files | None = None,
     ) -> None:
@@ -46,7 +46,7 @@ class LockedProcess(WatchedProcess):
         self._words = FrameReader(FromKeeper)
         self._status: int | None = None
         self._remains: CrashOutput | None = None
-        super().__init__(self._birth(), self._pipes.requests, self._pipes.answers, limits, make_watch)
+        super().__init__(self._birth(), self._pipes.requests, self._pipes.answers, limits, make_watchdog)
 
     def end(self) -> CrashOutput:
         """End the child and everything that it has started; return what it left behind."""

@@ -108,7 +108,7 @@ class OutputValidator:
         self._last_call = 0
         self._may_fail: set[int] = set()
         self._may_not_read: set[int] = set()
-        self._is_watched = False
+        self._is_instrumented = False
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
             Declared: self._declared,
@@ -157,7 +157,7 @@ class OutputValidator:
                 self._incarnations[message.server] = message.incarnation
                 self._roles[message.server] = message.role
                 self._servers = message.servers
-                self._is_watched = message.is_watched
+                self._is_instrumented = message.is_instrumented
 
     def check(self, stopped: Advanced, from_ns: int, until_ns: int) -> None:
         """Let a stop of the world pass.
@@ -328,7 +328,7 @@ class OutputValidator:
 
     def _recording(self, output: SourceLoaded | Recorded) -> None:
         """Its content is checked where the recording is put together."""
-        if not self._is_watched:
+        if not self._is_instrumented:
             raise InvalidOutput("a recording of a run that is not watched")
 
     # -- what they have in common --------------------------------------------

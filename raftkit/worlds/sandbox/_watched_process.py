@@ -1,4 +1,4 @@
-"""A process of an untrusted program behind two pipes of bytes, supervised by a watch.
+"""A process of an untrusted program behind two pipes of bytes, supervised by a watchdog.
 
 Subclasses decide which process it is, how it starts and ends, and what the bytes mean.
 """
@@ -36,7 +36,7 @@ class ChildWatchdog(Protocol):
         ...
 
 
-MakeWatch = Callable[[float, ProcessSample | None], ChildWatchdog]
+MakeWatchdog = Callable[[float, ProcessSample | None], ChildWatchdog]
 
 
 class WatchedProcess(ABC):
@@ -45,14 +45,16 @@ class WatchedProcess(ABC):
     Args:
         requests: Where it reads, a descriptor that does not block.
         answers: Where it writes, a descriptor that does not block.
-        limits: What it may use; the watch judges it, the reports name it.
+        limits: What it may use; the watchdog judges it, the reports name it.
 
     Attributes:
         cpu_seconds: Of all its life; known once it has ended.
-        progress: Grows while it answers, and while the watch looks at it.
+        progress: Grows while it answers, and while the watchdog looks at it.
     """
 
-    def __init__(self, pid: int, requests: int, answers: int, limits: Limits, make_watch: MakeWatch) -> None:
+    def __init__(
+        self, pid: int, requests: int, answers: int, limits: Limits, make_watchdog: MakeWatchdog
+    ) -> None:
         self._pid = pid
         self._requests = requests
         self._answers_fd = answers
@@ -63,7 +65,7 @@ class WatchedProcess(ABC):
         self.progress = 0
         self._beaten = self._looked = time.monotonic()
         self._first = self._beat_sample = sample_of(pid) or ProcessSample()
-        self._watch = make_watch(self._looked, self._first)
+        self._watch = make_watchdog(self._looked, self._first)
 
     @abstractmethod
     def end(self) -> CrashOutput:

@@ -42,7 +42,7 @@ def decide(mode, endings, checks, *, has_taps=True, **how):
             ending=endings.get(name),
             histories={},
             has_pauses=program.has_pauses,
-            has_fields=program.watched == FIELDS_OF_ALL,
+            has_fields=program.recorded_servers == FIELDS_OF_ALL,
         )
 
     class TableRunner(SeedRunner):

@@ -9,7 +9,7 @@ from packages import needs_go, results
 from raftkit_command import run_raftkit
 from test_gotest_failed_call import make_lab
 
-from raftkit.explain.watched.states import read_changes
+from raftkit.explain.instrumented.states import read_changes
 from raftkit.report.service_field_listing import service_field_lines
 from raftkit.report.timeline._fields import fields_for_page
 

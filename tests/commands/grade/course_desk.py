@@ -52,7 +52,7 @@ class Desk:
         monkeypatch.setattr(grading, "resume_fingerprint", _cached_fingerprint)
         for name in ("session.write_student", "session.write_feedback", "output.write_class_page"):
             monkeypatch.setattr(f"raftkit.commands.grade.{name}", lambda *_, **__: None)
-        monkeypatch.setattr(grading.Grading, "watch", lambda *_: None)
+        monkeypatch.setattr(grading.Grading, "examine", lambda *_: None)
         monkeypatch.setattr(grading, "same_code", lambda *_, **__: ())
 
     def grade(self, out=OUT, pool=None, **more):

@@ -127,7 +127,7 @@ def test_a_failure_is_explained_by_one_more_run_that_must_equal_the_stored_one(g
     failed, runs, run_test = unexplained_failure(folder / "grades" / run["trace"]), [], GoTestProgram.run_test
 
     def noted(program, *arguments):
-        runs.append(program.watched)
+        runs.append(program.recorded_servers)
         return run_test(program, *arguments)
 
     monkeypatch.setattr(GoTestProgram, "run_test", noted)
@@ -137,7 +137,7 @@ def test_a_failure_is_explained_by_one_more_run_that_must_equal_the_stored_one(g
         test=load_rubric(folder / "rubric.yaml").tests[2].test,
         seed=run["seed"],
         folder=str(tmp_path),
-        is_watched=True,
+        is_instrumented=True,
     )
     with closing(GradingWorker()) as worker:
         same, other = (

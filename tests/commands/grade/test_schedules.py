@@ -24,7 +24,7 @@ class Course(FakePool):
     """Grades by the command, without real runs. Bob fails."""
 
     def outcome(self, task):
-        if task.test is not None and not (task.is_watched or task.is_trial):
+        if task.test is not None and not (task.is_instrumented or task.is_trial):
             self.schedules[task.student] = task.mode.schedule
         return super().outcome(task)
 

@@ -45,7 +45,7 @@ def test_the_calls_that_cannot_be_ordered_are_in_view(tmp_path: Path, open_page)
     assert "C0" in page.inner_text(".told .names")
     assert page.locator(".told .arrow").count() >= 2
     marked = page.evaluate(MARKED)
-    assert len(marked) == len(result.failure.findings.operations)
+    assert len(marked) == len(result.failure.any_evidence.operations)
     assert all(is_in_view for _, is_in_view in marked)
     assert any(text.startswith("get k0 → x") for text, _ in marked)
     page.locator(".told button").first.click()

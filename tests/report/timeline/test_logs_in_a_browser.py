@@ -1,4 +1,4 @@
-"""What a watched run adds to the page, the source and the logs; and duplicated messages."""
+"""What an instrumented run adds to the page, the source and the logs; and duplicated messages."""
 
 from pathlib import Path
 from typing import Any
@@ -6,8 +6,13 @@ from typing import Any
 import pytest
 from example_traces import FAILED, HOSTILE, MS, write, write_example
 
-from raftkit.explain.watched.field_changes import ChangingStatement, FieldChange, FieldChanges, FieldHistory
-from raftkit.explain.watched.states import ServerState, write_states
+from raftkit.explain.instrumented.field_changes import (
+    ChangingStatement,
+    FieldChange,
+    FieldChanges,
+    FieldHistory,
+)
+from raftkit.explain.instrumented.states import ServerState, write_states
 from raftkit.report.timeline import write_report
 from raftkit.trace import RpcDelivered, RpcDuplicated, RpcReplied, RpcSent, TestBegan, TestEnded
 

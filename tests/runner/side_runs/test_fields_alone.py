@@ -11,7 +11,7 @@ from raftkit.field_rules.recording.records import Ran
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.watched_run import record_passed
+from raftkit.runner.side_runs.instrumented_run import record_passed
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import read_trace
 from raftkit.trace.run_history import RunHistory

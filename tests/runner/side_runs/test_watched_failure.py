@@ -13,18 +13,18 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.commands.grade.execution.watched_failures import keep_watched
-from raftkit.explain.watched.states import read_changes, read_states
+from raftkit.commands.grade.execution.examined_failures import keep_examined
+from raftkit.explain.instrumented.states import read_changes, read_states
 from raftkit.model import NO_STATEMENT, USUAL_MODE, Clock, Explanation, Failure, Limits, Result, Verdict
 from raftkit.report.json_report import encode_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.examining_limits import can_be_examined, with_reason_for_no_line
 from raftkit.runner.recipe import load_failure
+from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
-from raftkit.runner.side_runs.watched_run import record
-from raftkit.runner.watch_limits import can_be_watched, with_reason_for_no_line
 from raftkit.support.paths import impls_dir, states_file, suites_dir
 
 TEST = "TestInitialElection2A"
@@ -91,7 +91,7 @@ def test_a_watched_failure_has_its_line_and_its_states(
     request = request_for(tmp_path, isolate=isolate)
     result = run(child, request)
     trace = Path(request.trace_file).read_bytes()
-    watched = child.watch(request, result)
+    watched = child.examine(request, result)
 
     assert watched.failure is not None
     assert watched.failure.code is not None
@@ -120,7 +120,7 @@ def test_a_watched_run_that_goes_wrong_only_says_so(
 ) -> None:
     request = request_for(tmp_path, IF_WATCHED.format(statement) + RAISES)
     result = run(child, request)
-    assert why in only_note(child.watch(request, result), result)
+    assert why in only_note(child.examine(request, result), result)
     assert not states_file(request.trace_file).exists()
 
 
@@ -128,7 +128,7 @@ def test_the_text_of_a_print_may_differ_in_the_watched_run(child: RunnerClient, 
     request = request_for(tmp_path, "        print('locals:', len(locals()))\n" + RAISES)
     result = run(child, request)
     assert record(replace(request, trace_file=str(tmp_path / "other")))[0].trace_digest != result.trace_digest
-    watched = child.watch(request, result)
+    watched = child.examine(request, result)
     assert watched.failure is not None
     assert watched.failure.code is not None
     assert watched.failure.watch_note == ""
@@ -142,7 +142,7 @@ def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: P
     result = replace(run(child, request), cpu_seconds=0.0)
     assert result.failure is not None
     deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
-    assert child.watch(request, result, seconds=1.0) == deferred
+    assert child.examine(request, result, seconds=1.0) == deferred
 
 
 @pytest.mark.slow
@@ -152,12 +152,12 @@ def test_isolated_code_that_forges_a_record_changes_nothing(child: RunnerClient,
     result = run(child, request)
     with pytest.raises(InvalidRecording, match="a statement that does not exist"):
         record(replace(request, trace_file=""))
-    assert "cannot be read" in only_note(child.watch(request, result), result)
+    assert "cannot be read" in only_note(child.examine(request, result), result)
 
 
 def test_a_long_run_is_not_watched_by_itself(tmp_path: Path) -> None:
     client = RunnerClient(should_stop=lambda: pytest.fail("a child was asked"))
-    failure = client.watch(request_for(tmp_path), failed(cpu_seconds=3.0)).failure
+    failure = client.examine(request_for(tmp_path), failed(cpu_seconds=3.0)).failure
     assert failure is not None
     assert failure.is_watch_deferred
 
@@ -186,18 +186,18 @@ def test_grade_keeps_a_recording_if_only_the_text_of_a_print_differs(
     (tmp_path / "trace.jsonl").write_text(line % (1, "0xc000100"))
     (scratch / "trace.jsonl").write_text(line % (at_ns, "0xc000200"))
     (scratch / "trace.states").touch()
-    assert keep_watched(scratch, replace(failed(), trace_digest="1")) is is_kept
+    assert keep_examined(scratch, replace(failed(), trace_digest="1")) is is_kept
     assert (tmp_path / "trace.states").exists() is is_kept
     assert load_failure(tmp_path).trace_digest == "0"
 
 
 def test_only_failures_that_repeat_can_be_watched(tmp_path: Path) -> None:
     request = request_for(tmp_path)
-    assert can_be_watched(request, failed())
-    assert not can_be_watched(request, replace(failed(), verdict=Verdict.VACUOUS))
-    assert not can_be_watched(request, replace(failed(), trace_digest=""))
-    assert not can_be_watched(replace(request, mode=replace(USUAL_MODE, clock=Clock.REAL)), failed())
-    assert not can_be_watched(
+    assert can_be_examined(request, failed())
+    assert not can_be_examined(request, replace(failed(), verdict=Verdict.VACUOUS))
+    assert not can_be_examined(request, replace(failed(), trace_digest=""))
+    assert not can_be_examined(replace(request, mode=replace(USUAL_MODE, clock=Clock.REAL)), failed())
+    assert not can_be_examined(
         replace(request, implementation=str(impls_dir() / "javascript" / "raft.js")), failed()
     )
 
@@ -231,7 +231,9 @@ def test_a_pass_imports_nothing_of_the_watch() -> None:
     command = [sys.executable, "-c", PASSES, str(suites_dir() / "2A.yaml"), str(impls_dir() / "reference")]
     verdict, *modules = subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()
     assert verdict == "passed"
-    assert [name for name in modules if re.search(r"\.watched|\.recorder|\.recording", name)] == []
+    assert [
+        name for name in modules if re.search(r"\.instrumented|\.examined|\.recorder|\.recording", name)
+    ] == []
 
 
 # -- The commands
@@ -269,15 +271,15 @@ def test_stress_watches_one_failure_of_a_group_and_why_the_others(tmp_path: Path
 def test_grade_watches_only_what_the_student_may_see(tmp_path: Path) -> None:
     (tmp_path / "class").mkdir()
     write_raft(tmp_path / "class")
-    for sees, is_watched in (("all", True), ("verdict", False)):
+    for sees, is_instrumented in (("all", True), ("verdict", False)):
         rubric = f"title: Lab\nseeds: 2\nstudents_see: {sees}\nparts: {{{TEST}: 1, TestReElection2A: 1}}\n"
         (tmp_path / "rubric.yaml").write_text(rubric)
         done = run_raftkit(
             "grade", "class", "--rubric", "rubric.yaml", "--out", sees, "-j", "1", cwd=tmp_path
         )
-        assert len(list((tmp_path / sees).rglob("*.states"))) == is_watched, done.stdout + done.stderr
+        assert len(list((tmp_path / sees).rglob("*.states"))) == is_instrumented, done.stdout + done.stderr
         [results] = (tmp_path / sees).rglob("results.json")
-        assert ("! 280 " in results.read_text()) is is_watched  # the line of the crash
-        assert not list((tmp_path / sees).rglob("watched"))
+        assert ("! 280 " in results.read_text()) is is_instrumented  # the line of the crash
+        assert not list((tmp_path / sees).rglob("examined"))
         for file in (tmp_path / sees).rglob("*.states"):
             assert "S0  first value " in run_raftkit("why", file.parent, "--field", "me", cwd=tmp_path).stdout

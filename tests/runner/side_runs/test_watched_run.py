@@ -1,4 +1,4 @@
-"""A watched run has the trace of the plain run, and its records name the right lines of that trace."""
+"""An instrumented run has the trace of the plain run, and its records name the right lines of that trace."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -11,7 +11,7 @@ from raftkit.field_rules.recording.records import Emitted, Received, Turn
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.watched_run import record
+from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.support.paths import impls_dir, suites_dir
 
 SENDERS = {trace.RpcSent: "source", trace.RpcReplied: "target"}

@@ -19,7 +19,7 @@ from raftkit.contract import Location, locate
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import USUAL_MODE, Clock, Verdict
 from raftkit.runner.child.watchdog import Watchdog
-from raftkit.worlds.go import GoWorld, IsolatedGoProcess, _build, _isolated_build, build, build_watched
+from raftkit.worlds.go import GoWorld, IsolatedGoProcess, _build, _isolated_build, build, build_instrumented
 from raftkit.worlds.messages import CreateServer, LogLine
 from raftkit.worlds.sandbox import FOLDER_BYTES, FOLDER_FILES, Level, _locked_process, isolation_here
 from raftkit.worlds.sandbox._zygote_client import ZygoteClient
@@ -55,7 +55,15 @@ class Course:
         (root / "order").write_text("\n".join(map(str, order)))
         watch = partial(Watchdog, replace(LIMITS, idle_seconds=60.0))  # a disk may be slow
         process = IsolatedGoProcess(
-            self.program, root, "1", Clock.VIRTUAL, LIMITS, watch, schedule=1, is_watched=False, hidden=()
+            self.program,
+            root,
+            "1",
+            Clock.VIRTUAL,
+            LIMITS,
+            watch,
+            schedule=1,
+            is_instrumented=False,
+            hidden=(),
         )
         world = GoWorld(process)
         try:
@@ -253,7 +261,7 @@ def test_a_build_shares_only_the_standard_library(
 
     monkeypatch.setattr(_build, "run_go", record)
     monkeypatch.setattr(_build, "run_go_isolated", verbose)
-    _, sources = build_watched(location, isolate=True)
+    _, sources = build_instrumented(location, isolate=True)
     assert "raft/raft.go" in [source.file for source in sources]
     assert "6.824/raft" in compiled
     assert [name for name in compiled if not name.startswith("6.824/")] == []

@@ -70,7 +70,7 @@ def test_a_sound_lab_and_the_driver_have_no_race(test: str, run: Run) -> None:
 
 
 def test_another_failure_still_gets_its_line(tmp_path: Path) -> None:
-    """The watched run has no detector, and must have the same trace."""
+    """The instrumented run has no detector, and must have the same trace."""
     lab = edited(
         tmp_path,
         (REPLICATION, "\t\tif rf.isMajority(count) {", "\t\tif count == 2 && rf.log.at(n+9).Term > 0 {"),

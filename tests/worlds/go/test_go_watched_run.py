@@ -1,4 +1,4 @@
-"""A watched run of a Go lab has the same trace as any run, and records the lab's statements, fields and locks."""
+"""An instrumented run of a Go lab has the same trace as any run, and records the lab's statements, fields and locks."""
 
 import shutil
 from dataclasses import dataclass, replace
@@ -29,7 +29,7 @@ from raftkit.model import USUAL_MODE, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.watched_run import record
+from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.trace import read_trace
 
 pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
@@ -39,7 +39,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Watched:
-    """A watched run, whose statements are named by their text."""
+    """An instrumented run, whose statements are named by their text."""
 
     result: Result
     recording: Recording
@@ -286,7 +286,7 @@ def test_the_records_up_to_a_panic_arrive(tmp_path: Path, mode: RunMode) -> None
 def test_the_trace_does_not_depend_on_when_garbage_is_collected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The size of the heap decides that, and a watched run has another heap."""
+    """The size of the heap decides that, and an instrumented run has another heap."""
     lab = copy_lab(tmp_path)
     (lab / "src" / "raft" / "ballast.go").write_text(
         'package raft\n\nimport "os"\n\nvar ballast = make([]byte, len(os.Getenv("BALLAST"))<<20)\n'
@@ -308,6 +308,6 @@ def test_a_lab_whose_copy_does_not_compile_keeps_its_failure(tmp_path: Path, chi
     assert result.verdict is Verdict.CRASHED
     with pytest.raises(ContractError, match="does not compile"):
         record(request)
-    watched = child.watch(request, result)
+    watched = child.examine(request, result)
     assert "does not compile" in watched.failure.watch_note
     assert replace(watched, failure=replace(watched.failure, watch_note="")) == result

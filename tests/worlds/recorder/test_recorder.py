@@ -28,7 +28,7 @@ from raftkit.field_rules.recording.records import (
 from raftkit.model import Limits, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.watched_run import record
+from raftkit.runner.side_runs.instrumented_run import record
 
 SUITE = "part: mini\ntitle: mini\ntests:\n  TestMini:\n    title: mini\n    servers: 2\n    steps:\n      - {step}\n"
 HEAD = """\

@@ -112,7 +112,7 @@ def test_only_a_watched_world_sends_records():
     guard, stop = border(), Advanced(10, 20, [Recorded(encode([]))])
     with pytest.raises(InvalidOutput, match="a run that is not watched"):
         guard.check(stop, 0, 10)
-    guard.sent(CreateServer(20, 0, 2, 3, b"", b"", is_watched=True))
+    guard.sent(CreateServer(20, 0, 2, 3, b"", b"", is_instrumented=True))
     guard.check(stop, 0, 10)
 
 

@@ -97,7 +97,7 @@ def check_messages(
         built = build_tests(
             package, mode, scratch.path.resolve(), add_taps, reuse=False, flags=[NOT_OPTIMIZED]
         )
-        program = GoTestProgram(built, Clock.VIRTUAL, task.limits, mode.isolate, hidden, watched="")
+        program = GoTestProgram(built, Clock.VIRTUAL, task.limits, mode.isolate, hidden, recorded_servers="")
         return _repeat(program, runs, should_stop)
     except ContractError:
         return MessageCheck(obstacle="it does not compile with the code that raftkit adds to record messages")

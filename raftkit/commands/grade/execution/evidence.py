@@ -184,7 +184,7 @@ def own_paths(text: str, folder: Path) -> str:
 def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
     """Return the failure with such paths; of the suite its file's name is left. ``spec`` is relative to the folder."""
     where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
-    if exception := failure.findings.exception:
+    if exception := failure.any_evidence.exception:
         exception = replace(exception, message=own_paths(exception.message, folder))
     told = failure.explanation
     told = told and told.with_findings(

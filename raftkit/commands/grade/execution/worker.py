@@ -49,7 +49,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     Attributes:
         student: The student's key.
         mode: Submissions are isolated by default.
-        is_watched: Whether the run repeats a failure to find its line; then it counts for nothing.
+        is_instrumented: Whether the run repeats a failure to find its line; then it counts for nothing.
         failed: For such a run of a course's test, the failure that it explains.
         is_trial: Whether it tries a teacher's test on one of raftkit's own designs, which ``student`` names.
         may_claim: Whether the submission's claim that the run passes is enough, until the audit.
@@ -64,7 +64,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
 
     student: str
     mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
-    is_watched: bool = False
+    is_instrumented: bool = False
     failed: GradedFailure | None = None
     is_trial: bool = False
     may_claim: bool = False
@@ -140,9 +140,9 @@ class GradingWorker:
                 self._child.check(task.implementation, isolate=task.mode.isolate)
                 return GradingOutcome(task=task)
             if task.implementation.endswith(".go"):
-                # Build it first if this machine has not: a run that seems slow is not watched.
+                # Build it first if this machine has not: a run that seems slow is not examined.
                 self._child.check(task.implementation, isolate=task.mode.isolate)
-            if task.is_watched:
+            if task.is_instrumented:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
@@ -220,7 +220,7 @@ class GradingWorker:
             is_claim=is_claim,
         )
         result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
-        return self._child.watch(request, result) if task.is_watched else result
+        return self._child.examine(request, result) if task.is_instrumented else result
 
 
 def _for_student(error: ContractError, task: GradingTask) -> ContractError:

@@ -46,7 +46,7 @@ export class App {
     this.selected = -1;
     /** @type {import("./states.js").ServerState[]} At the selected event. */
     this.states = [];
-    /** @type {import("./logs.js").Logs | null} Only a watched run has them. */
+    /** @type {import("./logs.js").Logs | null} Only an instrumented run has them. */
     this.logs = null;
     /** @type {import("./fields.js").Field | null} The field whose changes are on the lanes. */
     this.field = null;

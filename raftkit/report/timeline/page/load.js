@@ -99,12 +99,12 @@ export async function readPast() {
   return new Uint8Array(await (await unpacked("past")).arrayBuffer());
 }
 
-/** The servers’ own fields, if the run was watched. @returns {Promise<import("./logs.js").WatchedState[]>} */
+/** The servers’ own fields, if the run was examined. @returns {Promise<import("./logs.js").RecordedState[]>} */
 export async function readStates() {
   return content("states").trim() ? (await unpacked("states")).json() : [];
 }
 
-/** The changes of the servers’ fields, if the run was watched. @returns {Promise<import("./fields.js").Field[]>} */
+/** The changes of the servers’ fields, if the run was examined. @returns {Promise<import("./fields.js").Field[]>} */
 export async function readFields() {
   return content("fields").trim() ? (await unpacked("fields")).json() : [];
 }

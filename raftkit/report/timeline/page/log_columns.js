@@ -13,7 +13,7 @@ const WIDEST_CONTEXT = 40;
 
 /** A log whose entries can be looked up by index, however many it has. */
 export class Log {
-  /** @param {import("./logs.js").WatchedState} state */
+  /** @param {import("./logs.js").RecordedState} state */
   constructor(state) {
     const runs = (state.log ?? []).filter(([, count]) => count > 0);
     /** @type {(number | typeof IN_SNAPSHOT)[]} */

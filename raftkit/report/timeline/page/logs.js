@@ -1,5 +1,5 @@
 /**
- * The servers' own fields and logs at the moment that the reader picks. Only a watched run has them.
+ * The servers' own fields and logs at the moment that the reader picks. Only an instrumented run has them.
  *
  * Fields change between the events of the trace. So a moment is a position in the list of states, and selecting an
  * event moves that position.
@@ -13,8 +13,8 @@ import { moment } from "./text.js";
 /** @typedef {import("./app.js").App} App */
 
 /**
- * The fields of a server, as ``ServerState`` in ``raftkit/explain/watched/states.py``. One that was not found is missing.
- * @typedef {object} WatchedState
+ * The fields of a server, as ``ServerState`` in ``raftkit/explain/instrumented/states.py``. One that was not found is missing.
+ * @typedef {object} RecordedState
  * @property {number} server
  * @property {number} line
  * @property {number} at_ns
@@ -34,7 +34,7 @@ import { moment } from "./text.js";
 const SAME_MOMENT_NS = 1e6;
 
 export class Logs {
-  /** @param {App} app @param {WatchedState[]} states */
+  /** @param {App} app @param {RecordedState[]} states */
   constructor(app, states) {
     this.app = app;
     this.states = states;
@@ -98,7 +98,7 @@ export class Logs {
     return this.positions.map((own) => this.states[own[lowerBound(own, count) - 1]]);
   }
 
-  /** @private @param {WatchedState} [change]  The change that the reader has stepped to. */
+  /** @private @param {RecordedState} [change]  The change that the reader has stepped to. */
   draw(change) {
     const { model, selected, states: inferred } = this.app;
     const isWrongStep = this.causeLine > 0 && selected + 1 === this.causeLine && this.count === this.causeCount;

@@ -7,10 +7,10 @@ import { el } from "./dom.js";
 import { IN_SNAPSHOT, Log, logColumns } from "./log_columns.js";
 import { brief } from "./text.js";
 
-/** @typedef {import("./logs.js").WatchedState} WatchedState */
+/** @typedef {import("./logs.js").RecordedState} RecordedState */
 /** @typedef {import("./log_columns.js").Column} Column */
-/** @typedef {{state: WatchedState, before: WatchedState | undefined, isOwn: boolean, isCutOff: boolean}} Row */
-/** @typedef {{key: string, head: string, value: (state: WatchedState, leader?: WatchedState) => string | number | undefined}} Field */
+/** @typedef {{state: RecordedState, before: RecordedState | undefined, isOwn: boolean, isCutOff: boolean}} Row */
+/** @typedef {{key: string, head: string, value: (state: RecordedState, leader?: RecordedState) => string | number | undefined}} Field */
 
 /** Pixels, as the stylesheet has them. */
 const [NAME_WIDTH, FIELD_WIDTH, ENTRY_WIDTH, DIGIT_WIDTH, FOLD_PADDING] = [200, 60, 30, 7.5, 22];
@@ -77,12 +77,12 @@ function leaderOf(rows) {
   return leaders.find((row) => row.isOwn) ?? leaders.sort((a, b) => (b.state.term ?? 0) - (a.state.term ?? 0))[0];
 }
 
-/** @param {WatchedState | undefined} leader @param {"next_index" | "match_index"} key @param {WatchedState} peer */
+/** @param {RecordedState | undefined} leader @param {"next_index" | "match_index"} key @param {RecordedState} peer */
 function peerIndex(leader, key, peer) {
   return leader?.server === peer.server ? undefined : leader?.[key]?.[peer.server];
 }
 
-/** The index at which each mark of a row stands. @param {WatchedState} state @param {WatchedState | undefined} leader */
+/** The index at which each mark of a row stands. @param {RecordedState} state @param {RecordedState | undefined} leader */
 function marksOf(state, leader) {
   return {
     committed: state.commit_index, applied: state.last_applied,
@@ -102,7 +102,7 @@ function fieldCell(value, was) {
   return el("td", { class: "field" }, value === undefined || was === undefined || value === was ? text : el("mark", {}, `${was} → ${text}`));
 }
 
-/** @param {Row} row @param {WatchedState | undefined} leader @param {Column[]} columns */
+/** @param {Row} row @param {RecordedState | undefined} leader @param {Column[]} columns */
 function logCells({ state, before }, leader, columns) {
   const log = new Log(state);
   const old = before?.log ? new Log(before) : log;

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// Memory that is shared with raftkit. A write to it cannot fail or block, and Go's race detector does not watch it.
+// Memory that is shared with raftkit. A write to it cannot fail or block, and Go's race detector does not see it.
 var raftkitNotes []byte
 
 // RaftkitTaps is the rest of that memory. Only a tapped run has any.

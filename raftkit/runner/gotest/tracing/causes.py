@@ -7,10 +7,10 @@ from functools import lru_cache, partial
 from raftkit.course.go.syntax import GoFile
 from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.failure import explain
+from raftkit.explain.instrumented.recorded_changes import changes_of
+from raftkit.explain.instrumented.states import write_states
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.explain.standstill import who_stood_still
-from raftkit.explain.watched.recorded_changes import changes_of
-from raftkit.explain.watched.states import write_states
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import (
     SHOWN_UP_TO,
@@ -154,7 +154,7 @@ def explained_rule(
     failure, objection = result.failure, written.objection
     assert failure is not None
     if failure.kind == WRONG_STEP:  # the rules read on after a step, as they did in the check
-        objection = Objection(failure, written.checked_lines, failure.findings.rule_broken_ns or 0)
+        objection = Objection(failure, written.checked_lines, failure.any_evidence.rule_broken_ns or 0)
     assert objection is not None
     failure = replace(
         failure,

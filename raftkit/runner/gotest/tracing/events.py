@@ -104,7 +104,7 @@ class EventWriter:
         killed_senders: For each request of a killed Raft, the taps' number of that Raft.
         on_killed_answer: Gets each reply that reaches a killed Raft. In the trace, it would seem to reach a successor.
         last_active_line: Where a server has last begun, or has got a command. The tester's cleanup comes later.
-        watched_lines: How many lines the trace has at the last call up to which fields are checked.
+        recorded_lines: How many lines the trace has at the last call up to which fields are checked.
         renewed_line: The line from which a server's name means a new machine, with an empty persister. Since 2025, a
             group of the sharded lab can leave, and a new one can join under its number.
     """
@@ -129,7 +129,7 @@ class EventWriter:
         self.on_killed_answer: Callable[[events.RpcAnswered], None] | None = None
         self._has_unsaved_entries: set[int] = set()  # the killed Rafts that have still accepted a command
         self.last_active_line = 0
-        self.watched_lines: int | None = None
+        self.recorded_lines: int | None = None
         self.killed_line: int | None = None
         self.renewed_line: int | None = None
         self._saved_bytes: dict[int, int] = {}
@@ -175,7 +175,7 @@ class EventWriter:
         elif type(tap) is taps.Sent:
             self._send(tap, self._layout.links[position])
             if tap.call == MOST_FIELD_CALLS:
-                self.watched_lines = self._trace.lines
+                self.recorded_lines = self._trace.lines
         elif type(tap) is taps.Delivered or type(tap) is taps.Replied or type(tap) is taps.Returned:
             if call := self._calls.get(tap.call):
                 self._follow(tap, call)

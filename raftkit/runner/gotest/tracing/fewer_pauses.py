@@ -24,7 +24,7 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
     """Return a traced failure with the pause that it needs."""
     first = result.failure
     assert first is not None
-    program, broken_ns = replace(runner.program, has_pauses=True), first.findings.rule_broken_ns
+    program, broken_ns = replace(runner.program, has_pauses=True), first.any_evidence.rule_broken_ns
     most_events, is_of_fields = MOST_EVENTS, first.kind == WRONG_STEP
     if broken_ns is not None:
         most_events = MOST_CHECKED_EVENTS

@@ -23,7 +23,7 @@ def find_wrong_steps(
         )
     check = check_fields(recording, seen)
     steps = [
-        replace(each, evidence=replace(each.findings, checked_until_ns=seen[-1].at_ns))
+        replace(each, evidence=replace(each.any_evidence, checked_until_ns=seen[-1].at_ns))
         for each in map(failure_of_step, check.steps)
     ]
     return steps, check.left_out
@@ -37,8 +37,8 @@ def has_step(
 ) -> bool:
     """Whether it is this group that has taken a wrong step."""
     found, _ = find_wrong_steps(written, events, recording_until)
-    return (step.variant, step.findings.rule_broken_ns) in [
-        (each.variant, each.findings.rule_broken_ns) for each in found
+    return (step.variant, step.any_evidence.rule_broken_ns) in [
+        (each.variant, each.any_evidence.rule_broken_ns) for each in found
     ]
 
 

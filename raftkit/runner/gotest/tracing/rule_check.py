@@ -71,7 +71,7 @@ def _check(
         (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
     )
     if objection := judged.objection:
-        evidence = replace(objection.failure.findings, rule_broken_ns=objection.at_ns)
+        evidence = replace(objection.failure.any_evidence, rule_broken_ns=objection.at_ns)
         return replace(check, broken_rule=replace(objection.failure, evidence=evidence))
     reasons = [judged.blind_spot] if judged.blind_spot else [check.blind_spot, judged.left_out]
     check = replace(check, blind_spot="; ".join(filter(None, reasons)))
@@ -102,6 +102,6 @@ def _with_fields(
         steps += found
         blind_spot = blind_spot or left_out
     firsts: dict[str, Failure] = {}
-    for step in sorted(steps, key=lambda each: each.findings.rule_broken_ns or 0):
+    for step in sorted(steps, key=lambda each: each.any_evidence.rule_broken_ns or 0):
         firsts.setdefault(step.variant, step)
     return worst_of(judged), RuleCheck(wrong_steps=tuple(firsts.values()), blind_spot=blind_spot)

@@ -114,7 +114,7 @@ def _with_proved_blame(
     failure: Failure, written: WrittenTrace, history: RunHistory, operations: Operations
 ) -> Failure:
     """Add the blame that the failed calls prove, if any."""
-    shown = [operations[number] for number in failure.findings.operations]
+    shown = [operations[number] for number in failure.any_evidence.operations]
     if shown and shown[0].returned:
         missed = missed_writes(written, shown[0], operations.values())
         shown = [*wrong_answer(shown[0], shown, list(operations.values()))[1], *missed]
@@ -154,7 +154,7 @@ def _with_last_line(
 def _with_check(failure: Failure, check: Failure, history: RunHistory) -> Failure:
     """Explain a complaint like the failure of raftkit's own check."""
     found = from_trace(replace(check, blame=failure.blame), history.events)
-    evidence = replace(failure.findings, operations=found.findings.operations)
+    evidence = replace(failure.any_evidence, operations=found.any_evidence.operations)
     return replace(failure, explanation=found.explanation, evidence=evidence, advice=go_text(found.advice))
 
 
@@ -195,7 +195,7 @@ def _never_returned(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -
 
 def _stuck_calls(result: Result, history: RunHistory, operations: Operations) -> list[ClerkOperation]:
     """Return the calls that the first run has found stuck; if it has not looked, those that are open for long."""
-    progress = result.failure.findings.progress if result.failure else None
+    progress = result.failure.any_evidence.progress if result.failure else None
     waiting = [each for each in operations.values() if not each.returned]
     if progress:
         return [each for each in waiting if each.called.at_ns in progress.stuck_since_ns]

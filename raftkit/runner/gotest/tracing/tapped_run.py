@@ -1,4 +1,4 @@
-"""A tapped run, read: its trace, what the oracles say of each Raft group, and the recording of the watched one."""
+"""A tapped run, read: its trace, what the oracles say of each Raft group, and the recording of one of them."""
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -186,7 +186,7 @@ class TappedRun:
             trace.subscribe(listener)
         writer = EventWriter(layout, view, trace)
         if checked is not None:
-            trace.subscribe(lambda event: None if writer.watched_lines else checked.append(event))
+            trace.subscribe(lambda event: None if writer.recorded_lines else checked.append(event))
         judge = self._judge(trace, view, group, writer) if group else None
         writer.on_killed_answer = judge.take_killed_answer if judge else None
         try:
@@ -207,7 +207,7 @@ class TappedRun:
         return WrittenTrace(
             group=group,
             instances=len(layout.instances),
-            checked_lines=min(seen_lines, writer.watched_lines or seen_lines),
+            checked_lines=min(seen_lines, writer.recorded_lines or seen_lines),
             blindness=blindness,
             lines=trace.lines,
             digest=trace.digest,

@@ -19,7 +19,7 @@ from raftkit.contract import Location
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, MachineFault
-from raftkit.explain.watched.service import with_service_fields
+from raftkit.explain.instrumented.service import with_service_fields
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import (
     SHOWN_UP_TO,
@@ -183,7 +183,7 @@ class Tracer:
             beginning = self._whole_run(result, file, repeat, [flood.began_ns])
             if explained := before_flood(self._explained_by(beginning, result, file, repeat), flood):
                 return explained
-        if self._recorded and result.failure and (flood := result.failure.findings.flood):
+        if self._recorded and result.failure and (flood := result.failure.any_evidence.flood):
             # The recorded trace ends there, because an earlier version has found a cause in that part.
             return self._with_trace(result, self._whole_run(result, file, repeat, [flood.began_ns]), file)
         run = self._whole_run(result, file, repeat, [*early_stops(result), None])
@@ -210,7 +210,7 @@ class Tracer:
         for stop_ns in (*early_stops(result), None):
             run = self._whole_run(result, file, repeat, [stop_ns])
             group, objection = run.written.group, run.written.objection
-            if group and objection and objection.at_ns == result.failure.findings.rule_broken_ns:
+            if group and objection and objection.at_ns == result.failure.any_evidence.rule_broken_ns:
                 break
         else:
             raise NoTrace("a second run of its seed did not break the same rule")
@@ -268,11 +268,11 @@ class Tracer:
     def _whole_run(self, result: Result, file: Path, repeat: _Repeat, stops: list[int | None]) -> _SecondRun:
         """Trace all machines, up to the first of these times at which a hang shows, or else up to the last."""
         # A service's tests are long, and most of its failures need no line of Raft.
-        watched = "all"
+        recorded_servers = "all"
         if self._reader.has_service:
-            watched = NO_SERVERS if is_broken_rule(result) else ""
+            recorded_servers = NO_SERVERS if is_broken_rule(result) else ""
         for stop_ns in stops:
-            tapped, stack = repeat(watched, stop_ns)
+            tapped, stack = repeat(recorded_servers, stop_ns)
             written = tapped.write(file, has_crashed=self._is_in_raft(stack))
             run = _SecondRun(tapped, stack, written, list(read_trace(file)), stop_ns)
             if (
@@ -322,7 +322,7 @@ class Tracer:
     def _with_place(self, result: Result, run: _SecondRun) -> Result:
         if (failure := result.failure) is None:
             return result
-        broken_ns = failure.findings.rule_broken_ns  # the test has gone on after that
+        broken_ns = failure.any_evidence.rule_broken_ns  # the test has gone on after that
         where = self._where(result, run.tapped, run.end_ns if broken_ns is None else broken_ns)
         return replace(result, failure=replace(failure, where=where, details=run.stack or failure.details))
 
@@ -331,12 +331,14 @@ class Tracer:
         result: Result,
         first_outline: str,
         should_stop: Callable[[], bool],
-        watched: str,
+        recorded_servers: str,
         stop_ns: int | None,
     ) -> tuple[TappedRun, str]:
-        """Make a tapped run; return it, and the stack of its crash. If no Raft is watched, the service is."""
-        program = replace(self._program, watched=watched, stop_ns=stop_ns, has_pauses=bool(result.slow_ns))
-        if not watched:
+        """Make a tapped run; return it, and the stack of its crash. If no Raft is recorded, the service is."""
+        program = replace(
+            self._program, recorded_servers=recorded_servers, stop_ns=stop_ns, has_pauses=bool(result.slow_ns)
+        )
+        if not recorded_servers:
             with suppress(NoTrace):  # a trace without the service's fields is better than none
                 return self._run(
                     replace(program, path=self._build(Layer.SERVICE)), result, first_outline, should_stop

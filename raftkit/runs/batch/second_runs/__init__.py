@@ -13,8 +13,8 @@ from raftkit.runs.batch.second_runs._checks import (
     has_checks,
 )
 from raftkit.runs.batch.second_runs._explanations import (
+    EXAMINING,
     LONGEST_SECONDS,
-    WATCHING,
     FailureToExplain,
     choose_explained,
     seconds_for_finding,
@@ -22,9 +22,9 @@ from raftkit.runs.batch.second_runs._explanations import (
 
 __all__ = [
     "EARLY_SEEDS",
+    "EXAMINING",
     "LATER_WORK",
     "LONGEST_SECONDS",
-    "WATCHING",
     "CheckPlan",
     "FailureToExplain",
     "PlannedCheck",

@@ -1,4 +1,4 @@
-"""Records the statements and fields of a Raft in Python, for a watched run. No other run imports this package.
+"""Records the statements and fields of a Raft in Python, for an instrumented run. No other run imports this package.
 
 The implementation is compiled with calls of the recorder between its statements. These calls take no virtual time,
 draw no random number and run none of the implementation's code, so the trace stays the same.

@@ -92,8 +92,8 @@ class ClassLayout:
         protobuf_names: The fields of a message of protobuf, which many apps keep as the entries of their log.
     """
 
-    def __init__(self, kind: type, *, is_own: bool, unwatched: Collection[str] = ()) -> None:
-        self._unwatched = unwatched
+    def __init__(self, kind: type, *, is_own: bool, unrecorded: Collection[str] = ()) -> None:
+        self._unrecorded = unrecorded
         attributes = {name: each for base in reversed(kind.__mro__) for name, each in vars(base).items()}
         self.has_fields = (is_own or kind is SimpleNamespace) and not issubclass(kind, Enum | type)
         self.name = kind.__name__
@@ -113,10 +113,10 @@ class ClassLayout:
         self.container: Any = next((base for base in bases if issubclass(kind, base)), None)
 
     def fields(self, value: Any) -> dict[Any, Any]:
-        """Return an object's fields by name, without those that code which is not watched may change."""
+        """Return an object's fields by name, without those that code which is not recorded may change."""
         found = self.all_fields(value)
-        if self._unwatched:
-            return {name: each for name, each in found.items() if name not in self._unwatched}
+        if self._unrecorded:
+            return {name: each for name, each in found.items() if name not in self._unrecorded}
         return found
 
     def all_fields(self, value: Any) -> dict[Any, Any]:

@@ -54,7 +54,7 @@ _OPERANDS = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.BinOp)
 
 
 @lru_cache(maxsize=MODULES_KEPT)
-def compile_watched(
+def compile_recorded(
     kind: Callable[..., "Hooks"], source: bytes, filename: str, instrument: Instrumentation, first_site: int
 ) -> CodeType:
     """Compile a module, whose sites are numbered from ``first_site``."""

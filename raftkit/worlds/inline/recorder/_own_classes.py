@@ -1,6 +1,6 @@
-"""Decides which fields of a class are recorded: those that only watched statements can change.
+"""Decides which fields of a class are recorded: those that only recorded statements can change.
 
-The statements of an installed package are not watched. If a base class from there sets ``self.term``, the recorder
+The statements of an installed package are not recorded. If a base class from there sets ``self.term``, the recorder
 would see the new term too late, and blame another statement. But a base such as pydantic's ``BaseModel`` knows nothing
 of the fields that its subclass declares, so those are recorded as usual.
 """
@@ -16,13 +16,15 @@ from raftkit.worlds.inline.recorder._sources import SourceCompiler
 def layout_of(space: ModuleSpace, sources: SourceCompiler, kind: type) -> ClassLayout:
     """Return how the objects of a class are read in this server."""
 
-    def is_watched(each: type) -> bool:
+    def is_recorded(each: type) -> bool:
         return getattr(space.modules.get(each.__module__), "__file__", None) in sources
 
-    if not (space.owns(kind) and is_watched(kind)):
+    if not (space.owns(kind) and is_recorded(kind)):
         return ClassLayout(kind, is_own=False)
-    bases = [base for base in kind.__mro__ if space.owns(base) and not is_watched(base)]
-    return ClassLayout(kind, is_own=True, unwatched={name for base in bases for name in _names_used_by(base)})
+    bases = [base for base in kind.__mro__ if space.owns(base) and not is_recorded(base)]
+    return ClassLayout(
+        kind, is_own=True, unrecorded={name for base in bases for name in _names_used_by(base)}
+    )
 
 
 def _names_used_by(kind: type) -> Iterator[str]:

@@ -69,7 +69,7 @@ class RecordedCall:
         "wrote",
     )
 
-    def __init__(self, recorder: "Recorder", server: "_WatchedServer", first_argument: Any) -> None:
+    def __init__(self, recorder: "Recorder", server: "_RecordedServer", first_argument: Any) -> None:
         self.wrote = server.enter(first_argument).wrote
         self._recorder = recorder
         self._server = server
@@ -158,13 +158,13 @@ class RecordedCall:
 
 
 @dataclass(slots=True)
-class _WatchedServer:
+class _RecordedServer:
     recorder: "Recorder"
     server: "Server"
     fields: FieldScanner
     instance: Any = None
 
-    def enter(self, first_argument: Any) -> "_WatchedServer":
+    def enter(self, first_argument: Any) -> "_RecordedServer":
         """A function begins."""
         if self.instance is None and type(first_argument) is self.server.cls:
             self.instance = first_argument  # the world gets it only when the constructor has returned
@@ -213,10 +213,10 @@ class Recorder:
         self.outermost: RecordedCall | None = None
         self.last_taking: _Taking | None = None
         self._kernel = world.kernel
-        self._watched: set[int] = set()
+        self._recorded: set[int] = set()
         self._servers: dict[int, Server] = {}
         """The latest incarnation of each server whose statements are recorded."""
-        self._scanned: dict[int, _WatchedServer] = {}
+        self._scanned: dict[int, _RecordedServer] = {}
         self._records: list[Record] = []
         self._room = MOST_RECORDED_BYTES
         self._takings: WeakKeyDictionary[Any, _Taking] = WeakKeyDictionary()
@@ -233,9 +233,9 @@ class Recorder:
     # -- for the world -------------------------------------------------------
 
     def enter(self, server: "Server") -> None:
-        """Watch a server, before its code is loaded."""
+        """Record a server, before its code is loaded."""
         space = server.space
-        self._watched.add(server.number)
+        self._recorded.add(server.number)
         space.compile_own = self.sources.compile
         self._follow(server, partial(layout_of, space, self.sources))
 
@@ -248,16 +248,16 @@ class Recorder:
         space.on_async_lock = self._note_taking
         space.builtins[ENTER] = partial(RecordedCall, self, self._scan(server, layout_of))
 
-    def _scan(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> _WatchedServer:
-        watched = self._scanned[server.number] = _WatchedServer(self, server, FieldScanner(layout_of))
-        return watched
+    def _scan(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> _RecordedServer:
+        recorded = self._scanned[server.number] = _RecordedServer(self, server, FieldScanner(layout_of))
+        return recorded
 
     def begin_at(self, server: "Server", node: Any) -> None:
         """Record the fields of an app's node from now on. No statement is known to have given them their values."""
         if node is not None:
-            watched = self._scanned[server.number]
-            watched.instance = node
-            for kind, *fields in watched.fields.scan(node, None):
+            recorded = self._scanned[server.number]
+            recorded.instance = node
+            for kind, *fields in recorded.fields.scan(node, None):
                 self.add(server, self.running_thread(), kind(*fields, ()))
 
     def continues_in(self, task: int) -> None:
@@ -331,7 +331,7 @@ class Recorder:
         is_getter = (
             server.world.is_app and self._kernel.current is None
         )  # raftkit reads a property of the app
-        return server.number in self._watched and not server.cut and self._room > 0 and not is_getter
+        return server.number in self._recorded and not server.cut and self._room > 0 and not is_getter
 
     def begin_turn(self, server: "Server", thread: int) -> bool:
         """Let the next records be of this thread; return False if nothing is recorded of it."""

@@ -19,15 +19,15 @@ if TYPE_CHECKING:
 
 
 class ServiceRecorder(Recorder):
-    """Watches the services of a world, and not their Rafts."""
+    """Records the services of a world, and not their Rafts."""
 
     def __init__(self, world: "InlineWorld") -> None:
         super().__init__(world)
-        self.sources = SourceCompiler(world.location, watches_service=True)
+        self.sources = SourceCompiler(world.location, records_service=True)
 
     def _follow(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> None:
         server.space.builtins[ENTER] = partial(
-            _ServiceCall, self, _WatchedService(server, ServiceData(layout_of))
+            _ServiceCall, self, _RecordedService(server, ServiceData(layout_of))
         )
 
     def call_ended(self, server: "Server", call: int) -> None:
@@ -42,7 +42,7 @@ class ServiceRecorder(Recorder):
 
 
 @dataclass(slots=True)
-class _WatchedService:
+class _RecordedService:
     server: "Server"
     data: ServiceData
     instance: Any = None
@@ -53,7 +53,7 @@ class _ServiceCall:
 
     __slots__ = ("_firsts", "_is_of_raft", "_recorder", "_service")
 
-    def __init__(self, recorder: ServiceRecorder, service: _WatchedService, first_argument: Any) -> None:
+    def __init__(self, recorder: ServiceRecorder, service: _RecordedService, first_argument: Any) -> None:
         if service.instance is None and type(first_argument) is getattr(service.server, "kv_class", None):
             service.instance = first_argument
         self._recorder, self._service = recorder, service

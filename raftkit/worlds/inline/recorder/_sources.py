@@ -1,4 +1,4 @@
-"""The implementation's files in a watched world, and the site at which a frame stands."""
+"""The implementation's files in an instrumented world, and the site at which a frame stands."""
 
 import ast
 import os
@@ -18,7 +18,7 @@ from raftkit.field_rules.recording.records import NO_SITE
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
-from raftkit.worlds.inline.recorder._hooks import Hooks, compile_watched
+from raftkit.worlds.inline.recorder._hooks import Hooks, compile_recorded
 from raftkit.worlds.inline.recorder._service_hooks import compile_service
 from raftkit.worlds.inline.recorder._sites import Definitions, SourceStatement, find_statements
 from raftkit.worlds.messages import SourceLoaded
@@ -38,18 +38,18 @@ class SourceCompiler:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
     def __init__(
-        self, location: Location, *, watches_service: bool = False, hooks: Callable[..., Hooks] = Hooks
+        self, location: Location, *, records_service: bool = False, hooks: Callable[..., Hooks] = Hooks
     ) -> None:
-        watched, other = location.raft, location.service.code if location.service else location.raft
-        if watches_service:
-            watched, other = other, watched
-        self._compile = compile_service if watches_service else partial(compile_watched, hooks)
-        self._folder = watched.path.parent
-        self._roots = tuple(map(str, watched.roots))
-        self._unwatched_file = str(other.path) if other.path != watched.path else ""
+        recorded, other = location.raft, location.service.code if location.service else location.raft
+        if records_service:
+            recorded, other = other, recorded
+        self._compile = compile_service if records_service else partial(compile_recorded, hooks)
+        self._folder = recorded.path.parent
+        self._roots = tuple(map(str, recorded.roots))
+        self._unrecorded_file = str(other.path) if other.path != recorded.path else ""
         self._is_app = location.is_app
         if self._is_app:
-            self._unwatched_file = str(location.path)
+            self._unrecorded_file = str(location.path)
         self._files: dict[str, _File] = {}
         self._definitions = Definitions()
         self._sites: dict[tuple[int, int], int] = {}
@@ -62,9 +62,9 @@ class SourceCompiler:
         return filename in self._files
 
     def compile(self, source: bytes, filename: str, instrument: Instrumentation) -> CodeType:
-        """Compile a module like ``compile_source``; with the recorder's calls, if it is watched."""
+        """Compile a module like ``compile_source``; with the recorder's calls, if it is recorded."""
         if (
-            filename == self._unwatched_file
+            filename == self._unrecorded_file
             or is_generated(Path(filename))
             or is_library_file(filename)
             or not is_implementation_file(filename, self._roots)

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 )
 
-// The driver's part in a watched run. In other runs, the functions of this file do nothing.
+// The driver's part in an instrumented run. In other runs, the functions of this file do nothing.
 
 // A Recorder has the functions of source/recorder, which is compiled with tables about the lab.
 type Recorder struct {

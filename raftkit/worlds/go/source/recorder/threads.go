@@ -1,4 +1,4 @@
-// Package recorder records what a lab's code does in a watched run. ../rewriter inserts the calls to it, and writes the
+// Package recorder records what a lab's code does in an instrumented run. ../rewriter inserts the calls to it, and writes the
 // tables that it needs. The records are those of raftkit/field_rules/recording/records.py.
 //
 // The trace must be the same as without the recorder. So the recorder takes no lock, starts no goroutine, and never

@@ -1,4 +1,4 @@
-// Only the program of a watched run has this file.
+// Only the program of an instrumented run has this file.
 
 package main
 

@@ -1,0 +1,68 @@
+"""Asks all rules about a failed run, and sorts their wrong steps into the cause and the others."""
+
+from dataclasses import dataclass
+from itertools import islice
+
+from raftkit.explain.by_kind import harm_of
+from raftkit.explain.instrumented.blocked_loop import find_block_behind, find_longest_block
+from raftkit.explain.instrumented.caught_errors import find_error_behind
+from raftkit.explain.instrumented.chain import Chains, lately_ns
+from raftkit.explain.instrumented.delays.threads import swallowed_errors
+from raftkit.explain.instrumented.lines import Origin
+from raftkit.explain.instrumented.missing_await import find_await_behind, missing_awaits
+from raftkit.explain.instrumented.rule_order import RULES
+from raftkit.field_rules.check import sure_rules
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.model import Failure
+
+MOST_STEPS = 2000
+"""How many wrong steps of one rule are read."""
+
+
+@dataclass(frozen=True, slots=True)
+class WrongSteps:
+    """The wrong steps of a failed run. Each list has the earliest first.
+
+    Attributes:
+        cause: The step at which the chain from the failure ends.
+        others: Those of other kinds that can do such harm, and the mistakes with exceptions and coroutines.
+        mistakes: The first step of each kind that no safe design takes, unless it follows from another one.
+    """
+
+    chains: Chains
+    cause: WrongStep | None
+    others: list[WrongStep]
+    mistakes: list[WrongStep]
+
+
+def wrong_steps(history: History, failure: Failure, shown: Origin | None) -> WrongSteps:
+    """Return the wrong steps of a run. ``shown`` is the statement at which the failure itself has shown."""
+    has_service = failure.blame is not None  # only a test of a service says which layer is to blame
+    rules = (rule for rule in RULES if not rule.obstacle(history, has_service=has_service))
+    by_rule = {rule: [*islice(rule(history), MOST_STEPS)] for rule in rules}
+    harm = harm_of(failure)
+    errors = [each for each in by_rule.pop(swallowed_errors) if each.harm & harm]
+    chains = Chains(history, failure, [*by_rule.values()])
+
+    step = next(reversed(chains.from_failure(shown)), None)
+    cause = step and (find_error_behind(history, step, errors) or find_await_behind(history, step) or step)
+    if cause is step:
+        cause = find_block_behind(history, failure, step, lately_ns(history.events)) or step
+
+    harmful = (each for each in chains.forbidden if each.harm & harm)
+    of_asyncio = filter(None, (*missing_awaits(history), find_longest_block(history)))
+    told = {each.breach for each in (step, cause) if each}
+    others = [each for each in (*harmful, *errors, *of_asyncio) if each.breach not in told]
+    sure = [each for rule in sure_rules(history) for each in by_rule.get(rule, ()) if each.is_sure]
+    return WrongSteps(chains, cause, _in_order(others), _own_mistakes(chains, sure))
+
+
+def _own_mistakes(chains: Chains, steps: list[WrongStep]) -> list[WrongStep]:
+    """Leave out what only follows: after a wrong match index, a right count commits without a majority."""
+    firsts = {each.breach: each for each in reversed(_in_order(steps))}
+    return _in_order([each for each in firsts.values() if chains.find_source(each) is None])
+
+
+def _in_order(steps: list[WrongStep]) -> list[WrongStep]:
+    return sorted(steps, key=lambda each: each.at.position)

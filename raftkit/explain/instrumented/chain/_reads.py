@@ -1,0 +1,177 @@
+"""What a failure depends on, and what a wrong step does: the values that would excuse it if they were wrong."""
+
+from collections.abc import Collection, Iterator
+
+from raftkit.explain.by_kind import harm_of
+from raftkit.explain.instrumented.chain._values import ALL, Part, StateUse, Value, call_at, message, only
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.model import Failure
+from raftkit.model import paper_rules as paper
+from raftkit.model.failure_kinds import Trait, has_trait, rule_of
+from raftkit.trace import Applied
+
+OF_ENTRIES = (Part.LOG, Part.SNAPSHOT, Part.COMMIT, Part.APPLIED)
+"""The stations of an entry, from the log to the service."""
+_IN_FIELD = {
+    Field.LOG: (Part.LOG, Part.SNAPSHOT),
+    Field.BASE: (Part.SNAPSHOT,),
+    Field.BASE_TERM: (Part.SNAPSHOT,),
+    Field.MATCH: (Part.MATCH,),
+    Field.COMMIT: (Part.COMMIT,),
+    Field.APPLIED: (Part.APPLIED,),
+}
+_OF_ELECTIONS = (
+    paper.ELECTION,
+    paper.TERMS,
+    paper.ONE_VOTE,
+    paper.NEW_VOTE,
+    paper.ONE_LEADER,
+    paper.MAJORITY_OF_VOTES,
+)
+_SAVED = Harm.SAVED_TERM | Harm.SAVED_VOTE | Harm.SAVED_ENTRIES
+
+
+def read_by_statement(history: History, place: Place, names: Collection[str]) -> list[StateUse]:
+    """Return the values in those fields that a statement depends on, by their ``names`` in the source."""
+    parts = {part for field, parts in _IN_FIELD.items() if history.name(field) in names for part in parts}
+    return [StateUse(Value(part, place.server), place.position) for part in parts]
+
+
+def read_by_crash(history: History, failure: Failure, place: Place, names: Collection[str]) -> list[StateUse]:
+    """The same for a crash. An index that is committed too early is not out of range, if the log has its entry."""
+    reads = read_by_statement(history, place, names)
+    is_about_range = failure.kind == "IndexError" or "out of range" in failure.summary  # Go's own words
+    if not is_about_range or (log := place.state.log) is None:
+        return reads
+    if (
+        history.name(Field.APPLIED) in names
+        and place.state.applied is not None
+        and place.state.applied < log.base
+    ):
+        reads = [
+            read for read in reads if read.value.part is not Part.LOG
+        ]  # it has read before the first entry
+    beyond = range(log.last + 1, END)
+    return [
+        StateUse(
+            value._replace(numbers=beyond) if value.part in (Part.COMMIT, Part.MATCH) else value, position
+        )
+        for value, position in reads
+    ]
+
+
+def read_by_check(history: History, failure: Failure) -> list[StateUse] | None:
+    """Return what a check has found to be wrong; None if it has only waited in vain, or does not say."""
+    if not (values := [*_checked_values(history, failure)]):
+        return None
+    # A log may be right again by the time at which a second server shows what it has led to.
+    lines = failure.explanation.evidence if failure.explanation else ()
+    earlier = [place.position for place in history.emitted if place.line in lines]
+    return [
+        *map(StateUse, values),
+        *(StateUse(value, position) for value in values if value.part is Part.LOG for position in earlier),
+    ]
+
+
+def _checked_values(history: History, failure: Failure) -> Iterator[Value]:
+    harm, server = harm_of(failure), next(iter(failure.servers), None)
+    index = only(failure.index if history.layout.counts_commands else None)
+    is_about_one_entry = has_trait(failure.kind, Trait.INDEX) and not has_trait(failure.kind, Trait.PROGRESS)
+    if harm is Harm.THREADS:
+        yield Value(Part.LOCK, server)
+    elif harm & _SAVED:
+        terms = ALL if harm & Harm.SAVED_ENTRIES else only(failure.term)
+        yield from (Value(part, server, terms) for part in (Part.DISK, Part.TERM, Part.VOTE))
+        yield Value(Part.LOG, server, index)
+    elif harm is Harm.VOTES or has_trait(failure.kind, Trait.TERM):
+        # Two leaders take a wrong voter. All other checks of elections hold one server against its own messages.
+        suspect = None if failure.kind in ("ElectionSafetyViolated", "UnexpectedLeader") else server
+        yield from (Value(part, suspect, only(failure.term)) for part in (Part.TERM, Part.VOTE, Part.ANSWER))
+    elif rule_of(failure.kind) in (paper.ORDER, paper.SNAPSHOT):
+        yield from (Value(part, server, index) for part in (Part.LOG, Part.APPLIED))
+        yield from _snapshots_behind(history, server, END)
+    elif has_trait(failure.kind, Trait.SAFETY) or is_about_one_entry:
+        yield from (Value(part, None, index) for part in (*OF_ENTRIES, Part.ANSWER))
+
+
+def _snapshots_behind(history: History, server: int | None, position: int) -> Iterator[Value]:
+    """Yield a server's own snapshot, and the one that a leader has sent it last."""
+    yield Value(Part.SNAPSHOT, server)
+    calls = (got.delivered for got in reversed(history.received) if got.position < position)
+    if call := next((each for each in calls if each and each.is_snapshot and each.target == server), None):
+        yield from (Value(Part.SNAPSHOT, call.source), message(call))
+
+
+def read_by_vote(history: History, line: int) -> list[StateUse]:
+    """Return the log by which a server asks for a vote, or gives one, at a line of the trace; else nothing."""
+    votes = (
+        each for each in history.emitted if each.line == line and each.call and each.call.is_vote_request
+    )
+    return [
+        StateUse(Value(part, each.server), each.position) for each in votes for part in _IN_FIELD[Field.LOG]
+    ]
+
+
+def read_by_step(history: History, wrong: WrongStep) -> list[StateUse]:
+    """Return what a wrong step depends on."""
+    return [StateUse(value, wrong.step.place.position) for value in _inputs(history, wrong)]
+
+
+def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:
+    """Follow the flow of data in Figures 2 and 13."""
+    place, rule = wrong.step.place, wrong.breach.rule
+    server, call = place.server, call_at(place)
+    is_save = rule is paper.PERSISTENCE or wrong.breach in (
+        Breach.SNAPSHOT_NOT_SAVED,
+        Breach.SAVED_BEFORE_CUT,
+    )
+    if is_save or rule in (paper.LOCKS, paper.GROWING_TERM):
+        return  # nothing that a server has got excuses these
+    if call:
+        yield message(call)
+    if call and call.target == server:  # in a later term, it would have refused this request
+        yield Value(Part.TERM, server, range(call.term + 1, END))
+    if rule in _OF_ELECTIONS:
+        yield Value(Part.TERM, server, only(place.state.term))
+        return
+    yield Value(Part.SNAPSHOT, server)  # each index is counted from the start of the log
+    indexes = _indexes_of(wrong)
+    if rule in (paper.ORDER, paper.SNAPSHOT):
+        yield Value(Part.APPLIED, server)
+        only_counts = isinstance(place, Write) and place.variable is Field.APPLIED
+        if not (only_counts or wrong.breach is Breach.SNAPSHOT_WENT_BACK):
+            yield Value(Part.LOG, server, indexes)
+        yield from _snapshots_behind(history, server, place.position)
+        if log := place.state.log:  # an early commit is applied like any other, if the log has its entry
+            yield Value(Part.COMMIT, server, range(log.last + 1, END))
+    elif wrong.delay_ns is not None:
+        ends = (call.source, call.target) if call else (server,)
+        yield from (Value(part, end) for end in ends for part in (Part.LOG, Part.SNAPSHOT, Part.MATCH))
+    elif rule is paper.COMMIT:
+        yield from (Value(Part.MATCH, server, indexes), Value(Part.LOG, None, indexes))
+    elif rule is paper.FOLLOWER_COMMIT or (wrong.breach is Breach.ENTRY_DELETED and wrong.may_be_safe):
+        # The follower has believed its leader.
+        yield from (Value(Part.COMMIT, None, indexes), Value(Part.LOG, None, indexes))
+    elif wrong.breach is not Breach.ENTRY_DELETED:
+        yield Value(Part.LOG, server, indexes)
+
+
+def _indexes_of(wrong: WrongStep) -> range:
+    """Return the indexes of the log that a step is about."""
+    place = wrong.step.place
+    if wrong.entries:
+        return wrong.entries
+    if isinstance(place, TraceMark) and type(place.event) is Applied:
+        return only(place.event.index)
+    if isinstance(place, Write) and place.variable is Field.COMMIT:
+        return only(place.state.commit)
+    if isinstance(place, Write) and place.variable is Field.MATCH:
+        return only(
+            max((index for peer, index in (place.new or {}).items() if place.concerns(peer)), default=None)
+        )
+    return ALL

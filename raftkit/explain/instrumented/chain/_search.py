@@ -1,0 +1,150 @@
+"""Finds the wrong step nearest to a failure, and goes back from there."""
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+
+from raftkit.explain.by_kind import WRONG_VALUE, harm_of
+from raftkit.explain.instrumented.chain._damage import damage_of
+from raftkit.explain.instrumented.chain._reads import (
+    read_by_check,
+    read_by_crash,
+    read_by_statement,
+    read_by_step,
+    read_by_vote,
+)
+from raftkit.explain.instrumented.chain._values import Damage, StateUse, call_at
+from raftkit.explain.instrumented.chain._waits import Standstill
+from raftkit.explain.instrumented.lines import Origin
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Place, TraceMark, Write
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.wrong_step import Flaw, WrongStep
+from raftkit.model import Failure
+from raftkit.model.failure_kinds import Trait, has_trait
+
+
+class Chains:
+    """The links between the wrong steps of one run, which are given rule by rule, and its failure.
+
+    Attributes:
+        forbidden: The steps that are more than delays, the earliest first.
+    """
+
+    def __init__(self, history: History, failure: Failure, by_rule: Sequence[list[WrongStep]]) -> None:
+        self._history, self._failure, harm = history, failure, harm_of(failure)
+        self._by_rule = [[each for each in steps if each.harm & harm] for steps in by_rule]
+        stuck_threads = harm & Harm.THREADS  # for a deadlock, a held lock is more than a delay
+        self.forbidden = sorted(
+            (
+                each
+                for steps in by_rule
+                for each in steps
+                if each.delay_ns is None or each.harm & stuck_threads
+            ),
+            key=lambda each: each.at.position,
+        )
+        self._suspects = [each for each in self.forbidden if each.harm & harm]
+        self._harmless = [each for each in self.forbidden if not each.harm & harm]
+        self._damage: dict[int, list[Damage]] = {}
+
+    def from_failure(self, shown: Origin | None) -> list[WrongStep]:
+        """Return the steps that lead to the failure, its cause last. ``shown`` is the failure's own statement."""
+        return next(filter(self._explains_traces_cause, map(self._back_from, self._nearest(shown))), [])
+
+    def find_source(self, wrong: WrongStep) -> WrongStep | None:
+        """Return the step that has spoiled something on which this one depends."""
+        # Where two rules describe one mistake, the one that speaks of this failure's harm says it better.
+        earlier = (each for each in (*self._suspects, *self._harmless) if _is_before(each, wrong))
+        return next(self._spoiling(read_by_step(self._history, wrong), earlier), None)
+
+    def find_source_of_fields(self, place: Place, names: Collection[str]) -> WrongStep | None:
+        """The same for a statement that depends on the fields with these names."""
+        return next(self._spoiling(read_by_statement(self._history, place, names)), None)
+
+    def _back_from(self, step: WrongStep) -> list[WrongStep]:
+        steps = [step]
+        while source := self.find_source(steps[-1]):
+            steps.append(source)
+        return steps
+
+    def _nearest(self, shown: Origin | None) -> Iterator[WrongStep]:
+        """Yield the steps with a direct link to the failure, the surest link first."""
+        history, failure = self._history, self._failure
+        is_at_one_moment = failure.variant == WRONG_VALUE or has_trait(
+            failure.kind, Trait.SAFETY | Trait.RAISED
+        )
+        if is_at_one_moment and not history.recording.is_complete:
+            return  # nothing shows what was still wrong at that moment
+        if shown and shown.step.flaw is Flaw.CRASH:
+            read = [each for each in self._suspects if _reads_wrong_part(shown, each)]
+            yield from (each for each in read if _is_request_at_hand(each, shown.step.place))
+            yield from self._spoiling(read_by_crash(history, failure, shown.step.place, shown.inputs), read)
+        if has_trait(failure.kind, Trait.RAISED):
+            return
+        known = failure.explanation
+        if (reads := read_by_check(history, failure)) is None:
+            standstill = Standstill(history, failure)
+            for steps in self._by_rule:
+                yield from standstill.delays(steps)
+            reads = standstill.reads()
+        else:
+            yield from self._at_lines(known.evidence[-1:] if known else ())
+            if shown and isinstance(write := shown.step.place, Write):
+                yield from (each for each in self._suspects if each.step.place is write)
+        yield from self._spoiling(reads)
+        if known and known.cause:
+            yield from self._at_lines([known.cause_line])
+            yield from self._spoiling(read_by_vote(history, known.cause_line))
+
+    def _at_lines(self, lines: Collection[int]) -> Iterator[WrongStep]:
+        """Yield the steps that are these very events of the trace."""
+        for each in self._suspects:
+            if isinstance(each.step.place, TraceMark) and each.step.place.line in lines:
+                yield each
+
+    def _spoiling(
+        self, reads: list[StateUse], among: Iterable[WrongStep] | None = None
+    ) -> Iterator[WrongStep]:
+        """Yield the steps because of which one of these reads has got a wrong value, the direct ones first."""
+        indirect = []
+        for each in self._suspects if among is None else among:
+            if id(each) not in self._damage:
+                self._damage[id(each)] = damage_of(self._history, each)
+            later = (read for read in reads if each.at.position <= read.position)
+            reaching = [damage for read in later for damage in self._damage[id(each)] if damage.reaches(read)]
+            if any(damage.is_direct for damage in reaching):
+                yield each
+            elif reaching:
+                indirect.append(each)
+        yield from indirect
+
+    def _explains_traces_cause(self, steps: list[WrongStep]) -> bool:
+        """Whether a chain passes through a server that the trace's own cause is about. Otherwise that cause stays."""
+        known = self._failure.explanation
+        if known is None or not known.cause or not known.servers or known.bare_cause:
+            return True
+        calls = [call for each in steps if (call := call_at(each.step.place))]
+        servers = {each.at.server for each in steps} | {
+            end for call in calls for end in (call.source, call.target)
+        }
+        return not servers.isdisjoint(known.servers)
+
+
+def _is_before(source: WrongStep, effect: WrongStep) -> bool:
+    """One write can be forbidden, and also be where a delay begins."""
+    if effect.delay_ns is not None and source.delay_ns is None:
+        return source.at.position <= effect.step.place.position
+    return source.at.position < effect.at.position
+
+
+def _reads_wrong_part(crash: Origin, wrong: WrongStep) -> bool:
+    """If only one field of an entry or of a request is wrong, such as its term, the crash has to depend on that."""
+    step = wrong.step
+    if wrong.breach not in (Breach.WRONG_REQUEST, Breach.WRONG_ENTRY, Breach.WRONG_SNAPSHOT_TERM):
+        return True
+    return not step.value or mentions(str(step.value), crash.inputs)
+
+
+def _is_request_at_hand(wrong: WrongStep, handler: Place) -> bool:
+    return wrong.breach is Breach.WRONG_REQUEST and call_at(wrong.step.place) is call_at(handler)

@@ -1,0 +1,96 @@
+"""What a test that has waited in vain was still waiting for, and which steps have held that up."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from raftkit.explain.by_kind import WRONG_VALUE
+from raftkit.explain.from_trace.repairs import line_when_flooding
+from raftkit.explain.instrumented.chain._reads import OF_ENTRIES
+from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import END
+from raftkit.field_rules.wrong_step import STALL_NS, WrongStep
+from raftkit.model import SECOND, Failure
+from raftkit.model import paper_rules as paper
+from raftkit.model.failure_kinds import Trait, has_trait, rule_of
+from raftkit.trace import Event, StepBegan
+
+LATELY_NS = 5 * SECOND
+"""A check may follow the steps that it judges, so delays count in this time even if they precede the last step."""
+STEADY_NS = 2 * SECOND
+"""The lab's tester waits so long for one command. If one leader has had all that time, no election was missing."""
+_OF_ELECTIONS = (paper.ELECTION, paper.TERMS, paper.NEW_VOTE, paper.UP_TO_DATE)
+_OF_REPAIRS = (Breach.REFUSALS_REPEAT, Breach.USELESS_HINT, Breach.NEXT_NOT_RAISED, Breach.SNAPSHOT_IGNORED)
+
+
+def lately_ns(events: Sequence[Event]) -> int:
+    """Return since when a step counts as recent: in the test's last step, or in the last seconds of the run."""
+    last_step_ns = next((event.at_ns for event in reversed(events) if type(event) is StepBegan), 0)
+    return min(last_step_ns, events[-1].at_ns - LATELY_NS)
+
+
+class Standstill:
+    """The end of a run in which a leader, an agreement or quiet did not come."""
+
+    def __init__(self, history: History, failure: Failure) -> None:
+        self._history, self._failure, self._since_ns = history, failure, lately_ns(history.events)
+        self._awaits_entries = rule_of(failure.kind) is not paper.ELECTION
+        self._minds_waste = has_trait(failure.kind, Trait.TRAFFIC)
+        self._awaits_leader = not (has_trait(failure.kind, Trait.PROGRESS) and _has_steady_leader(history))
+
+    def delays(self, steps: list[WrongStep]) -> Iterator[WrongStep]:
+        """Yield those steps of one rule that hold up what is awaited, if their delays add up to a standstill."""
+        if self._failure.variant == WRONG_VALUE:
+            return
+        if self._failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
+            ignored = (each for each in steps if each.breach is Breach.TERM_IGNORED)
+            yield from (each for each in ignored if each.at.state.term == each.at.life.state_at(END).term)
+            return
+        recent = [each for each in steps if each.delay_ns and each.at.at_ns + each.delay_ns >= self._since_ns]
+        total = Counter[Breach]()
+        for each in recent:
+            total[each.breach] += each.delay_ns or 0
+        recent.sort(key=lambda each: each.at.position)
+        yield from (each for each in recent if total[each.breach] >= STALL_NS and self._holds_up(each))
+
+    def _holds_up(self, delay: WrongStep) -> bool:
+        if delay.breach.rule in (paper.LOCKS, paper.CONTRACT) or delay.breach is Breach.SILENT_LEADER:
+            return True
+        if delay.breach.rule in _OF_ELECTIONS:
+            return self._awaits_leader
+        if not self._minds_waste and delay.breach in _OF_REPAIRS and (call := call_at(delay.step.place)):
+            return self._awaits_entries and not self._has_caught_up(call.target, call.source)
+        return self._awaits_entries
+
+    def _has_caught_up(self, follower: int, leader: int) -> bool:
+        """Whether a follower has all that its leader has. A next index that stays behind then only wastes bytes."""
+        own, leaders = (self._history.state_of(server, END).log for server in (follower, leader))
+        return own is not None and leaders is not None and not any(leaders.lacking_in(own))
+
+    def reads(self) -> list[StateUse]:
+        """Return the values that the awaited step needs. For a flood, they count as they were when it began."""
+        history, values = self._history, [Value(Part.ANSWER)]
+        if self._awaits_leader:
+            terms = [
+                got.state.term or 0 for got in history.emitted if got.at_ns >= self._since_ns and got.call
+            ]
+            values.append(Value(Part.TERM, None, range(min(terms, default=0), END)))
+        if self._awaits_entries:
+            values += (Value(part) for part in (*OF_ENTRIES, Part.MATCH))
+        line = line_when_flooding(history.trace) if self._failure.kind == "RpcFlood" else None
+        position = next((mark.position for mark in history.emitted if line and mark.line > line), END)
+        return [StateUse(value, position) for value in values]
+
+
+def _has_steady_leader(history: History) -> bool:
+    """Whether one leader has been heard by a majority all through the end of the run, and no other term by anyone."""
+    trace = history.trace
+    heard = [call for call in trace.calls if call.answer and trace.is_recent(call.request, STEADY_NS)]
+    if len({(call.source, call.term) for call in heard}) != 1 or not all(
+        call.is_from_leader for call in heard
+    ):
+        return False
+    servers = {heard[0].source, *(call.target for call in heard)}
+    terms = {history.state_of(server, END).term for server in servers}
+    return terms == {heard[0].term} and history.quorum.is_majority(servers)

@@ -1,0 +1,284 @@
+"""Chooses the cause among what an instrumented run has found. It is the first of these that exists:
+
+1. a function that is not written yet, unless a forbidden step leads to the failure before that function is due;
+2. the wrong step at which a chain from the failure ends;
+3. the write of a wrong value that the failure's own step depends on;
+4. the cause from the trace, with the line of the failure's own step.
+
+Each other mistake of the run is a finding, with its own line and advice.
+"""
+
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+
+from raftkit.explain.cause import Cause
+from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
+from raftkit.explain.instrumented.chain import Chains
+from raftkit.explain.instrumented.deposed_leader import deposed_text, request_of_two_terms
+from raftkit.explain.instrumented.inputs import wrong_input
+from raftkit.explain.instrumented.lines import Origin, origin_of
+from raftkit.explain.instrumented.missing_await import find_leading_to, missing_awaits
+from raftkit.explain.instrumented.own_step import SHORT_TIMEOUT, own_step
+from raftkit.explain.instrumented.snapshot_sender import with_remedy
+from raftkit.explain.instrumented.stale import find_stale_read, with_stale_read
+from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
+from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in
+from raftkit.explain.instrumented.unwritten import never_set, unwritten_function
+from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
+from raftkit.field_rules.breaches import ADVICE_IF_WRITTEN, Breach, Inputs
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import TraceMark
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules.applying import refused_snapshot
+from raftkit.field_rules.wrong_step import Omitted, StepAttempt, Taken, WrongStep
+from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep, remedies
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.trace import RpcDelivered, RpcReplied
+
+MOST_OTHERS = 3
+"""Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
+
+
+def wrong_step(failure: Failure, history: History) -> Cause:
+    """Return the cause, the line and the advice that an instrumented run shows."""
+    own = own_step(history, failure)
+    shown = origin_of(history, own) if own else None  # the statement at which the failure itself has shown
+    crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
+    steps = wrong_steps(history, failure, shown)
+    if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
+        return _unless_never_run(failure, history, unwritten, steps.cause)
+    uses = (shown,) if shown and crash_inputs else ()
+    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, steps, shown, uses)
+    others = _not_told_yet(steps.others, cause, failure)[:MOST_OTHERS]
+    return replace(
+        cause,
+        also_seen=[each.text for each in others],
+        hints=[each.text for each in others if each.delay_ns is None],
+        findings=[*_findings(failure, history, cause, steps)],
+    )
+
+
+def _unless_never_run(failure: Failure, history: History, unwritten: Cause, wrong: WrongStep | None) -> Cause:
+    """A function also seems unwritten if its call lacks an ``await``, or if the event loop is blocked."""
+    calls, program = list(missing_awaits(history)), history.program
+    if wrong is None or wrong.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
+        statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
+        wrong = find_leading_to(program, calls, statements)
+    if wrong:
+        return cause_of_step(failure, history, wrong, ())
+    return replace(unwritten, also_seen=[each.text for each in calls[:1]])
+
+
+def _not_told_yet(steps: list[WrongStep], cause: Cause, failure: Failure) -> list[WrongStep]:
+    """Return the first step of each kind but the cause's. Two rules may find one step, and it is told only once."""
+    texts = [cause.text or (failure.explanation.broken_by if failure.explanation else "")]
+    kinds, news = {cause.name}, []
+    for wrong in steps:
+        if (kind := wrong.name) in kinds:
+            continue
+        kinds.add(kind)
+        if not any(text and (wrong.text in text or text in wrong.text) for text in texts):
+            texts.append(wrong.text)
+            news.append(wrong)
+    return news
+
+
+def _findings(failure: Failure, history: History, cause: Cause, steps: WrongSteps) -> Iterator[UnrelatedStep]:
+    """Yield the other mistakes of a run. A line is told once, although it may break several rules."""
+    lines = {(cause.code.file, cause.code.line)} if cause.code else set()
+    cause_ns = cause.step_ns or (cause.step and cause.step.at_ns)
+    for wrong in _not_told_yet(steps.mistakes, cause, failure):
+        place = wrong.step.place
+        is_part_of_cause = (place.server,) == cause.servers and place.at_ns == cause_ns
+        if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, wrong)):
+            continue
+        own = cause_of_step(failure, history, wrong, ())
+        if own.code and own.name != cause.name and (line := (own.code.file, own.code.line)) not in lines:
+            lines.add(line)
+            yield UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
+
+
+def _is_in_handler_of(cause: Cause, wrong: WrongStep) -> bool:
+    """Whether a step is in the handler whose reply is the cause. A package sends a reply a moment after its handler."""
+    request = wrong.step.place.message_at_hand()
+    if request is None or type(request.event) is not RpcDelivered or type(cause.step) is not RpcReplied:
+        return False
+    return request.event.call == cause.step.call
+
+
+def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
+    """Advise to write the skeleton's next To do, if a lab has crashed while one is open.
+
+    A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
+    """
+    if shown is None or shown.basis is not CodeBasis.CRASH or (to_do := next_to_do(history, shown)) is None:
+        return None
+    advice = f"write the To do in {to_do.code.function} (line {to_do.code.line}): {to_do.advice}"
+    return Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
+
+
+def _best_cause(
+    failure: Failure,
+    history: History,
+    steps: WrongSteps,
+    shown: Origin | None,
+    uses: tuple[Origin, ...],
+) -> Cause:
+    """Return the cause for a rule's step; or else for a wrong input of the failure's own step; or only that line."""
+    wrong = steps.cause
+    has_short_timeout = failure.explanation is not None and failure.explanation.cause == SHORT_TIMEOUT
+    if wrong and wrong.delay_ns and has_short_timeout:
+        wrong = None  # the delays follow from the timeout, which the trace has proved too short
+    if wrong is None and failure.kind == "SnapshotMismatch" and failure.servers and failure.index is not None:
+        wrong = refused_snapshot(history, failure.servers[0], failure.index)
+    if wrong is None and shown and (wrong := wrong_input(history, shown, failure.kind)):
+        wrong = _with_source(steps.chains, history, wrong)
+    if wrong:
+        return cause_of_step(failure, history, wrong, uses)
+    if (
+        shown
+        and shown.basis is CodeBasis.CRASH
+        and (text := deposed_text(history, shown.step.place, shown.inputs))
+    ):
+        pattern = BugPattern.DEPOSED_LEADER_SENDS
+        code = shown.code(f"{shown.step.place.who} built a request after it was deposed")
+        cause = replace(
+            _at_step(failure, history, shown.step),
+            name=pattern.value,
+            text=text,
+            code=code,
+            place=shown.step.place,
+        )
+        return _as_pattern(cause, pattern, remedies.BUILD_AS_LEADER)
+    if shown and (stale := find_stale_read(history, shown, None)):
+        return with_stale_read(history, _at_step(failure, history, shown.step), stale)
+    return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
+
+
+def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongStep:
+    """Go on to the forbidden step that a wrong value was computed from, as a next index is from a match index."""
+    origin = origin_of(history, effect.step)
+    source = chains.find_source_of_fields(effect.step.place, origin.inputs) if origin else None
+    if source is None or source.step.place is effect.step.place:
+        return effect
+    return replace(source, text=f"{source.text}. Then {effect.text}")
+
+
+def _unwritten(
+    failure: Failure, history: History, wrong: WrongStep | None, crash_inputs: Collection[str]
+) -> Cause | None:
+    """Return the first function that is not written yet, unless another rule was broken before it was needed."""
+    for requirement, cause in unmet_requirements(history.trace, failure):
+        if requirement.name == NO_INSTALL and _crashes_elsewhere(history, crash_inputs):
+            continue
+        line = history.trace.line(cause.step) if cause.step else 0
+        is_forbidden = wrong and wrong.delay_ns is None and wrong.breach.rule is not requirement.rule
+        if wrong and is_forbidden and wrong.at.line < line:
+            continue
+        if found := unwritten_function(history, requirement):
+            code, text = found
+            if to_do := to_do_in(history, code.function):
+                code = replace(to_do.code, headline=code.headline)
+            return replace(
+                cause, text=f"{cause.text}. {text}", code=code, key_lines=_with_end(failure, {line})
+            )
+    return None
+
+
+def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
+    """Whether a crash does not depend on a next index. A leader that looks for a follower's next entry reads that.
+
+    InstallSnapshot would not prevent a crash in ``log[newCommitIndex]``, although some follower needs it.
+    """
+    is_known = bool(crash_inputs) and Field.NEXT in history.layout.paths
+    return is_known and history.name(Field.NEXT) not in crash_inputs
+
+
+def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tuple[Origin, ...]) -> Cause:
+    """Return a step as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
+    wrong = with_remedy(history, wrong)
+    origin = origin_of(history, wrong.step, _inputs(wrong))
+    if origin and (mixed := request_of_two_terms(wrong, origin.use.statement.position)):
+        wrong, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
+    stale = origin and find_stale_read(history, origin, wrong)
+    earlier = wrong_input(history, origin) if origin and not (uses or stale or wrong.pattern) else None
+    if origin and earlier and earlier.at.position <= wrong.step.place.position:
+        # The step has only used a value that was wrong already, so the write of that value is the cause.
+        wrong, uses = (
+            with_remedy(
+                history, replace(earlier, text=f"{earlier.text}. Then {wrong.text}{origin.step.remark}")
+            ),
+            (origin,),
+        )
+        origin = origin_of(history, wrong.step, _inputs(wrong))
+        stale = origin and find_stale_read(history, origin, wrong)
+    cause = replace(
+        _at_step(failure, history, wrong.step),
+        name=wrong.name,
+        text=wrong.text + (origin.remark if origin and not stale else ""),
+        advice=_advice(wrong, origin),
+        rule=wrong.rule or wrong.breach.rule,
+        wrong_field=wrong.wrong_field,
+        code=_excerpt(history, wrong, origin, uses) if origin else None,
+    )
+    cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
+    return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
+
+
+def _as_pattern(cause: Cause, pattern: BugPattern, remedy: str) -> Cause:
+    """Give a cause the remedy for all forms of its bug. A check at the marked line would leave the others."""
+    if cause.code and cause.code.basis is CodeBasis.UNWRITTEN:
+        return cause
+    return replace(cause, advice=remedy, code=cause.code and replace(cause.code, pattern=pattern))
+
+
+def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause:
+    """Return a cause that has the server, the moment and the story of a step, and no words yet."""
+    place = step.place
+    lines = {max(place.line, 1), *(mark.line for mark in marks_of_call(history, place))}
+    return Cause(
+        "",
+        (place.server,),
+        "",
+        step=history.events[min(max(place.line, 1), len(history.events)) - 1],
+        moments=story_of_step(failure, history, step),
+        step_ns=None if isinstance(place, TraceMark) else place.at_ns,
+        key_lines=_with_end(failure, lines),
+    )
+
+
+def _advice(wrong: WrongStep, origin: Origin | None) -> str:
+    """Return what to do about a step; nothing if the code that is shown already does what the advice would ask."""
+    if wrong.advice is not None:
+        return wrong.advice
+    attempt = origin.step.attempt if origin else StepAttempt.NONE
+    if attempt is StepAttempt.WRITTEN:
+        return ADVICE_IF_WRITTEN.get(wrong.breach, wrong.breach.advice)
+    return "" if attempt is StepAttempt.HANDED_OVER else wrong.breach.advice
+
+
+def _excerpt(history: History, wrong: WrongStep, origin: Origin, uses: tuple[Origin, ...]) -> Code:
+    """Return the lines to show for a wrong step. A missing write that no statement could make is called unwritten."""
+    code = origin.code(f"{wrong.at.who} {wrong.breach.words}", uses)
+    if isinstance(wrong.step, Omitted) and (name := never_set(history, wrong.step)):
+        return replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
+    return code
+
+
+def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
+    """Point a cause at an empty function or an open To do on its way. A crash is shown where it is, all the same."""
+    if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
+        return replace(cause, place=origin.step.place) if origin else cause
+    return replace(
+        cause, text=". ".join(filter(None, (cause.text, stub.text))), advice=stub.advice, code=stub.code
+    )
+
+
+def _inputs(wrong: WrongStep) -> Inputs:
+    """Return what the broken rule decides by: the wrong step's own list, or else that of its kind."""
+    return wrong.breach.inputs if wrong.inputs is None else wrong.inputs
+
+
+def _with_end(failure: Failure, lines: set[int]) -> list[int]:
+    """Return these lines of the trace in order, together with the one at which the failure has shown."""
+    return sorted({*lines, *(failure.explanation.evidence[-1:] if failure.explanation else ())})

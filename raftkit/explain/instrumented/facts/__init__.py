@@ -1,0 +1,14 @@
+"""Chooses the facts for the row ``fields``: what the recording knows of the fields that bear on a failure.
+
+::
+
+    fields  S1 lastApplied  0, unchanged since Make on every server
+            S1 commitIndex  2 → 3 at t=1.045s, raft.go:838 in commit
+
+A fact blames nothing. It helps where the bug is an omission, or lies in another thread than the marked line.
+"""
+
+from raftkit.explain.instrumented.facts._choice import field_facts
+from raftkit.explain.instrumented.facts._last_change import change_at
+
+__all__ = ["change_at", "field_facts"]

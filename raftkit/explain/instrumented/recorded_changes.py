@@ -1,0 +1,107 @@
+"""Collects the changes of every field from a recording, with the values as the implementation has them."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+
+from raftkit.explain.instrumented.field_changes import (
+    MOST_CHANGES,
+    MOST_FIELD_NAMES,
+    ChangingStatement,
+    FieldChange,
+    FieldChanges,
+    FieldHistory,
+)
+from raftkit.field_rules.recording.field_values import (
+    LONGEST_TEXT,
+    FieldWrite,
+    field_text,
+    field_writes,
+    line_of_write,
+)
+from raftkit.field_rules.recording.records import Recording, Site, Turn
+from raftkit.support.text import shorten
+from raftkit.trace import Event, ServerCrashed
+
+
+@dataclass
+class _Collector:
+    """Turns writes into changes, and numbers the lines of source that these name."""
+
+    sites: Sequence[Site]
+    first_incarnations: dict[int, int] = field(default_factory=dict)
+    statements: dict[ChangingStatement, int] = field(default_factory=dict)
+
+    def changes(self, name: str, writes: list[FieldWrite], first: int) -> list[FieldChange]:
+        """Return the changes from the write at position ``first`` on."""
+        changes = []
+        for position, write in enumerate(writes[first:], first):
+            turn = write.turn
+            before = writes[position - 1] if position else None
+            old = before.text if before and before.turn.incarnation == turn.incarnation else None
+            numbers = tuple(self._number(self.sites[site], name) for site in write.stack[:2])
+            is_after_restart = old is None and turn.incarnation != self.first_incarnations[turn.server]
+            changes.append(
+                FieldChange(turn.at_ns, turn.line, old, _new_text(write), numbers, is_after_restart)
+            )
+        return changes
+
+    def _number(self, site: Site, name: str) -> int:
+        line = line_of_write(site, name)
+        place = ChangingStatement(
+            shorten(site.file, LONGEST_TEXT), line, shorten(site.function, LONGEST_TEXT)
+        )
+        return self.statements.setdefault(place, len(self.statements))
+
+
+def changes_of(recording: Recording | None, events: Sequence[Event]) -> FieldChanges:
+    """Return the changes that are stored with a failure."""
+    if recording is None:
+        return FieldChanges()
+    writes = field_writes(recording, events)
+    return changes_in(
+        recording, events, writes, list(dict.fromkeys(name for name, _ in writes))[:MOST_FIELD_NAMES]
+    )
+
+
+def changes_in(
+    recording: Recording,
+    events: Sequence[Event],
+    writes: dict[tuple[str, int], list[FieldWrite]],
+    wanted: list[str],
+) -> FieldChanges:
+    """Return the changes of the wanted fields, as many as there is room for."""
+    collector = _Collector(recording.sites)
+    for (_, server), own in writes.items():
+        collector.first_incarnations.setdefault(server, own[0].turn.incarnation)
+
+    names = {name for name, _ in writes}
+    kept_names = names.intersection(wanted)
+    kept = {key: own for key, own in sorted(writes.items()) if key[0] in kept_names}
+    share = fair_share(map(len, kept.values()))
+    crashes = {(each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed}
+    histories = []
+    for (name, server), own in kept.items():
+        dropped = max(len(own) - share, 0)
+        crashed_ns = crashes.get((server, own[-1].turn.incarnation))
+        histories.append(
+            FieldHistory(name, server, collector.changes(name, own, dropped), dropped, crashed_ns)
+        )
+    last_ns = next((each.at_ns for each in reversed(recording.records) if type(each) is Turn), 0)
+    cut_ns = None if recording.is_complete else last_ns
+    return FieldChanges(histories, list(collector.statements), cut_ns, len(names) - len(kept_names))
+
+
+def fair_share(counts: Iterable[int]) -> int:
+    """Return how many changes a history may keep, so that a busy counter does not push out a rare change."""
+    ordered, room = sorted(counts), MOST_CHANGES
+    for position, count in enumerate(ordered):
+        share = room // (len(ordered) - position)
+        if count > share:
+            return max(share, 1)
+        room -= count
+    return MOST_CHANGES
+
+
+def _new_text(write: FieldWrite) -> str:
+    """A deadline also says how far ahead it lay: ``t=1.350s (now + 350ms)``."""
+    return f"{write.text} ({field_text(write.value)})" if write.ahead_ns else write.text

@@ -1,0 +1,75 @@
+"""Tells a stale read: the read, the gap and the step as lines with their times, and the changes as facts."""
+
+from dataclasses import replace
+from pathlib import PurePosixPath
+
+from raftkit.explain.cause import Cause
+from raftkit.explain.instrumented.facts import change_at
+from raftkit.explain.instrumented.stale._gap import Gap, gap_of
+from raftkit.explain.instrumented.stale._search import StaleRead
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.records import Site
+from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, SourceLine, seconds
+from raftkit.support.text import listed
+
+STALE_CHECK = "stale_check"
+"""The cause of a crash. A step that breaks a rule keeps the name of its breach."""
+
+
+def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:
+    """Return the cause of a wrong step, told from the read that went stale."""
+    gap, place, read = gap_of(stale), stale.origin.step.place, stale.fields[0].read
+    marked, fields = gap.unchecked.site, stale.fields[:MOST_FIELD_FACTS]
+    names = listed([each.path for each in fields])
+
+    def line(site: Site, number: int = 0) -> str:
+        file = "line " if site.file == marked.file else f"{PurePosixPath(site.file).name}:"
+        return f"{file}{number or site.line}"
+
+    went_on = f"the lock was taken again at {line(gap.relock.site)}" if gap.relock else f"{line(marked)} ran"
+    text = (
+        f"{place.who} read {names} at {line(read.shown.site, read.shown.line)}, and {gap.opening.words} "
+        f"{line(gap.opening.site)}. Another thread changed {'them' if fields[1:] else 'it'} before {went_on}"
+    )
+    if read.is_check:
+        is_unlocked = gap.relock is None and gap.opening.has_released
+        advice = f"check {names} again just before {line(marked)}" + (
+            ", under one lock with it" if is_unlocked else ""
+        )
+    else:  # to read it again may be wrong, too: an applier would skip entries
+        advice = f"check at {line(marked)} whether the value from {line(read.shown.site)} is still right"
+    return replace(
+        cause,
+        name=cause.name or STALE_CHECK,
+        text=f"{text}. Then {cause.text}" if cause.text else text,
+        advice=advice,
+        code=_excerpt(history, stale, gap),
+        fields=tuple(change_at(history, place.life, each.path, each.write) for each in fields),
+    )
+
+
+def _excerpt(history: History, stale: StaleRead, gap: Gap) -> Code:
+    """Return the lines in the order in which they ran, with their times."""
+    read, place, marked = stale.fields[0].read, stale.origin.step.place, gap.unchecked.site
+    first, *later = filter(None, (gap.relock, gap.unchecked, gap.step))
+    moments = [
+        (read.shown.site, read.shown.line, read.use.statement.at_ns),
+        (gap.opening.site, 0, gap.opening.at_ns),
+        # A statement is recorded when it ends. A call may end long after its step, or never.
+        (first.site, 0, min(first.at_ns, place.at_ns) if first.ran else place.at_ns),
+        *((each.site, 0, None) for each in later),
+    ]
+    lines: dict[tuple[str, int], SourceLine] = {}
+    for site, number, at_ns in moments:
+        time = "" if at_ns is None else f"t={seconds(at_ns)}"
+        line = history.program.line(site.file, number or site.line, site.function, time)
+        lines.setdefault((line.file, line.line), line)
+    return Code(
+        file=marked.file,
+        line=marked.line,
+        function=marked.function,
+        lines=tuple(lines.values()),
+        basis=CodeBasis.STALE,
+        headline=f"{place.who} acted on a {'check' if read.is_check else 'value'} that went stale",
+        moment=stale.origin.moment_of(gap.unchecked),
+    )

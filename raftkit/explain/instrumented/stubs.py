@@ -1,0 +1,205 @@
+"""Names a function on the way to a wrong step that is empty, returns a constant, or has a To do of a skeleton."""
+
+import re
+from bisect import bisect_left
+from collections.abc import Iterator
+from functools import cache
+from itertools import chain, takewhile
+from typing import NamedTuple
+
+from raftkit.course.syntax_tree import Form
+from raftkit.explain.instrumented.lines import Origin
+from raftkit.explain.instrumented.unwritten import unwritten_code
+from raftkit.explain.unwritten import SAVING_FUNCTIONS
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Site
+from raftkit.model import Code, CodeBasis
+from raftkit.support.paths import impls_dir
+from raftkit.trace import TestBegan
+
+_SKELETONS = ("skeleton/raft.py", "skeleton_go/raft.go")
+_TO_DO = re.compile(r"(?:#|//) To do \([23]([A-D])\): (.*)")
+_ASIDE = "log$|print|debug|trace|^kill|^(un)?lock$|^string$"
+"""Functions that may be empty in a finished lab, such as a logger whose body is commented out."""
+
+
+class Stub(NamedTuple):
+    """The function's head, a sentence for the cause, and what to do."""
+
+    code: Code
+    text: str
+    advice: str
+
+
+class _ToDo(NamedTuple):
+    """A comment of a skeleton. ``before`` is the line of code above it, and empty if that is another To do."""
+
+    part: str
+    task: str
+    before: str
+    after: str
+
+
+def find_stub(history: History, origin: Origin | None) -> Stub | None:
+    """Return the stub that lies on the way to a step. Where no line is proved, any To do that is due comes next."""
+    program, due = history.program, _due_to_dos(history)
+    if origin is None:
+        return next(iter(due), None)
+    is_proved = origin.basis is CodeBasis.RULE
+    way = [origin.use.site.function, *origin.called, *(() if is_proved else origin.functions)]
+    way.sort(key=lambda name: name in program.functions)  # first those without any statement
+    elsewhere = () if is_proved else due
+    hollow = filter(None, (_hollow(program, name, is_proved=is_proved) for name in origin.called))
+    return next(chain(_in_functions(due, way), elsewhere, hollow), None)
+
+
+def next_to_do(history: History, origin: Origin) -> Stub | None:
+    """Return the To do that is due in a function on the way to a statement, or else the first one."""
+    due, way = _due_to_dos(history), [origin.use.site.function, *origin.functions]
+    return next(chain(_in_functions(due, way), due), None)
+
+
+def _in_functions(stubs: list[Stub], functions: list[str]) -> Iterator[Stub]:
+    return (stub for name in functions for stub in stubs if stub.code.function == name)
+
+
+def to_do_in(history: History, function: str) -> Stub | None:
+    """Return the first To do of a function that is due."""
+    return next((stub for stub in _due_to_dos(history) if stub.code.function == function), None)
+
+
+def _due_to_dos(history: History) -> list[Stub]:
+    """The open To dos of the test's part and of earlier parts, the earliest part first."""
+    began = (each for each in history.events[:1] if type(each) is TestBegan and each.part[:1].isdigit())
+    last_part = next((each.part[-1] for each in began), "D")
+    to_dos = sorted(_open_to_dos(history.program), key=lambda each: each[0])
+    return [stub for part, stub in to_dos if part <= last_part]
+
+
+def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
+    """Return a function as a stub if it does nothing but lock, unlock, and perhaps return a constant."""
+    declared = [each for each in program.declarations if each[0] == name]
+    may_be_empty = mentions(
+        "|".join((_ASIDE, *SAVING_FUNCTIONS)), [name]
+    )  # ``persist`` is empty up to part C
+    if len(declared) != 1 or may_be_empty:
+        return None
+    _, file, line = declared[0]
+    if program.outline.declaration_around(file, line).name != name:
+        return None  # the statements of a nested function count as those of the function around it
+    sites = [program.sites[number] for number in program.functions.get(name, ())]
+    body = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
+    if not (words := _hollow_text(body, is_proved=is_proved)):
+        return None
+    code = unwritten_code(
+        program, name, file, sorted({line, *(site.line for site in body)}), line, f"{name} {words}"
+    )
+    return Stub(code, f"On the way, the server calls {name}, which {words}", f"write {name}")
+
+
+def _hollow_text(body: list[Site], *, is_proved: bool) -> str:
+    """Say that a function's body is empty, or only returns a constant; nothing if it does more.
+
+    A number that is returned may be a setting, such as a timeout. It counts only as the proved source of a wrong value.
+    """
+    if not body:
+        return "is empty"
+    only = body[0].syntax
+    if (
+        len(body) > 1
+        or only.form is not Form.RETURN
+        or len(only.parts) != 1
+        or only.first.form is not Form.CONSTANT
+    ):
+        return ""
+    constant = only.first.name
+    is_flag, is_number = constant.lower() in ("true", "false"), constant.lstrip("-").isdigit()
+    return f"always returns {constant}" if is_flag or (is_number and is_proved) else ""
+
+
+def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
+    """Yield part and stub for each To do in a function that has the same code around it as in the skeleton."""
+    for file, lines in program.sources.items():
+        for at, before, after in _comments(lines):
+            to_do = _shipped().get(lines[at].strip())
+            if to_do is None or (function := _function_around(program, file, at)) is None:
+                continue
+            variables = _variables_of(program, file, function[1])
+            follows_another_to_do = not to_do.before
+            is_same_before = follows_another_to_do or _is_same_code(before, to_do.before, variables)
+            if is_same_before and _is_same_code(after, to_do.after, variables):
+                name, head = function
+                code = unwritten_code(
+                    program, name, file, (head, at + 1), at + 1, f"{name} has an open To do"
+                )
+                yield to_do.part, Stub(code, f"Nothing is written yet at a To do in {name}", to_do.task)
+
+
+def _function_around(program: Program, file: str, at: int) -> tuple[str, int] | None:
+    """Return name and first line of the function that holds the line at a position; None between functions."""
+    above = [each for own_file, each in program.outline.declarations if own_file == file and each.line <= at]
+    if not above:
+        return None
+    function, lines = above[-1], program.sources[file]
+    # Python's parser ends a function at its last statement. A comment below that belongs to it if it is indented.
+    only_comments_between = all(_is_comment(each) or not each.strip() for each in lines[function.end : at])
+    is_indented = _indentation(lines[at]) > _indentation(lines[function.line - 1])
+    is_inside = at < function.end or (only_comments_between and is_indented)
+    return (function.name, function.line) if is_inside else None
+
+
+def _indentation(line: str) -> int:
+    return len(line) - len(line.lstrip())
+
+
+def _variables_of(program: Program, file: str, head: int) -> set[str]:
+    """Return what the receivers and variables are called in a file, from a function's head on."""
+    trees = (tree for tree in program.outline.files[file] if tree.line >= head)
+    nodes = (node for tree in trees for node in (*tree.walk(), *tree.parts))
+    return {node.name for node in nodes if node.form in (Form.RECEIVER, Form.VARIABLE)}
+
+
+def _is_same_code(line: str, shipped: str, variables: set[str]) -> bool:
+    """Whether a line is that of the skeleton, though it may have other names for its variables."""
+    words, shipped_words = re.split(r"\b", line), re.split(r"\b", shipped)
+    pairs = zip(words, shipped_words, strict=False)
+    return len(words) == len(shipped_words) and all(
+        word == other or word in variables for word, other in pairs
+    )
+
+
+def _comments(lines: list[str]) -> Iterator[tuple[int, str, str]]:
+    """Yield the position of each To do, and the lines of code before and after its comment."""
+    to_dos = [at for at, line in enumerate(lines) if _TO_DO.match(line.strip())]
+    if not to_dos:
+        return
+    code = [at for at, line in enumerate(lines) if line.strip() and not _is_comment(line)]
+    for at in to_dos:
+        count = bisect_left(code, at)  # of the lines of code above it
+        before = lines[code[count - 1]].strip() if count else ""
+        after = lines[code[count]].strip() if count < len(code) else ""
+        yield at, before, after
+
+
+def _is_comment(line: str) -> bool:
+    return line.lstrip().startswith(("#", "//"))
+
+
+@cache
+def _shipped() -> dict[str, _ToDo]:
+    """By the first line of each To do in the skeletons."""
+    found = {}
+    for name in _SKELETONS:
+        lines = (impls_dir() / name).read_text(encoding="utf-8").split("\n")
+        for at, before, after in _comments(lines):
+            first = _TO_DO.match(lines[at].strip())
+            assert first is not None
+            rest = takewhile(
+                lambda line: _is_comment(line) and not _TO_DO.match(line.strip()), lines[at + 1 :]
+            )
+            task = " ".join([first[2], *(line.strip().lstrip("#/ ") for line in rest)]).replace("``", "")
+            found[lines[at].strip()] = _ToDo(
+                first[1], task, "" if _is_comment(lines[at - 1]) else before, after
+            )
+    return found

@@ -1,0 +1,230 @@
+"""Names the function that has to meet a requirement, unless the source has a statement that would do it."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from raftkit.course.syntax_tree import Form
+from raftkit.explain.instrumented.lines import origin_of
+from raftkit.explain.instrumented.lines.constructor import with_end_of_constructor
+from raftkit.explain.instrumented.lines.loose_ends import LooseEnds
+from raftkit.explain.instrumented.lines.targets import targets_of
+from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.life import Place
+from raftkit.field_rules.recording.program import Program, mentions
+from raftkit.field_rules.recording.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
+from raftkit.model import Code, CodeBasis
+
+MOST_LINES = 4
+"""Of a function that is not written, the head says all."""
+
+
+def unwritten_function(history: History, requirement: Requirement) -> tuple[Code, str] | None:
+    """Return the head of the function that has to meet a requirement, and a sentence about it; None if it is written.
+
+    A requirement has a pattern for the statement that meets it, such as a call of RequestVote. One without a pattern is
+    met by any function that uses the server's fields.
+    """
+    if requirement.name == RESTORE and _has_restored(history):
+        return None
+    program, reachable = history.program, _reachable(history.program, _functions_that_ran(history))
+    doing = {site.function for site in program.sites if _meets(program, site, requirement)}
+    sender = "" if requirement.functions else _sender(history)
+    # A follower's handler speaks of entries, too. So for sending them, only the leader's code counts.
+    is_about_sender = requirement.name == NO_ENTRIES and sender
+    if doing & ({sender, *_called_by(program, sender)} if is_about_sender else reachable):
+        return None
+    due = _due_function(program, requirement, reachable, sender)
+    if due is None or _is_written(history, requirement, due[0]):
+        return None
+    name = due[0]
+    if name not in reachable and doing & _reachable(program, {name}):
+        code = _head_of(program, *due, f"nothing calls {name}")
+        if requirement.name == RESTORE or (
+            name in program.functions and LooseEnds(program).is_never_started(name)
+        ):
+            code = with_end_of_constructor(history, code)
+        return code, f"No code that ran calls {name}"
+    return _head_of(program, *due, f"{name} {requirement.words}"), _missing_text(requirement, name)
+
+
+def _is_written(history: History, requirement: Requirement, function: str) -> bool:
+    """Whether a function of the contract, for which no particular statement is required, does any work."""
+    if requirement.is_met_by_a_statement:
+        return False
+    if requirement.name == RESTORE and _returns_what_it_reads(history.program, function):
+        return True  # a loader may leave the assignment to its caller
+    return _uses_fields(history, function)
+
+
+def _functions_that_ran(history: History) -> set[str]:
+    return {
+        history.program.sites[each.site].function for each in history.recording.records if type(each) is Ran
+    }
+
+
+def _meets(program: Program, site: Site, requirement: Requirement) -> bool:
+    """Whether a statement, other than a print, does what a requirement asks for."""
+    if program.only_prints(site):
+        return False
+    if requirement.name == NO_APPLY and (program.applies(site) or "ApplyMsg" in program.words(site)):
+        return True  # an applier that only passes messages on, as in `applyCh <- message`, is written, too
+    filled = [
+        part.name for part in site.assigns if part.reads
+    ]  # an argument by position does not spell its field
+    library_calls = [
+        call.callee
+        for call in site.syntax.all(Form.CALL)
+        if call.method and not (call.owner.form is Form.RECEIVER and program.outline.named(call.callee))
+    ]
+    is_named = mentions(requirement.statement, [*program.words(site), *filled])
+    return is_named or mentions(requirement.contract_call, library_calls)
+
+
+def _has_restored(history: History) -> bool:
+    """Whether some server has come back from a restart with a term. Then something restores, wherever it stands."""
+    return any(life.incarnation > 1 and life.born and (life.first.term or 0) > 0 for life in history.lives)
+
+
+def _returns_what_it_reads(program: Program, function: str) -> bool:
+    """Whether a function has a result that is no constant, as in ``return pickle.loads(data)``."""
+    sites = (program.sites[number] for number in program.functions.get(function, ()))
+    return any(site.kind is SiteKind.RETURN and site.syntax.keys for site in sites)
+
+
+def _due_function(
+    program: Program, requirement: Requirement, reachable: set[str], sender: str
+) -> tuple[str, str, int] | None:
+    """Return name, file and line of the function whose name fits a requirement best; or else those of ``sender``."""
+    declared = sorted(program.declarations, key=lambda each: each[0] not in reachable)
+    if requirement.is_met_by_a_statement:  # `heartbeatIsDue` only answers a question
+        declared = [each for each in declared if not _only_returns(program, each[0])]
+    named = (each for pattern in requirement.functions for each in declared if mentions(pattern, [each[0]]))
+    return next(named, None) or next((each for each in declared if each[0] == sender), None)
+
+
+def _missing_text(requirement: Requirement, function: str) -> str:
+    """Say what the function that has to meet a requirement lacks."""
+    if requirement.is_met_by_a_statement:
+        return "The code for that is missing, or never called"
+    return f"{function} {'reads' if _is_getter(function) else 'changes'} no variable of the server"
+
+
+def _head_of(program: Program, name: str, file: str, line: int, headline: str) -> Code:
+    """Return an excerpt with the declaration of a function and its first statements."""
+    body = {
+        site.line for site in program.sites if (site.function, site.file) == (name, file) and site.line > line
+    }
+    return unwritten_code(program, name, file, (line, *sorted(body)[: MOST_LINES - 1]), line, headline)
+
+
+def unwritten_code(
+    program: Program, name: str, file: str, shown: Iterable[int], marked: int, headline: str
+) -> Code:
+    """Return an excerpt of a function that is not written yet, given the lines to show and the one to mark."""
+    lines = tuple(program.line(file, number, name) for number in shown)
+    return Code(
+        file=file, line=marked, function=name, lines=lines, basis=CodeBasis.UNWRITTEN, headline=headline
+    )
+
+
+def never_set(history: History, step: Omitted) -> str:
+    """Return the name of the field that a step should write, if only the constructor has a statement that does."""
+    variables = [each for each in step.variables if each in history.layout.paths]
+    born = next((life.born for life in history.lives if life.born), None)
+    if not variables or born is None or step.place is step.place.life.born:
+        return ""
+    if _is_written_after_start(history, variables):
+        return ""
+    return "" if _has_writer_outside(history, step, born) else history.name(variables[0])
+
+
+def _is_written_after_start(history: History, variables: list[Field]) -> bool:
+    """Whether any server has changed one of these variables after its constructor returned."""
+    return any(
+        write.position > life.born.position
+        for life in history.lives
+        if life.born
+        for variable in variables
+        for write in life.writes[variable][-1:]
+    )
+
+
+def _has_writer_outside(history: History, step: Omitted, born: Place) -> bool:
+    """Whether the source has a statement that writes the step's variables outside the constructor."""
+    sites = history.program.sites
+    constructors = {sites[number].function for number in born.stack}
+    return any(
+        sites[number].function not in constructors for number in targets_of(history, replace(step, value=""))
+    )
+
+
+def _called_by(program: Program, function: str) -> set[str]:
+    """Return the names that the statements of a function call or mention."""
+    return {name for number in program.functions.get(function, ()) for name in program.sites[number].calls}
+
+
+def _reachable(program: Program, functions: set[str]) -> set[str]:
+    """These functions, and all that they mention, in any branch."""
+    found, waiting = set(functions), list(functions)
+    while waiting:
+        new = _called_by(program, waiting.pop())
+        waiting += new - found
+        found |= new
+    return found
+
+
+def _changes(program: Program, site: Site, part: Assignment) -> bool:
+    """Whether an assignment is more than a variable's, or a constant in a reply."""
+    return not part.is_local and (
+        bool({*part.reads} - {"true", "false"}) or program.sets_own(site, part.name)
+    )
+
+
+def _only_returns(program: Program, function: str) -> bool:
+    """Whether a function does nothing but return something that it reads, as a getter or a predicate does."""
+    sites = [program.sites[number] for number in program.functions.get(function, ())]
+    return bool(sites) and all(site.kind is SiteKind.RETURN and site.reads for site in sites)
+
+
+def _is_getter(function: str) -> bool:
+    return mentions("^getstate$", [function])
+
+
+def _uses_fields(history: History, function: str) -> bool:
+    """Whether a function, or one that it calls, writes anything but its variables, or returns a field."""
+    program, fields = history.program, {name for life in history.lives for name in life.fields}
+    sites = [
+        program.sites[n] for name in _reachable(program, {function}) for n in program.functions.get(name, ())
+    ]
+    return _was_seen_writing(history, function) or any(
+        any(_changes(program, site, part) for part in site.assigns)
+        or (_is_getter(function) and fields & set(site.reads))
+        for site in sites
+        if not program.only_prints(site)
+    )
+
+
+def _was_seen_writing(history: History, function: str) -> bool:
+    """Whether a field has changed during a function. That needs no assignment: ``Decode(&rf.currentTerm)`` has none."""
+    statements = set(history.program.functions.get(function, ()))
+    known: set[str] = set()  # the first record of a field only tells its first value
+    for record in history.recording.records:
+        if isinstance(record, Changed | EntriesChanged):
+            if statements.isdisjoint(record.stack):
+                known.add(record.path)
+            elif record.path in known:
+                return True
+    return False
+
+
+def _sender(history: History) -> str:
+    """The function that builds the leader's requests."""
+    for place in reversed(history.emitted):
+        call = history.trace.call_of(place.event)
+        if call and call.request is place.event and not call.is_vote_request:
+            origin = origin_of(history, Taken(place, "^(leader)?term$", Flaw.DECISION))
+            return origin.built_in if origin else ""
+    return ""

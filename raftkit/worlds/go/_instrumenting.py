@@ -1,0 +1,82 @@
+"""An instrumented world's build: the lab's package as ``source/rewriter`` rewrites it, with ``source/recorder``."""
+
+from collections.abc import Collection, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+
+from raftkit.contract import Location
+from raftkit.course.go.course_files import TESTER_PACKAGES, is_for_tests, with_imported
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import package_files
+from raftkit.worlds.go._helpers import ask_helper, put_source
+from raftkit.worlds.go._overlay import RECORDER, module_of
+from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.messages import SourceLoaded
+
+
+def put_instrumented_package(
+    seen: Replacements,
+    location: Location,
+    rewriter: Path,
+    folder: Path,
+    *,
+    isolate: bool,
+    unrecorded: Collection[Path] = (),
+    service: Sequence[GoFile] | None = None,
+) -> list[SourceLoaded]:
+    """Replace the lab's package by its rewritten copy, and add the recorder. Return the files and their sites.
+
+    With the files of a ``service``, these are rewritten, and the Raft stays as it is.
+
+    Raises:
+        ContractError: The rewriter cannot read the package.
+    """
+    root, package, module = location.roots[0], location.path.parent, module_of(location)
+    if service is None:
+        own = [file for file in package_files(package) if seen.read(file) and file not in unrecorded]
+        ours = [*seen.added_to(package), *unrecorded]
+    else:
+        own = [file.path for file in service if not is_for_tests(file) and file.path.exists()]
+        ours = [file.path for file in service if file.path not in own]
+    request = {
+        "module": module,
+        "is_service": service is not None,
+        "recorder": f"{module}/{RECORDER}",
+        "files": [(file.relative_to(root).as_posix(), seen.read(file), file in own) for file in own + ours],
+    }
+    rewritten, tables = ask_helper(rewriter, request, _Result, folder, isolate=isolate)
+    put_source(seen, root / RECORDER, "recorder", "recorder")
+    seen.put(root / RECORDER / "tables.go", tables)
+    sources: list[SourceLoaded] = []
+    first_site = 0
+    for file, (text, sites, outline) in zip(own, rewritten, strict=False):
+        seen.put(file, text)
+        original = file.read_text(encoding="utf-8", errors="replace")
+        name = file.relative_to(root).as_posix()
+        sources.append(SourceLoaded(name, original, first_site, msgspec.msgpack.encode(sites), outline))
+        first_site += len(sites)
+    return sources
+
+
+def service_files(seen: Replacements, survey: Survey, package: Path, raft: Location) -> list[GoFile]:
+    """Return the files of a service and of the packages that it uses, without its Raft's and the tester's packages."""
+    reader = survey.reader_of(seen)
+
+    def used_by(folder: Path) -> list[GoFile]:
+        others = (*TESTER_PACKAGES, "models", "porcupine")
+        return list(with_imported(package_files(folder), survey.root, survey.name, reader, but=others))
+
+    below = {file.path.parent for file in used_by(raft.path.parent)}
+    return [
+        file for file in used_by(package) if file.text and file.is_built and file.path.parent not in below
+    ]
+
+
+class _Result(NamedTuple):
+    """The text, the sites and the outline of each file, and the text of the recorder's tables."""
+
+    files: list[tuple[str, list[msgspec.Raw], bytes]]
+    tables: str

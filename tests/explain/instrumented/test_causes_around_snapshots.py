@@ -1,0 +1,101 @@
+"""Labs keep, save and install snapshots in ways of their own. The cause is still the step that leads to the failure."""
+
+from pathlib import Path
+
+import pytest
+from watching import edited, watch
+
+from raftkit.explain.instrumented.inputs import wrong_input
+from raftkit.explain.instrumented.lines import origin_of
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.rules.logs import wrong_entries
+from raftkit.field_rules.rules.snapshots import wrong_compactions
+from raftkit.field_rules.rules.tester import wrong_answer
+from raftkit.model import CodeBasis
+
+COMPACT = "self.log = self.log.compacted(index)\n                self._save(snapshot)"
+SEND_SNAPSHOT = "if prev < base:  # Raft §7: the next entry is gone, the snapshot has it"
+
+
+def in_two_steps(save: str) -> tuple[str, str]:
+    """Note the snapshot's index, save, and only then cut the log and save again."""
+    steps = (
+        "rest = self.log.compacted(index)",
+        "self.log.base_term = rest.base_term",
+        "self.log.base_index = index",
+        save,
+        "self.log = rest",
+        "self._save()",
+    )
+    return COMPACT, "\n                ".join(steps)
+
+
+@pytest.mark.parametrize(
+    ("save", "is_judged"),
+    [
+        ("self._persister.save_state_and_snapshot(self._persister.read_raft_state(), snapshot)", False),
+        ("self._save(snapshot)", True),
+    ],
+    ids=["snapshot-alone", "with-the-log"],
+)
+def test_a_half_compacted_log_is_judged_only_if_it_is_saved(
+    save: str, is_judged: bool, tmp_path: Path
+) -> None:
+    history = watch(edited(tmp_path, in_two_steps(save)), "TestRestartAtSnapshot", tmp_path).history()
+    assert any(change.after.log and change.after.log.base == 9 for change in history.changes)
+    assert bool([*wrong_compactions(history), *wrong_entries(history)]) is is_judged
+
+
+def test_a_cut_for_a_snapshot_in_another_thread_gets_the_advice_for_snapshots(tmp_path: Path) -> None:
+    install = "self._install(args.last_included_index, args.last_included_term, args.data)"
+    in_thread = (
+        "thread = threading.Thread(target=self._install, args=(args.last_included_index, "
+        "args.last_included_term, args.data)); thread.start(); thread.join()"
+    )
+    drops_tail = ("if index <= self.log.last_index and self.log.term_at(index) == term:", "if False:")
+    sends_again = ("self.next_index[peer] = last + 1", "pass")
+    run = watch(edited(tmp_path, (install, in_thread), drops_tail, sends_again), "TestTwoSnapshots", tmp_path)
+    cut = next(each for each in wrong_entries(run.history()) if each.breach is Breach.ENTRY_DELETED)
+    assert cut.step.place.message_at_hand() is None
+    assert "keep the entries behind it" in cut.advice
+
+
+def without_install_snapshot(*edits: tuple[str, str]) -> list[tuple[str, str]]:
+    return [
+        (
+            "snapshot = InstallSnapshotArgs(self.current_term, self._me, base, self.log.base_term, data)",
+            "pass",
+        ),
+        ('self._call(peer, "install_snapshot", snapshot, self._on_installed)', "pass"),
+        *edits,
+    ]
+
+
+@pytest.mark.parametrize(("index", "is_cause"), [("prev", True), ("self.commit_index", False)])
+def test_an_unwritten_install_snapshot_explains_only_a_crash_at_a_next_index(
+    index: str, is_cause: bool, tmp_path: Path
+) -> None:
+    crash = (SEND_SNAPSHOT, f"if base:\n            self.log.entries[{index} + 100]\n        {SEND_SNAPSHOT}")
+    failure = watch(edited(tmp_path, *without_install_snapshot(crash)), "TestSnapshot", tmp_path).blamed()
+    assert failure.kind == "IndexError"
+    assert (failure.explanation.cause == "no_install") is is_cause
+    assert failure.code.basis is (CodeBasis.UNWRITTEN if is_cause else CodeBasis.CRASH)
+
+
+def test_a_snapshot_index_that_is_lost_at_a_restart_is_named_where_entries_carry_theirs(
+    tmp_path: Path,
+) -> None:
+    edits = [
+        ("    command: Any\n", "    command: Any\n    index: int\n"),
+        ("Entry(self.current_term, command)", "Entry(self.current_term, command, self.log.last_index + 1)"),
+        ("self._is_dead = False", "self._is_dead, self.last_included_index = False, 0"),
+        ("self._save(snapshot)", "self._save(snapshot); self.last_included_index = index"),
+        ("self._save(data)", "self._save(data); self.last_included_index = index"),
+        ("return self.log.last_index, self", "return self.last_included_index + len(self.log.entries), self"),
+        ("base_index", "gone"),
+    ]
+    history = watch(edited(tmp_path, *edits), "TestSnapshot", tmp_path).history()
+    wrong_index = next(wrong_answer(history))
+    source = wrong_input(history, origin_of(history, wrong_index.step))
+    assert source.breach is Breach.NOT_RESTORED
+    assert "with last_included_index = 0, but it was 9 before" in source.text
