@@ -15,7 +15,7 @@ from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
 from raftkit.report.short_failure import cause_of
 from raftkit.runner.failures import traced_reason
-from raftkit.trace import OperationCalled, OperationReturned
+from raftkit.trace import OperationCalled, OperationReturned, ServerCreated
 from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline.recorder._service_data import _quoted_tail
 
@@ -120,11 +120,15 @@ def test_a_doubled_append_is_shown_where_it_was_added_again(index, tmp_path):
 
 
 @pytest.mark.parametrize("is_later", [False, True])
-def test_only_a_snapshot_after_the_lost_write_is_named(is_later, tmp_path):
-    service = Service().append(1, S0=text(1)).installs(0, 1, text(1)).append(2, S0=text(1, 2))
+def test_a_restart_from_a_snapshot_is_named_only_if_it_follows_the_lost_write(is_later, tmp_path):
+    service = Service().append(1, S0=text(1))
     if is_later:
-        service.installs(0, 2, text(1))
-    assert ("snapshot" in service.read(0, text(1), tmp_path).explanation.broken_by) is is_later
+        service.append(2, S0=text(1, 2))
+    service.add(ServerCreated(service.now, 0, 1, 10, 10))
+    service.append(3 if is_later else 2, S0=text(1, 2))
+    assert (
+        "snapshot" in service.read(0, text(1, 3) if is_later else text(1), tmp_path).explanation.broken_by
+    ) is is_later
 
 
 def test_a_late_snapshot_is_named_by_its_request_if_the_trace_shows_no_others(tmp_path):

@@ -148,8 +148,11 @@ def _has_wrong_prev_term(history: History, sent: Place) -> bool:
 
 
 def _entries_of_last_request(history: History) -> Taken | None:
-    """Blame the entries of the run's last request, for a leader that never sends any."""
-    return next((Taken(mark, ENTRIES) for mark in reversed(history.emitted) if mark.shows(RpcSent)), None)
+    """Show the entries of the run's last request, for a leader that never sends any."""
+    return next(
+        (Taken(mark, ENTRIES, Flaw.UNKNOWN) for mark in reversed(history.emitted) if mark.shows(RpcSent)),
+        None,
+    )
 
 
 def _emitted_at(history: History, line: int | None) -> Place | None:

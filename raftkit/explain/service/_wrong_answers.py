@@ -295,10 +295,15 @@ def _missing(
 
 
 def _load_since(history: RunHistory, server: int, index: int, before: Event) -> tuple[Event | None, str]:
-    """Return the snapshot that may have taken an index from a service, with a sentence. An earlier one cannot have."""
+    """Return the snapshot that may have taken an index from a service, with a sentence.
+
+    A service may load a leader's snapshot late. But the one that it has started with precedes all that it has got.
+    """
     applies = (each for each in reversed(history.of(server, before=before)) if type(each) is Applied)
     got = next((each for each in applies if each.index == index), None)
-    load = _last_load(history, server, got, before)
+    load = _last_load(history, server, None, before)
+    if type(load) is ServerCreated and got and history.is_before(load, got):
+        load = None
     if not history.all(SnapshotApplied):  # up to 2020, a lab hands snapshots over in a way of its own
         for each in reversed(history.handled_by(server, load or got, before)):
             if each.call.is_snapshot and (end := each.call.last_index) is not None and end < index:

@@ -190,7 +190,7 @@ def _read_of_unchanged_count(history: History, place: TraceMark) -> Taken | None
     )
     if has_write and any(mark.thread != place.thread for mark, _ in given_to_service(life)):
         return None  # two threads apply at once, and the first may not have got to that write yet
-    return Taken(replace(place, stack=(read.number,)), flaw=Flaw.EXACT, also=place.stack[:1])
+    return Taken(replace(place, stack=(read.number,)), flaw=Flaw.MISSING, also=place.stack[:1])
 
 
 def _has_never_counted(place: TraceMark, index: int) -> bool:

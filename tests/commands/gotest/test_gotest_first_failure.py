@@ -48,7 +48,7 @@ def test_all_open_the_failure_of_the_last_screen(edits, tests, tmp_path, monkeyp
     assert (pages[-1].done, pages[-1].failed) == (2, 2)
     assert pages[-1].problems[0].folder.name == f"{shown}-1"
     assert [(test.runs, test.failed) for test in pages[-1].tests] == [(1, 1), (1, 1), (2, 2)]
-    assert {"cause", "code"} <= {row.label for row in pages[-1].problems[0].rows}
+    assert {"seen", "code"} <= {row.label for row in pages[-1].problems[0].rows}
     assert (pages[-1].verdict, {state.verdict for state in pages[:-1]}) == ("FAIL", {""})
     assert any(state.is_explaining for state in pages)
     assert find_failure().case == f"{shown}-1"  # as replay and debug ask

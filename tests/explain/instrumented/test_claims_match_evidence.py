@@ -130,6 +130,7 @@ def test_a_last_applied_that_is_never_raised_is_named(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "TestAgree", ("rf.lastApplied = rf.commitIndex", ""))
     assert "lastApplied has been 0 since the server started" in failure.explanation.broken_by
     assert "rf.lastApplied" in marked(failure)
+    assert failure.code.basis is CodeBasis.PATH
 
 
 @slow

@@ -9,7 +9,7 @@ from raftkit.field_rules.recording.life import Life, TraceMark
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.rules.requests import COMMIT, ENTRIES
-from raftkit.field_rules.wrong_step import Taken, WrongStep
+from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.calls import PaperCall
 
@@ -68,5 +68,6 @@ def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: in
     else:
         sent = f"nothing after index {sent_index}, although its log reaches index {due_index}"
     text = f"{place.who}, the leader of term {term}, sent S{peer} {sent}, {place.when} and ever since"
-    field = what if place.sent and place.sent.is_append else ""
-    return WrongStep(Breach.NOT_SENT, text, Taken(place, field), delay_ns)
+    is_append = place.sent and place.sent.is_append  # a snapshot has no such field
+    step = Taken(place, what) if is_append else Taken(place, flaw=Flaw.UNKNOWN)
+    return WrongStep(Breach.NOT_SENT, text, step, delay_ns)
