@@ -98,3 +98,9 @@ def _freeze_what_stays() -> Iterator[None]:
     yield
     gc.collect()
     gc.freeze()
+
+
+def pytest_runtest_logreport(report):
+    """Name a test that has failed on a worker at once. The summary of the slow tests may be half an hour away."""
+    if report.failed and hasattr(report, "node"):
+        print(f"\nFAILED {report.nodeid}", flush=True)
