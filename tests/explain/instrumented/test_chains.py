@@ -111,3 +111,9 @@ def test_a_lost_entry_does_not_explain_a_crash_before_the_start_of_the_log(tmp_p
     from_zero = ("self.lastApplied = self.log[0].Index", "self.lastApplied = 0")
     told = ordinary(tmp_path, "TestSnapshot", 2, no_save, from_zero)
     assert (told.cause, [each.cause for each in told.findings]) == ("out_of_range", ["not_saved"])
+
+
+def test_the_missing_save_is_that_of_the_entry_which_the_check_names(tmp_path):
+    failure = blamed(tmp_path, "2C::TestPersist32C", NO_SAVE)
+    assert failure.index == 2
+    assert "wrote the entry at index 2" in failure.explanation.broken_by

@@ -233,8 +233,16 @@ def _commit(history: History, wrong: WrongStep) -> Iterator[Damage]:
 def _disk(history: History, wrong: WrongStep) -> Iterator[Damage]:
     """What is not saved, or not read back, does further harm only by a restart."""
     place = wrong.step.place
-    is_one_write = wrong.breach is Breach.NOT_SAVED
-    yield Damage(Value(Part.DISK, place.server, only(place.state.term) if is_one_write else ALL))
+    if wrong.breach is not Breach.NOT_SAVED:
+        yield from (Damage(Value(part, place.server)) for part in (Part.DISK, Part.SAVED_LOG))
+    else:
+        yield Damage(Value(Part.DISK, place.server, only(place.state.term)))
+        last_save, log = place.life.last_save, place.state.log
+        if log and isinstance(place, Write) and place.variable is Field.LOG:
+            yield Damage(Value(Part.SAVED_LOG, place.server, range(log.last + 1)))
+        elif last_save is None or last_save.position < place.position:
+            # While the term is not saved, the rule names only that, and none of the entries.
+            yield Damage(Value(Part.SAVED_LOG, place.server))
     if wrong.lost is None:
         return
     lives = [life for life in history.lives if life.server == place.server and life.born]

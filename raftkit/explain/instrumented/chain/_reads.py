@@ -84,10 +84,10 @@ def _checked_values(history: History, failure: Failure) -> Iterator[Value]:
     is_about_one_entry = has_trait(failure.kind, Trait.INDEX) and not has_trait(failure.kind, Trait.PROGRESS)
     if harm is Harm.THREADS:
         yield Value(Part.LOCK, server)
+    elif harm & Harm.SAVED_ENTRIES and failure.index is not None:
+        yield from (Value(Part.SAVED_LOG, server, index), Value(Part.LOG, server, index))
     elif harm & _SAVED:
-        terms = ALL if harm & Harm.SAVED_ENTRIES else only(failure.term)
-        yield from (Value(part, server, terms) for part in (Part.DISK, Part.TERM, Part.VOTE))
-        yield Value(Part.LOG, server, index)
+        yield from (Value(part, server, only(failure.term)) for part in (Part.DISK, Part.TERM, Part.VOTE))
     elif harm is Harm.VOTES or has_trait(failure.kind, Trait.TERM):
         # Two leaders take a wrong voter. All other checks of elections hold one server against its own messages.
         suspect = None if failure.kind in ("ElectionSafetyViolated", "UnexpectedLeader") else server

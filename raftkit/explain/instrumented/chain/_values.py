@@ -11,12 +11,13 @@ ALL = range(-END, END)
 
 
 class Part(Enum):
-    """A part of a server's state. Terms number the first three, and indexes of the log the next five."""
+    """A part of a server's state. Terms number the first three, and indexes of the log the next six."""
 
     TERM = auto()
     """Its term, and its role in that term."""
     VOTE = auto()
     DISK = auto()
+    """The term and the vote that it has saved."""
     LOG = auto()
     SNAPSHOT = auto()
     """Its snapshot, and where its log begins."""
@@ -24,6 +25,7 @@ class Part(Enum):
     COMMIT = auto()
     APPLIED = auto()
     """What its service has got, and its count of that."""
+    SAVED_LOG = auto()
     LOCK = auto()
     ANSWER = auto()
     """What it has told the tester."""
