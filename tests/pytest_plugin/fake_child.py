@@ -57,5 +57,5 @@ def check(implementation, isolate):
 
 
 if __name__ == "__main__":
-    Child._watch = lambda self, request, result: result  # a real instrumented run would differ, and say so
+    Child._examine = lambda self, request, result: result  # a real instrumented run would differ, and say so
     main(lambda: (run_case, check))
