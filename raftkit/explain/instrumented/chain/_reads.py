@@ -1,6 +1,7 @@
 """What a failure depends on, and what a wrong step does: the values that would excuse it if they were wrong."""
 
 from collections.abc import Collection, Iterator
+from itertools import islice
 
 from raftkit.explain.by_kind import harm_of
 from raftkit.explain.instrumented.chain._values import ALL, Part, StateUse, Value, call_at, message, only
@@ -69,12 +70,18 @@ def read_by_check(history: History, failure: Failure) -> list[StateUse] | None:
     """Return what a check has found to be wrong; None if it has only waited in vain, or does not say."""
     if not (values := [*_checked_values(history, failure)]):
         return None
-    # A log may be right again by the time at which a second server shows what it has led to.
+    # A log may be right again by the time at which a second server shows what it has led to. So may an early
+    # commit: the very request that announces it can bring its entry to a majority.
+    is_about_commit = rule_of(failure.kind) in (paper.COMMIT, paper.COMMIT_OWN_TERM, paper.FOLLOWER_COMMIT)
+    parts = (Part.LOG, Part.COMMIT) if is_about_commit else (Part.LOG,)
     lines = failure.explanation.evidence if failure.explanation else ()
     earlier = [place.position for place in history.emitted if place.line in lines]
+    if is_about_commit and (index := failure.index) is not None:
+        commits = (each for each in history.changes if (each.after.commit or 0) >= index)
+        earlier += [each.writes[-1].position for each in islice(commits, 1)]
     return [
         *map(StateUse, values),
-        *(StateUse(value, position) for value in values if value.part is Part.LOG for position in earlier),
+        *(StateUse(value, position) for value in values if value.part in parts for position in earlier),
     ]
 
 
