@@ -18,7 +18,6 @@ from raftkit.runner.slow_runs import may_be_slow
 from raftkit.simulator import random_stream
 from raftkit.suite import Test
 from raftkit.trace import Trace
-from raftkit.worlds.sandbox import startup_progress
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import TimeDebugger
@@ -108,7 +107,7 @@ def running(simulation: Simulation) -> Iterator[None]:
     """Let the child's heartbeat report the progress of this simulation, and close it at the end."""
     world, kernel = simulation.world, simulation.kernel
     with (
-        progress.reported_by(lambda: world.progress() + kernel.steps + startup_progress()),
+        progress.reported_by(lambda: world.progress() + kernel.steps),
         closing(simulation),
     ):
         yield

@@ -9,7 +9,6 @@ from pathlib import Path
 from raftkit.contract import Location
 from raftkit.course.go.unsent_fields import unsent_fields
 from raftkit.model import Clock, RunMode, schedules
-from raftkit.runner import progress
 from raftkit.runner.go_lab import declared_names, edition_for
 from raftkit.runner.isolation import hidden_with_runs, shared_watchdog
 from raftkit.runner.lookups import once_for_each_lab
@@ -24,7 +23,6 @@ from raftkit.worlds.go import (
     build,
     build_instrumented,
     build_notes,
-    build_progress,
     forget_recorded_processes,
     go_reader,
     keep_in_cache,
@@ -106,8 +104,7 @@ def check_go(location: Location, isolate: bool = False) -> str:
         ContractError: It does not compile, or says of its names what cannot be.
     """
     declared_names(location)
-    with progress.reported_by(build_progress):
-        build(location, Clock.VIRTUAL, isolate=isolate)
+    build(location, Clock.VIRTUAL, isolate=isolate)
     return location.spec
 
 
@@ -119,8 +116,7 @@ def build_warnings(location: Location, mode: RunMode) -> tuple[str, ...]:
     if edition_for(location, mode).has_snapshots:
         unusable.append(unusable_for_snapshots(reader, package))
     differences = [f"{each.found}; the lab has {each.wanted}" for each in unusable if each is not None]
-    with progress.reported_by(build_progress):
-        program = _world_program(location, mode)
+    program = _world_program(location, mode)
     of_service = unsent_fields(reader.package(location.service.code.path.parent)) if location.service else ()
     settings = setting_notes(location.roots[0])
     return (

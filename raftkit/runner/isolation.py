@@ -7,17 +7,15 @@ from pathlib import Path
 
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.runner import progress
-from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, SharedWatchdog, Watchdog
+from raftkit.runner.child.watchdog import CHECK_LIMITS, SharedWatchdog, Watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.stats import ProcessSample
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.sandbox import (
     check_in_process,
     isolation_here,
-    startup_progress,
 )
 
 _told: set[str] = set()
@@ -50,21 +48,6 @@ def isolation_warnings() -> tuple[str, ...]:
     return (warning,)
 
 
-class CheckWatchdog(Watchdog):
-    """Watches an implementation while it is loaded in an isolated process.
-
-    This process only waits meanwhile. On a busy machine that can take long, so its own watchdog must see that
-    it still waits: each look here counts as progress.
-    """
-
-    looks = 0
-
-    def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
-        """Return the limit that strikes now, if any does."""
-        CheckWatchdog.looks += 1
-        return super().look(now, sample)
-
-
 def check_isolated(implementation: str) -> str:
     """Look at an implementation's shape, its code locked in; return its absolute spec.
 
@@ -74,8 +57,8 @@ def check_isolated(implementation: str) -> str:
         ContractError: It cannot be plugged in.
     """
     try:
-        with progress.reported_by(lambda: startup_progress() + CheckWatchdog.looks):
-            return check_in_process(implementation, CHECK_LIMITS, partial(CheckWatchdog, CHECK_LIMITS))
+        with own_work():  # this process only waits, and the other one has its own watchdog
+            return check_in_process(implementation, CHECK_LIMITS, partial(Watchdog, CHECK_LIMITS))
     except RunFailed as error:
         if error.verdict is Verdict.ERROR:
             return implementation

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, cast
 from raftkit.contract import locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock, schedules
-from raftkit.runner import progress
 from raftkit.runner.go_lab import edition_for
 from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watchdog
 from raftkit.runner.left_out import refuse_mode
@@ -21,7 +20,7 @@ from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
 from raftkit.worlds.faster_clocks import FasterClocks
 from raftkit.worlds.inline import InlineWorld, check_implementation, inline_world
-from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for, startup_progress
+from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import DebuggedServers, TimeDebugger
@@ -43,36 +42,24 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
     if mode.race and edition_for(request.location, mode).has_server_processes:
         is_apart = True  # there, two servers that use a package's variable have no race
     world: World
-    with progress.reported_by(_preparing(language is GO)):  # until there is a world that moves
-        if language is PYTHON:
-            make = _python_worlds(request, schedule, test.deviations, debugger)
-        elif language is GO:
-            from raftkit.runner.go_build import go_worlds
+    if language is PYTHON:
+        make = _python_worlds(request, schedule, test.deviations, debugger)
+    elif language is GO:
+        from raftkit.runner.go_build import go_worlds
 
-            make = go_worlds(request, test.servers if is_apart else 1, schedule)
-        else:
-            make = _program_worlds(request)
-        if is_apart:
-            # The course's tester has all clerks in its process, so a lab may number them with a package variable.
-            has_clerks_together = (
-                language is GO and not mode.apart and schedules.CLERKS_TOGETHER.is_in(schedule)
-            )
-            world = PerServerWorld(
-                lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule)),
-                first_clerk=test.servers if has_clerks_together else None,
-            )
-        else:
-            world = make(seed_for_servers(seed, schedule))
+        make = go_worlds(request, test.servers if is_apart else 1, schedule)
+    else:
+        make = _program_worlds(request)
+    if is_apart:
+        # The course's tester has all clerks in its process, so a lab may number them with a package variable.
+        has_clerks_together = language is GO and not mode.apart and schedules.CLERKS_TOGETHER.is_in(schedule)
+        world = PerServerWorld(
+            lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule)),
+            first_clerk=test.servers if has_clerks_together else None,
+        )
+    else:
+        world = make(seed_for_servers(seed, schedule))
     return world if mode.clock_factor == 1 else FasterClocks(world, mode.clock_factor)
-
-
-def _preparing(is_go: bool) -> Callable[[], int]:
-    """Return what counts the progress of a build, or of a sandbox that starts."""
-    if not is_go:
-        return startup_progress
-    from raftkit.worlds.go import build_progress
-
-    return build_progress
 
 
 def check(implementation: str, isolate: bool) -> str:

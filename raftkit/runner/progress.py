@@ -3,6 +3,8 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+from raftkit.support.processes.own_work import own_progress
+
 _sources: list[Callable[[], int]] = [lambda: 0]  # nothing moves until a block says how to tell
 
 harness: Callable[[], list[object]] = list
@@ -11,7 +13,7 @@ harness: Callable[[], list[object]] = list
 
 def progress() -> int:
     """Return a number that changes while the test moves; cheap, and safe at any moment."""
-    return _sources[-1]()
+    return _sources[-1]() + own_progress()
 
 
 @contextmanager

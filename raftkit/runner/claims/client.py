@@ -13,7 +13,7 @@ from raftkit.runner.isolation import hidden_from, shared_watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import Test
-from raftkit.worlds.sandbox import Payload, SandboxProcess, spawn_request_for, startup_progress, zygote_for
+from raftkit.worlds.sandbox import Payload, SandboxProcess, spawn_request_for, zygote_for
 
 ZYGOTE = "raftkit.runner.claims.zygote"
 CPU_SHARE = 0.25
@@ -58,9 +58,8 @@ def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
     order = spawn_request_for(location, "", limits, hidden_from(request), instrument=instrument)
     inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))
     question = Payload(pickle.dumps(ClaimOrder(inside, test, lessons.detached())))
-    with progress.reported_by(startup_progress):
-        process = _WholeRunProcess(order, limits, make_watchdog, zygote_for(ZYGOTE))
-    with progress.reported_by(lambda: process.progress + startup_progress()):
+    process = _WholeRunProcess(order, limits, make_watchdog, zygote_for(ZYGOTE))
+    with progress.reported_by(lambda: process.progress):
         try:
             return read_answer(process.ask(question, (Payload,)).data)
         except RunFailed:

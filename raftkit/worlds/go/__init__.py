@@ -18,7 +18,7 @@ from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags, recorder_flags
-from raftkit.worlds.go._go_command import build_progress, build_settings, cache, require_c_compiler, run_go
+from raftkit.worlds.go._go_command import build_settings, cache, require_c_compiler, run_go
 from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
 from raftkit.worlds.go._inspector import FileRole, inspect_module
@@ -78,7 +78,6 @@ __all__ = [
     "build_instrumented",
     "build_notes",
     "build_probed",
-    "build_progress",
     "build_settings",
     "built_edition",
     "cache",

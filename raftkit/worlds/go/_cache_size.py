@@ -13,6 +13,7 @@ from shutil import rmtree
 
 from raftkit.errors import MachineFault
 from raftkit.support.option_values import parse_size
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.go._go_command import BUILD_SECONDS, OBJECTS
 
 SIZE_VARIABLE, USUAL_SIZE = "RAFTKIT_CACHE_SIZE", "1GiB"
@@ -29,6 +30,7 @@ GO_MARKS_AFTER_SECONDS = 3600
 """When Go uses a file, it renews its time only if that is so old: ``mtimeInterval`` in cmd/go/internal/cache."""
 
 
+@own_work()
 def trim_cache(folder: Path) -> None:
     """Remove old files if the cache is too large, and the folders of builds that were killed.
 

@@ -19,9 +19,10 @@ from raftkit.errors import ContractError, MachineFault
 from raftkit.support.machine_faults import require_programs
 from raftkit.support.processes.group import lift_address_limit
 from raftkit.support.processes.one_core import leave_core
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.go._machine_check import check_machine
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain, followed_settings, without_goroot
-from raftkit.worlds.sandbox import die_with_parent, startup_progress
+from raftkit.worlds.sandbox import die_with_parent
 
 BUILD_SECONDS = 900.0
 """How long a build may take: the first builds Go's own library as well, on a machine that may be busy."""
@@ -31,21 +32,12 @@ OBJECTS = "objects"
 """The folder of Go's own cache."""
 LAST_TRIM = "trim.txt"
 """In that folder: when Go last removed old packages, in seconds since 1970. See Trim in cmd/go/internal/cache."""
-LISTEN_SECONDS = 0.2
-"""How often a wait counts as progress: far more often than any idle limit."""
 LONGEST_WORDS = 8_000
 """Characters of what the compiler says."""
 # Without a compiler or the C library's headers, Go fails in `# runtime/cgo`. Or it says `-race is not supported on`.
 _NO_RACE_DETECTOR = re.compile(
     r"^# runtime/(?:cgo|race)|^(?:go: )?-race |link: running \S+ failed", re.MULTILINE
 )
-
-_waits = 0
-
-
-def build_progress() -> int:
-    """A number that grows while a caller waits for a build."""
-    return _waits + startup_progress()
 
 
 def cache() -> Path:
@@ -70,18 +62,9 @@ def cache() -> Path:
 @contextmanager
 def locked(file: Path) -> Iterator[None]:
     """Wait until no other process builds the same lab. The lock ends with the process that holds it."""
-    global _waits
     with file.open("w") as lock:
-        while True:
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
-                _waits += 1  # a blocking call would look like a hung runner
-                time.sleep(LISTEN_SECONDS)
-                continue
-            except OSError:
-                pass  # a file system without locks: at worst, the lab is built twice
-            break
+        with own_work(), suppress(OSError):  # a file system without locks: at worst, the lab is built twice
+            fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
 
@@ -170,22 +153,19 @@ def object_cache() -> Path:
     return Path(_environment()["GOCACHE"])
 
 
+@own_work()
 def _wait(running: subprocess.Popen[Any]) -> int:
-    global _waits
     try:
-        for _ in range(int(BUILD_SECONDS / LISTEN_SECONDS)):
-            try:
-                return running.wait(LISTEN_SECONDS)
-            except subprocess.TimeoutExpired:
-                _waits += 1
+        return running.wait(BUILD_SECONDS)
+    except subprocess.TimeoutExpired:
+        raise MachineFault(
+            f"the build did not end within {BUILD_SECONDS / 60:g} minutes",
+            advice="run it again when the machine has less to do",
+        ) from None
     finally:
         if running.poll() is None:
             os.killpg(running.pid, signal.SIGKILL)
             running.wait()
-    raise MachineFault(
-        f"the build did not end within {BUILD_SECONDS / 60:g} minutes",
-        advice="run it again when the machine has less to do",
-    )
 
 
 def _environment() -> dict[str, str]:

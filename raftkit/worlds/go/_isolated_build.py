@@ -23,6 +23,7 @@ from raftkit.course.go.command import go_command
 from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.go._go_command import FEWER_COLLECTIONS, OBJECTS
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES
 from raftkit.worlds.go._machine_check import check_machine
@@ -190,6 +191,7 @@ def run_helper(
     return run_command(order, given=seed, seconds=seconds, folder_bytes=FOLDER_BYTES)[:2]
 
 
+@own_work()
 def _run_here(
     command: list[str], given: bytes, env: dict[str, str], cwd: Path, seconds: int
 ) -> tuple[int, str]:
@@ -216,6 +218,7 @@ def standard_packages(names: Iterable[str], toolchain: Toolchain) -> list[str]:
     )
 
 
+@own_work()
 def copy_objects(action_prefixes: Iterable[str], source: Path, target: Path) -> None:
     """Copy entries from one Go cache to another. Go compiles again whatever could not be copied.
 

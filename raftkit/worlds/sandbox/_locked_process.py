@@ -11,6 +11,7 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Limits
 from raftkit.support.processes.crash_output import CrashOutput, read_crash_output
 from raftkit.support.processes.frames import FrameReader
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.sandbox._spawn_request import (
     Exited,
     FromKeeper,
@@ -82,6 +83,7 @@ class LockedProcess(WatchedProcess):
         why = word.why if isinstance(word, SpawnFailed) else "its parent process does not answer"
         raise RaftkitError(f"no process for the implementation could be made: {why}")
 
+    @own_work()
     def _hear(self, seconds: float) -> Any:
         """The keeper's next word; None when it has none."""
         keeper = self._pipes.keeper
@@ -95,5 +97,4 @@ class LockedProcess(WatchedProcess):
                 if not data:
                     return None
                 word = self._words.feed(data)
-            zygote_client.progress += 1
         return word

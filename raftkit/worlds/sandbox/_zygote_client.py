@@ -17,11 +17,11 @@ from raftkit.errors import RaftkitError
 from raftkit.support.processes.frames import HEAD_BYTES, encode
 from raftkit.support.processes.group import wait_for_end
 from raftkit.support.processes.one_core import leave_core
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
 ZYGOTE = "raftkit.worlds.sandbox.zygote"
-LISTEN_MS = 100
 START_SECONDS = 60.0
 """How long the zygote may take to start: far above what the slowest machine needs."""
 GOODBYE_SECONDS = 0.5
@@ -86,8 +86,6 @@ class ZygoteClient:
         self._spawning = threading.Lock()
         self._at_most = at_most
         self._isolation: Isolation | None = None
-        self.progress = 0
-        """Grows while a caller waits for the zygote."""
         self._zygote: subprocess.Popen[bytes] | None = None
         self._socket: socket.socket | None = None
 
@@ -143,17 +141,15 @@ class ZygoteClient:
             self._isolation = msgspec.msgpack.decode(body, type=Isolation)
         return self._isolation
 
+    @own_work()
     def _wait(self, answer: socket.socket) -> None:
         """Wait for the zygote's first word; it imports a good deal, on a machine that may be busy."""
         answering = select.poll()
         answering.register(answer, select.POLLIN)
-        for _ in range(int(START_SECONDS * 1000 / LISTEN_MS)):
-            if answering.poll(LISTEN_MS):
-                return
-            self.progress += 1
-        raise TimeoutError(
-            f"the process that starts isolated processes did not answer for {START_SECONDS:g} s"
-        )
+        if not answering.poll(START_SECONDS * 1000):
+            raise TimeoutError(
+                f"the process that starts isolated processes did not answer for {START_SECONDS:g} s"
+            )
 
     def close(self) -> None:
         """End the zygote: its keepers end with it, and their worlds."""
@@ -191,11 +187,6 @@ _others: dict[str, ZygoteClient] = {}
 def zygote_for(module: str) -> ZygoteClient:
     """Return this process's client for a zygote with another main module."""
     return _others.setdefault(module, ZygoteClient(module=module))
-
-
-def startup_progress() -> int:
-    """A number that grows while a caller waits for the zygote to start."""
-    return sum(client.progress for client in (zygote_client, *_others.values()))
 
 
 @atexit.register

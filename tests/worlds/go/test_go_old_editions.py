@@ -12,8 +12,9 @@ from variants import copy_lab, needs_go
 from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Result, RunMode, Verdict
+from raftkit.runner.progress import progress
 from raftkit.trace import SnapshotApplied, read_trace
-from raftkit.worlds.go import _build, build, build_progress
+from raftkit.worlds.go import _build, build
 
 pytestmark = [pytest.mark.slow, needs_go]
 
@@ -258,8 +259,8 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     def compile_slowly(_location, _clock, _survey, program: Path, *, race: bool) -> list[str]:
         assert not race
         built.append(program)
-        before = build_progress()
-        while len(built) == 1 and build_progress() == before:
+        before = progress()
+        while len(built) == 1 and progress() == before:
             time.sleep(0.01)
         program.touch(0o700)
         return []

@@ -59,6 +59,7 @@ def test_a_seed_finds_the_same_race_in_every_folder(tmp_path: Path, run: Run) ->
     for length in (1, 10, 20, 30, 40):
         result = run(edited(tmp_path / ("x" * length), SHARES_ITS_LOG), "TestRejoin2B", mode=RACE)
         assert result.failure is not None
+        assert result.failure.kind == "DataRace", result.failure
         later, earlier = re.findall(r"by goroutine (\d+)", result.failure.details)
         found.add((later, earlier, result.trace_digest))
     assert len(found) == 1
