@@ -18,6 +18,9 @@ Schema: TypeAlias = dict[str, Any]
 class Reader(Protocol):
     """What fields ask of the loader."""
 
+    expressions: list[Expression]
+    """Each one that has been read, also in a step that has a mistake."""
+
     def steps(self, node: YamlNode) -> tuple[Any, ...]:
         """Read a list of steps."""
         ...
@@ -66,7 +69,9 @@ class ExpressionSpec(Spec):
 
     def read(self, node: YamlNode, reader: Reader) -> Expression:
         """Parse a plain scalar, take a quoted one as a text, and a list as a list of these."""
-        return Expression(_tree(node, self.want), node.place, self.want)
+        expression = Expression(_tree(node, self.want), node.place, self.want)
+        reader.expressions.append(expression)
+        return expression
 
     def schema(self) -> Schema:
         types = list(self.want.schema)

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
@@ -24,7 +25,7 @@ from raftkit.suite._model import (
     Test,
     every_step,
 )
-from raftkit.suite._other_sizes import with_other_sizes
+from raftkit.suite._other_sizes import read_other_sizes, with_other_sizes
 from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._slow_places import read_switch
 from raftkit.suite._step import Shared, Step, check_steps, read_step
@@ -40,7 +41,16 @@ from raftkit.suite._yaml_nodes import (
     split_mapping,
     suggest,
 )
-from raftkit.suite.expressions import DURATION, MAX_NESTING, Budget, Duration, Scope, ValueKind, Variable
+from raftkit.suite.expressions import (
+    DURATION,
+    MAX_NESTING,
+    Budget,
+    Duration,
+    Expression,
+    Scope,
+    ValueKind,
+    Variable,
+)
 from raftkit.suite.steps.control_flow import IfOffered
 from raftkit.suite.steps.members import MembersStep
 
@@ -107,6 +117,7 @@ class _SuiteReader:
         self.shared_read: dict[str, Shared] = {}
         self.shared_errors: dict[str, SuiteError] = {}
         self.open: list[str] = []
+        self.expressions: list[Expression] = []
         self.depth = 0
         self.budget = Budget()
 
@@ -125,19 +136,46 @@ class _SuiteReader:
             if "shared" in fields:
                 self.shared_nodes = _named(fields["shared"], "shared steps", MAX_SHARED)
             for key, _ in self.shared_nodes.values():
-                with mistakes.noted():
+                with mistakes.noted(), self.every_expression(None):
                     self.check_shared(key)
             tests = _named(fields["tests"], "tests", MAX_TESTS) if "tests" in fields else {}
             for name, (key, body) in tests.items():
                 if only in ("", name) and not self.budget.is_spent:
                     with mistakes.noted():
                         read[name] = self.test(key, body, part, drawn.get(name, ""))
+            if "other_sizes" in fields and tests and not only:
+                sizes = split_mapping(
+                    fields["other_sizes"], tuple(tests), "`other_sizes`", required=(), mistakes=mistakes
+                )
+                for name, body in sizes.items():
+                    with mistakes.noted():
+                        other_sizes = read_other_sizes(name, body, _servers, self.steps)
+                        if name in read:
+                            read[name] = with_other_sizes(read[name], other_sizes, self.budget)
         mistakes.raise_any()
-        if "other_sizes" in fields and not only:
-            sizes = split_mapping(fields["other_sizes"], tuple(read), "`other_sizes`", required=())
-            for name, body in sizes.items():
-                read[name] = with_other_sizes(read[name], body, _servers, self.steps, self.budget)
         return Suite(path=self.file, part=part, title=title, tests=tuple(read.values()))
+
+    @contextmanager
+    def every_expression(self, servers: int | None) -> Iterator[None]:
+        """If the block finds a mistake, check each expression that it has read by itself.
+
+        The check of a step ends at its first mistake, and a step with a misspelled field is not checked at all. That
+        would hide the missing unit of a ``sleep: 500`` inside it.
+        """
+        first = len(self.expressions)
+        try:
+            yield
+        except SuiteError as error:
+            mistakes = Mistakes()
+            mistakes.add(error)
+            named = {(each.line, each.column) for each in mistakes.found}
+            for expression in self.expressions[first:]:
+                try:
+                    expression.check(Scope(servers, has_gaps=True))
+                except SuiteError as other:
+                    if (other.line, other.column) not in named:
+                        mistakes.add(other)
+            mistakes.raise_any()
 
     def check_shared(self, name: Scalar) -> None:
         """Check shared steps as far as that is possible without a test."""
@@ -164,17 +202,20 @@ class _SuiteReader:
                 values[name] = _TEST_FIELDS[name](fields[name])
         servers = values.get("servers")
         if "background" in fields:
-            with mistakes.noted():
+            with mistakes.noted(), self.every_expression(servers):
                 values["background"] = read_plagues(fields["background"], self)
                 for plague in values["background"]:
                     plague.check(Scope(servers, budget=self.budget))
+        if "voters" in fields and servers:
+            with mistakes.noted():
+                values["voters"] = _voters(fields["voters"], servers)
         if "timeouts" in fields and servers:
             with mistakes.noted():
                 values["timeouts"] = read_timeouts(
                     fields["timeouts"], servers, lambda node: self.duration(node, servers)
                 )
         if "steps" in fields:
-            with mistakes.noted():
+            with mistakes.noted(), self.every_expression(servers):
                 values["steps"] = self.checked_steps(fields["steps"], servers)
         mistakes.raise_any()
         return fields, values
@@ -193,7 +234,6 @@ class _SuiteReader:
         fields, values = self.test_fields(key, node)
         steps = values["steps"]
         if "voters" in fields:
-            values["voters"] = _voters(fields["voters"], values["servers"])
             values["needs"] = tuple(dict.fromkeys(("members", *values.get("needs", ()))))
         _check_members_steps(steps, values)
         if values.get("max_raft_state", -1) > 0:

@@ -4,34 +4,47 @@ Traces name the lines of a suite. This field can stand at the end of a file, whe
 """
 
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step, check_steps
-from raftkit.suite._yaml_nodes import Sequence, YamlNode, describe, split_mapping
+from raftkit.suite._yaml_nodes import Sequence, SourceLocation, YamlNode, describe, split_mapping
 from raftkit.suite.expressions import Budget, Scope
 
 
-def with_other_sizes(
-    test: Test,
+@dataclass(frozen=True, slots=True)
+class OtherSizes:
+    """One entry of ``other_sizes``. Without steps, it uses those of its test."""
+
+    sizes: frozenset[int]
+    steps: tuple[Step, ...]
+    place: SourceLocation
+
+
+def read_other_sizes(
+    test: str,
     node: YamlNode,
     read_size: Callable[[YamlNode], int],
     read_steps: Callable[[YamlNode], tuple[Step, ...]],
-    budget: Budget,
-) -> Test:
-    """Add its entry of ``other_sizes`` to a test, and check the steps for each size."""
-    if test.drawn or test.voters or test.timeouts or test.clerks:
-        raise node.place.error("a test with `draw`, `voters`, `timeouts` or `clerks` cannot have other sizes")
-    fields = split_mapping(
-        node, ("servers", "steps"), f"the other sizes of `{test.id}`", required=("servers",)
-    )
+) -> OtherSizes:
+    """Read the entry of a test, which may have mistakes itself."""
+    fields = split_mapping(node, ("servers", "steps"), f"the other sizes of `{test}`", required=("servers",))
     listed = fields["servers"]
     if not isinstance(listed, Sequence) or not listed.items:
         raise listed.place.error(
             f"expected a list of numbers, found {describe(listed)}", advice="servers: [5, 7]"
         )
-    sizes = tuple(sorted({read_size(item) for item in listed.items} - {test.servers}))
-    steps = read_steps(fields["steps"]) if "steps" in fields else test.steps
+    sizes = frozenset(map(read_size, listed.items))
+    return OtherSizes(sizes, read_steps(fields["steps"]) if "steps" in fields else (), node.place)
+
+
+def with_other_sizes(test: Test, entry: OtherSizes, budget: Budget) -> Test:
+    """Add its entry to a test, and check the steps for each size."""
+    if test.drawn or test.voters or test.timeouts or test.clerks:
+        raise entry.place.error(
+            "a test with `draw`, `voters`, `timeouts` or `clerks` cannot have other sizes"
+        )
+    sizes, steps = tuple(sorted(entry.sizes - {test.servers})), entry.steps or test.steps
     for size in sizes:
         check_steps(steps, Scope(size, budget=budget))
         for fault in test.background:

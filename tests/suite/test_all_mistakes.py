@@ -1,13 +1,14 @@
 """``suites check`` reports the independent mistakes of a file at once, and nothing that only follows from one."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.errors import SuiteError
-from raftkit.suite import all_mistakes, load_suite, schema
+from raftkit.suite import all_mistakes, load_suite, schema, suites_dir
 
 WRONG = """\
 part: mine
@@ -41,6 +42,20 @@ tests:
       - append: {to: commands, value: 1}
       - disconnect: commands
       - sleep: 7  # wrong
+  TestFour:
+    servers: 3
+    voters: [0, 3]  # wrong
+    steps:
+      - repeat: 2s  # wrong
+        steps:
+          - sleep: 500  # wrong
+      - agree:
+          comand: 1  # wrong
+          servers: 3s  # wrong
+other_sizes:
+  TestOne: {servers: [7]}
+  TestTwo: {servers: 5}  # wrong
+  TestFive: {servers: [5]}  # wrong
 """
 
 
@@ -53,6 +68,12 @@ def lines_of_mistakes(text):
 def test_each_wrong_line_is_named_once_and_no_other():
     marked = [number for number, line in enumerate(WRONG.splitlines(), 1) if line.endswith("# wrong")]
     assert lines_of_mistakes(WRONG) == marked
+
+
+@pytest.mark.parametrize("suite", sorted(suites_dir().rglob("*.yaml")), ids=lambda path: path.stem)
+def test_a_wrong_step_makes_no_right_step_look_wrong(suite):
+    text = re.sub(r"(?m)^    steps:\n(?=      )", "    steps:\n      - nothing\n", suite.read_text())
+    assert {text.split("\n")[line - 1] for line in lines_of_mistakes(text)} == {"      - nothing"}
 
 
 def test_the_list_ends_at_its_limit():
