@@ -7,6 +7,7 @@ import pytest
 from watching import edited, watch
 
 from raftkit.explain.by_kind import WRONG_VALUE
+from raftkit.field_rules.rules.applying import wrong_applies
 from raftkit.model import Explanation, Failure, OracleSet
 from raftkit.report.timeline._page import _other_mistakes
 
@@ -88,6 +89,33 @@ def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path)
     )
     told = blamed(tmp_path, "TestSnapshot", erases).explanation
     assert (told.cause, "saved an empty snapshot" in told.broken_by) == ("snapshot_not_saved", True)
+
+
+def test_a_gap_in_what_is_applied_leads_back_to_the_entry_that_was_due(tmp_path):
+    skips = (
+        "self.commit_index = self.last_applied = self.log.base_index",
+        "self.commit_index, self.last_applied = 0, 1",
+    )
+    gap = next(iter(wrong_applies(watch(edited(tmp_path, skips), "TestAgree", tmp_path).history())))
+    assert list(gap.entries) == [1]
+
+
+@pytest.mark.parametrize("has_other_requests", [False, True])
+def test_refusals_get_no_advice_if_an_unknown_request_may_repair_the_log(tmp_path, has_other_requests):
+    asks = (
+        "threading.Thread(target=self._peers[peer].call, args=('mend', 'all')).start(); " * has_other_requests
+    )
+    failure = blamed(
+        tmp_path,
+        "TestRepair",
+        ("self._send_from(peer, reply.conflict_index)", f"{asks}self.next_index[peer] = prev + 1"),
+        (
+            "    def get_state(",
+            "    def mend(self, args: str) -> str:\n        return 'done'\n\n    def get_state(",
+        ),
+    )
+    assert failure.explanation.cause == "refusals_repeat"
+    assert bool(failure.advice) is not has_other_requests
 
 
 def ordinary(folder, test, seed, *edits):
