@@ -6,6 +6,7 @@ from random import Random
 from raftkit.cluster.faults import Fault
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import ExpressionSpec, Reader, WordSpec
+from raftkit.suite._mistakes import read_each
 from raftkit.suite._step import STEPS, read_step
 from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, YamlNode, describe
 from raftkit.suite.expressions import DURATION, Expression, Scope, ServerNumber, ValueKind
@@ -95,7 +96,7 @@ def read_plagues(node: YamlNode, reader: Reader) -> tuple[BackgroundFault, ...]:
             f"expected a list of faults, found {describe(node)}",
             advice="- {partition: {shape: halves, for: 1s}, pause: 1s..3s}",
         )
-    return tuple(_read(item, reader) for item in node.items)
+    return read_each(node.items, lambda item: _read(item, reader))
 
 
 def _read(node: YamlNode, reader: Reader) -> BackgroundFault:

@@ -5,6 +5,7 @@ import unicodedata
 from dataclasses import dataclass
 from typing import Any, ClassVar, Protocol, TypeAlias
 
+from raftkit.suite._mistakes import read_each
 from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, SourceLocation, YamlNode, describe, suggest
 from raftkit.suite.expressions import RESERVED, Expression, ListOf, Literal, Node, ValueKind, ValueType, parse
 
@@ -164,7 +165,7 @@ def words(node: YamlNode, known: tuple[str, ...]) -> tuple[str, ...]:
         raise node.place.error(
             f"expected a list, such as [{known[0]}], found {describe(node)}", advice=suggest("", known)
         )
-    return tuple(word(item, known) for item in node.items)
+    return read_each(node.items, lambda item: word(item, known))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -228,10 +229,12 @@ class AssignmentsSpec(Spec):
                 f"expected names with their values, {{name: value}}, found {describe(node)}"
             )
         value = ExpressionSpec(doc="", want=self.want)
-        return tuple(
-            (Saved(identifier(key), ValueKind.ANY, key.place), value.read(item, reader))
-            for key, item in node.entries.values()
-        )
+
+        def read_entry(entry: tuple[Scalar, YamlNode]) -> tuple[Saved, Expression]:
+            key, item = entry
+            return Saved(identifier(key), ValueKind.ANY, key.place), value.read(item, reader)
+
+        return read_each(node.entries.values(), read_entry)
 
     def schema(self) -> Schema:
         value = ExpressionSpec(doc="", want=self.want).schema()

@@ -6,7 +6,7 @@ from typing import Any
 
 from raftkit.errors import SuiteError
 from raftkit.suite._field_types import ExpressionSpec, Reader, Saved, SavedSpec, Schema, Spec
-from raftkit.suite._mistakes import Mistakes
+from raftkit.suite._mistakes import Mistakes, read_each
 from raftkit.suite._yaml_nodes import (
     Mapping,
     Scalar,
@@ -31,7 +31,7 @@ class GroupSpec(Spec):
             return read_fields(self.of, node, reader)
         if not isinstance(node, Sequence) or not node.items:
             raise node.place.error(f"expected a list of mappings, found {describe(node)}")
-        return tuple(read_fields(self.of, item, reader) for item in node.items)
+        return read_each(node.items, lambda item: read_fields(self.of, item, reader))
 
     def schema(self) -> Schema:
         one = object_schema(self.of)

@@ -144,16 +144,22 @@ class _SuiteReader:
                     with mistakes.noted():
                         read[name] = self.test(key, body, part, drawn.get(name, ""))
             if "other_sizes" in fields and tests and not only:
-                sizes = split_mapping(
-                    fields["other_sizes"], tuple(tests), "`other_sizes`", required=(), mistakes=mistakes
-                )
-                for name, body in sizes.items():
-                    with mistakes.noted():
-                        other_sizes = read_other_sizes(name, body, _servers, self.steps)
-                        if name in read:
-                            read[name] = with_other_sizes(read[name], other_sizes, self.budget)
+                read |= self.other_sizes(fields["other_sizes"], tuple(tests), read)
         mistakes.raise_any()
         return Suite(path=self.file, part=part, title=title, tests=tuple(read.values()))
+
+    def other_sizes(self, node: YamlNode, names: tuple[str, ...], tests: dict[str, Test]) -> dict[str, Test]:
+        """Return the tests that have other sizes. ``names`` also has the tests that could not be read."""
+        mistakes, resized = Mistakes(), {}
+        for name, body in split_mapping(node, names, "`other_sizes`", required=(), mistakes=mistakes).items():
+            with mistakes.noted(), self.every_expression(None):
+                entry = read_other_sizes(name, body, _servers, self.steps)
+                if name in tests:
+                    resized[name] = with_other_sizes(tests[name], entry, self.budget)
+                elif not self.budget.is_spent:
+                    check_steps(entry.steps, Scope(None, budget=self.budget))
+        mistakes.raise_any()
+        return resized
 
     @contextmanager
     def every_expression(self, servers: int | None) -> Iterator[None]:
@@ -205,7 +211,8 @@ class _SuiteReader:
             with mistakes.noted(), self.every_expression(servers):
                 values["background"] = read_plagues(fields["background"], self)
                 for plague in values["background"]:
-                    plague.check(Scope(servers, budget=self.budget))
+                    with mistakes.noted():
+                        plague.check(Scope(servers, budget=self.budget))
         if "voters" in fields and servers:
             with mistakes.noted():
                 values["voters"] = _voters(fields["voters"], servers)
@@ -308,9 +315,15 @@ class _SuiteReader:
         return self.shared_read[name.text]
 
     def _read_shared(self, key: Scalar, node: YamlNode) -> Shared:
-        fields = split_mapping(node, _SHARED_FIELDS, f"`{key.text}`", required=("steps",), place=key.place)
-        parameters = _parameters(fields["parameters"]) if "parameters" in fields else ()
-        steps = self.steps(fields["steps"])
+        mistakes = Mistakes()
+        fields = split_mapping(
+            node, _SHARED_FIELDS, f"`{key.text}`", required=("steps",), place=key.place, mistakes=mistakes
+        )
+        with mistakes.noted():
+            parameters = _parameters(fields["parameters"]) if "parameters" in fields else ()
+        with mistakes.noted():
+            steps = self.steps(fields["steps"]) if "steps" in fields else ()
+        mistakes.raise_any()
         return Shared(identifier(key), parameters, steps, key.place)
 
 

@@ -1,12 +1,15 @@
 """Collects the mistakes in the independent parts of a suite, so that its writer sees them all at once."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from typing import TypeVar
 
 from raftkit.errors import SuiteError
 
 MOST_MISTAKES = 100
 """Reading ends at this many. Shared steps that use each other twice would repeat a mistake like powers of two."""
+_Part = TypeVar("_Part")
+_Read = TypeVar("_Read")
 
 
 class Mistakes:
@@ -38,6 +41,16 @@ class Mistakes:
             )
             error.others = tuple(others)
             raise error
+
+
+def read_each(parts: Iterable[_Part], read: Callable[[_Part], _Read]) -> tuple[_Read, ...]:
+    """Read independent parts, such as the items of a list. If some are wrong, raise the mistakes of them all."""
+    mistakes, results = Mistakes(), []
+    for part in parts:
+        with mistakes.noted():
+            results.append(read(part))
+    mistakes.raise_any()
+    return tuple(results)
 
 
 def all_mistakes(error: SuiteError) -> list[SuiteError]:

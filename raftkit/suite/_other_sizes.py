@@ -6,6 +6,7 @@ Traces name the lines of a suite. This field can stand at the end of a file, whe
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
+from raftkit.suite._mistakes import read_each
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step, check_steps
 from raftkit.suite._yaml_nodes import Sequence, SourceLocation, YamlNode, describe, split_mapping
@@ -34,7 +35,7 @@ def read_other_sizes(
         raise listed.place.error(
             f"expected a list of numbers, found {describe(listed)}", advice="servers: [5, 7]"
         )
-    sizes = frozenset(map(read_size, listed.items))
+    sizes = frozenset(read_each(listed.items, read_size))
     return OtherSizes(sizes, read_steps(fields["steps"]) if "steps" in fields else (), node.place)
 
 

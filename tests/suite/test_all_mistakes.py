@@ -15,6 +15,7 @@ part: mine
 titel: mine  # wrong
 shared:
   bounce:
+    paramters: [victim]  # wrong
     steps:
       - kill: 0  # wrong
 tests:
@@ -45,7 +46,14 @@ tests:
   TestFour:
     servers: 3
     voters: [0, 3]  # wrong
+    background:
+      - dealy: {by: 1ms}  # wrong
+      - delay: {by: 5}  # wrong
+      - dorp: {chance: 1%}  # wrong
     steps:
+      - let:
+          one: 1 +  # wrong
+          two: 2 +  # wrong
       - repeat: 2s  # wrong
         steps:
           - sleep: 500  # wrong
@@ -55,6 +63,7 @@ tests:
 other_sizes:
   TestOne: {servers: [7]}
   TestTwo: {servers: 5}  # wrong
+  TestThree: {servers: [5], steps: [sleep: 500]}  # wrong
   TestFive: {servers: [5]}  # wrong
 """
 
