@@ -16,6 +16,7 @@ from pathlib import Path
 from raftkit.course.go.command import INSTALL_GO, PINNED_GO, packaged_go
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.go._machine_check import check_machine
 
 ASK_SECONDS = 60.0
@@ -344,6 +345,7 @@ def _ask(go: str, settings: tuple[str | None, ...]) -> Toolchain:
     )
 
 
+@own_work()
 def _go_env(go: str, names: tuple[str, ...], more: dict[str, str]) -> subprocess.CompletedProcess[str]:
     environment = without_goroot() | more
     return subprocess.run(

@@ -8,6 +8,7 @@ from contextlib import suppress
 from raftkit.errors import RunFailed
 from raftkit.model import Limits
 from raftkit.support.processes import abnormal_exit
+from raftkit.support.processes.own_work import own_work
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox._locked_process import LockedProcess
 from raftkit.worlds.sandbox._spawn_request import FOLDER_FILES, SpawnRequest
@@ -101,6 +102,7 @@ def folder_use(folder: str) -> tuple[int, int]:
     return files, size
 
 
+@own_work()
 def remove_folder(folder: str) -> None:
     """Remove a command's folder. Unlike ``shutil.rmtree``, the system's programs handle any depth and any mode."""
     try:
