@@ -76,7 +76,7 @@ def read_by_check(history: History, failure: Failure) -> list[StateUse] | None:
     parts = (Part.LOG, Part.COMMIT) if is_about_commit else (Part.LOG,)
     lines = failure.explanation.evidence if failure.explanation else ()
     earlier = [place.position for place in history.emitted if place.line in lines]
-    if is_about_commit and (index := failure.index) is not None:
+    if is_about_commit and history.layout.counts_commands and (index := failure.index) is not None:
         commits = (each for each in history.changes if (each.after.commit or 0) >= index)
         earlier += [each.writes[-1].position for each in islice(commits, 1)]
     return [
