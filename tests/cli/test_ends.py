@@ -19,6 +19,10 @@ FAIL_SECOND = (
     "if 'Second' in request.test:",
     "    return {'verdict': Verdict.FAILED, 'failure': Failure(kind='Broken', summary='it broke')}",
 )
+not_under_coverage = pytest.mark.skipif(
+    "COVERAGE_PROCESS_START" in os.environ,
+    reason="coverage.py's own file would meet the limit, or take the place of a closed stream",
+)
 
 
 @pytest.fixture
@@ -69,6 +73,7 @@ def test_on_a_disk_that_is_read_only_the_run_goes_on_without_traces(small_disk: 
     assert "warning: traces cannot be saved" in output.stdout
 
 
+@not_under_coverage
 def test_what_was_written_before_the_disk_was_full_stays_whole(lab, monkeypatch) -> None:
     """With a limit on the length of files in the disk's place: the report grows beyond it."""
     monkeypatch.setenv("PYTHONDONTWRITEBYTECODE", "1")  # it would be cut off, too, and break all later tests
@@ -144,6 +149,7 @@ def test_an_output_that_nobody_reads_is_an_interruption(lab, raftkit, command: s
 
 
 @pytest.mark.parametrize("closed", [">&-", "2>&-", ">&- 2>&- <&-"])
+@not_under_coverage
 def test_closed_streams_disturb_nothing(lab, closed: str) -> None:
     lab(*FAIL_SECOND)
     command = f"{sys.executable} -m raftkit test 2A.yaml -j 2 --json out.json {closed}"
