@@ -6,7 +6,7 @@ from itertools import dropwhile
 
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
-from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.history import History, cut_without_new_start
 from raftkit.field_rules.recording.life import TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
@@ -76,7 +76,8 @@ def due_compactions(history: History) -> Iterator[WrongStep]:
     """Yield the service's snapshots that never shorten the log, and the shortened logs that are saved without one."""
     # A Raft may decline some snapshots, such as one beyond its commit index. Then it compacts for others.
     compacts = any(
-        new.base > old.base and not request_with_snapshot(change.writes[-1], new.base)
+        (new.base > old.base and not request_with_snapshot(change.writes[-1], new.base))
+        or cut_without_new_start(change) is not None
         for change, old, new in log_changes(history)
     )
     for got in () if compacts else history.received:
