@@ -85,6 +85,7 @@ def test_the_wheel_names_its_dependencies(installed):
     assert "raftkit = raftkit.pytest_plugin" in entry_points
 
 
+@pytest.mark.skipif(sys.version_info >= (3, 14), reason="the lowest releases have no wheels for this Python")
 def test_the_main_job_runs_with_the_lowest_dependencies(wheel: Path, tmp_path: Path) -> None:
     """In an empty environment and another folder. test_installed_commands.py has the newest ones."""
     python, environment = tmp_path / "environment/bin/python", {**os.environ}
