@@ -1,6 +1,6 @@
 # Two commands set everything up on a machine with Python 3.11+ and make:
 #   make lab    the main job: the lab's suites 2A-2D on the reference implementation
-#   make test   raftkit's own tests, in about five minutes on two cores
+#   make test   raftkit's own tests, in five to ten minutes on two cores
 
 PYTHON ?= python3
 VENV   := .venv
