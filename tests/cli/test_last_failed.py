@@ -179,3 +179,10 @@ def test_gotest_explains_one_bug_once_and_repeats_its_tests(tmp_path, monkeypatc
     green = raftkit("gotest", "--lf", "--json", "r.json")
     assert (green.returncode, runs()) == (0, [("TestBasicAgree2B", 4), ("TestRPCBytes2B", 4)])
     assert f"next, the whole run: raftkit gotest {' '.join(names)}" in green.stdout
+
+
+def test_a_name_that_has_not_failed_leads_to_one_that_has(lab, test):
+    lab(*fails_if("request.test == 'TestSecond2A'"))
+    test("2A.yaml", "--impl", "raft.py", "--seed", "1")
+    none = test("--lf", "2A.yaml::TestFirst2A")
+    assert (none.returncode, "TestSecond2A" in none.stderr) == (5, True)
