@@ -2,11 +2,14 @@
 
 A recorded run must repeat, so raftkit keeps the old behaviour beside the new. Code asks for a row by its name, as in
 ``schedules.SLOW_PLACES.is_in(mode.schedule)``, and never compares the numbers. A released schedule gets no new row.
+
+A change gets a row only if a recorded run would otherwise not repeat. A corrected judgement needs none, and holds under
+every schedule.
 """
 
 from dataclasses import dataclass
 
-SCHEDULE = 6
+SCHEDULE = 7
 """The schedule of runs that begin today."""
 FIRST_SCHEDULE = 1
 """Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
@@ -142,3 +145,5 @@ STRUCTLOG_FIELDS = ScheduleChange(6)
 """The trace has a line of ``structlog.get_logger()`` with its topic and fields, and not as printed text."""
 OTHER_SIZES = ScheduleChange(6)
 """An app with a fixed number of servers gets the tests that ``other_sizes`` of their suite lists."""
+
+# Schedule 7, release 1.5.0
