@@ -3,6 +3,7 @@
 import pytest
 from field_runs import default_tests, raft_of, run_with_fields
 
+from raftkit.field_rules import rules
 from raftkit.field_rules._sentences_table import PAGE, sentences_table
 from raftkit.field_rules.check import CHECKED_RULES
 from raftkit.field_rules.rule import RunSort
@@ -81,6 +82,7 @@ WRONG = {
 
 @pytest.mark.parametrize("name", SENTENCES)
 def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path):
+    assert name in WRONG, f"Add a Raft that breaks the sentence {name!r} to WRONG in this file."
     (expected, source), test = WRONG[name], SENTENCES[name].test
     run = run_with_fields(raft_of(source, tmp_path), test)
     if expected.islower():
@@ -92,10 +94,24 @@ def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path):
 
 def test_the_table_names_all_rules_and_only_what_exists():
     rows = SENTENCES.values()
-    assert {name for row in rows for name in row.rules.split()} == {rule.name for rule in CHECKED_RULES}
+    named, checked = (
+        {name for row in rows for name in row.rules.split()},
+        {each.name for each in CHECKED_RULES},
+    )
+    assert not checked - named, "Name this rule in a row of SENTENCES in raftkit/field_rules/sentences.py."
+    assert not named - checked, "SENTENCES names a rule that does not exist, or that is only a HINT."
     assert {name for row in rows for name in row.oracles.split()} <= {*ORACLES, "service"}
     assert set(REACHING_TESTS) <= {row.test for row in rows} <= default_tests().keys()
-    assert sentences_table() in PAGE.read_text("utf-8")
+    is_current = sentences_table() in PAGE.read_text("utf-8")
+    assert is_current, f"Run `make schema`, which writes the sentences into {PAGE.name}."
+
+
+def test_a_rule_in_a_new_file_needs_no_list(tmp_path, monkeypatch):
+    source = "from raftkit.field_rules.rule import rule\n@rule()\ndef brand_new(history): yield from ()\n"
+    (tmp_path / "added.py").write_text(source)
+    monkeypatch.setattr(rules, "__path__", [*rules.__path__, str(tmp_path)])
+    *known, added = rules.find_rules()
+    assert (tuple(known), added.name) == (rules.FIELD_RULES, "brand_new")
 
 
 def test_every_checked_rule_holds_below_a_service():

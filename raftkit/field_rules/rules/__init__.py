@@ -1,5 +1,27 @@
-"""The rules of Figures 2 and 13, checked against the servers' true state."""
+"""The rules of Figures 2 and 13, checked against the servers' true state.
 
+To add a rule:
+
+1. Write a function in any file of this folder, with ``terms.new_terms`` as the model. It gets a ``History``, and yields
+   a ``WrongStep`` for each mistake. Its decorator ``@rule`` names the variables that it needs. No list has to name it.
+2. If its kind of wrong step is new, add a row to ``Breach`` in ``raftkit/field_rules/breaches.py``. Then add an edit of
+   the reference that makes this mistake to ``BUGS`` in ``tests/explain/instrumented/test_breaches.py``.
+
+That is all for a rule whose certainty is ``HINT``, which only explains failures. Any other also judges runs that pass:
+
+3. Name it in a row of ``SENTENCES`` in ``raftkit/field_rules/sentences.py``. A new row needs a Raft that breaks it, in
+   ``WRONG`` in ``tests/field_rules/test_sentences.py``.
+4. Run ``make schema``, which writes those rows into the manual.
+5. Add each safe design that looks similar to ``SAFE`` in ``tests/field_rules/test_safe_designs.py``.
+
+``pytest tests/field_rules tests/explain/instrumented/test_breaches.py`` says which of steps 2 to 4 is missing. A rule
+about a step that only costs time goes into ``raftkit/explain/instrumented/delays/`` instead.
+"""
+
+from importlib import import_module
+from pkgutil import iter_modules
+
+from raftkit.field_rules.rule import FieldRule
 from raftkit.field_rules.rules import (
     answers,
     applying,
@@ -17,7 +39,7 @@ from raftkit.field_rules.rules import (
     votes,
 )
 
-FIELD_RULES = (
+_PRECEDENCE = (
     saving.lost_at_restart,
     saved_snapshots.lost_snapshots,
     saved_snapshots.saved_before_cut,
@@ -45,4 +67,14 @@ FIELD_RULES = (
     applying.lowered_last_applied,
     applying.wrong_applies,
 )
-"""If two rules object to one step, the earlier one describes it."""
+"""If two rules object to one step, the earlier one describes it. Rules that are not listed come last."""
+
+
+def find_rules() -> tuple[FieldRule, ...]:
+    """Return the rules in all files of this folder."""
+    modules = [import_module(f"{__name__}.{each.name}") for each in iter_modules(__path__)]
+    found = [each for module in modules for each in vars(module).values() if isinstance(each, FieldRule)]
+    return tuple(dict.fromkeys([*_PRECEDENCE, *found]))
+
+
+FIELD_RULES = find_rules()

@@ -223,7 +223,9 @@ def test_every_breach_has_a_bug() -> None:
         Breach.EVENT_LOOP_BLOCKED,
     }  # their bugs are in test_asyncio_mistakes.py
     of_passing_runs = {Breach.TAIL_KEPT}  # its bug is in tests/field_rules
-    assert set(BUGS) == set(Breach) - of_asyncio - of_passing_runs
+    assert set(BUGS) == set(Breach) - of_asyncio - of_passing_runs, (
+        "For each new Breach, add an edit of the reference that makes this mistake to BUGS in this file."
+    )
 
 
 @pytest.mark.parametrize(
