@@ -3,6 +3,7 @@
 The failures of v6 (1.1.0, e9c85381) have the histories of fields, and above Raft the call that has failed. Those of v7
 (1.2.0, 7ac66ea7) need a pause at a slow place, and its ``gotest --harsh`` has inconclusive runs. v8 (1.3.0, c3310c45)
 has an app, a hunt with a finding, the lists of ``--last-failed``, what a defect needs, and a decision about a grade.
+v9 (1.4.0, 9ad7921b) adds findings on fields, of ``stress`` and of ``test``.
 ``whole/`` has what the same commands wrote when they made all their runs, and the digests of runs under the release's
 schedule.
 """
@@ -20,12 +21,14 @@ from test_stored_v5 import folder_of, runs
 from raftkit.worlds.sandbox import Level, isolation_here
 
 Command = Callable[..., str]
-SCHEDULES = {"v6": 3, "v7": 4, "v8": 5}
+SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6}
 PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
 GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
 PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
 HARSH = "failed/TestManyElections2A-1"
 APP, FINDING = ".raftkit/runs/2*-25596/TestPersist12C-1", "hunt/TestManyElections2A-5+harsh"
+STRESS_FINDING = "fields/TestReElection2A-1+checked+vote_cleared"
+TEST_FINDING = ".raftkit/runs/2*/TestInitialElection2A-1+checked+vote_cleared"
 
 SHOWN = {
     ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
@@ -39,6 +42,11 @@ SHOWN = {
     ("v8", FINDING): ["term 7 has two leaders", "S6 read currentTerm and role at line 78"],
     ("v8", PYTHON_PAUSE): ["term 2 has two leaders", "no more than partitions and a slow thread"],
     ("v8", GOTEST): ["applied 12 at index 1, where 11 had been applied", "with a log that ends at index 0"],
+    ("v9", "app/TestPersist12C-1"): ["acknowledged index 1 without saving its log", "node.py"],
+    ("v9", FINDING): ["term 7 has two leaders", "S6 read currentTerm and role at line 78"],
+    ("v9", GOTEST): ["applied 12 at index 1, where 11 had been applied", "with a log that ends at index 0"],
+    ("v9", STRESS_FINDING): ["S2 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
+    ("v9", TEST_FINDING): ["S0 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
 }
 """What the release said about each failure."""
 DIGESTS = {
@@ -147,8 +155,16 @@ def test_the_last_failed_tests_are_repeated(lab: Path, raftkit: Command, command
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.parametrize("release", ["v8"])
+@pytest.mark.parametrize("release", ["v8", "v9"])
 def test_a_hunt_keeps_its_finding(raftkit: Command) -> None:
     screen = raftkit("gotest", "--resume", "hunt", "-j", "1")
     assert "term 7 has two leaders" in screen
     assert "10 runs, 1 finding" in screen
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", ["v9"])
+def test_a_finding_on_fields_stays_in_its_batch_and_on_the_list(raftkit: Command) -> None:
+    assert "10 runs, 1 finding" in raftkit("stress", "--resume", "fields", "-j", "1")
+    screen = raftkit("test", "--last-failed", "--fail-on-remarks", "-j", "1", code=1)
+    assert "forgot its vote within a term" in screen

@@ -1,0 +1,37 @@
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl reference.py --seeds 1:
+  TestLateMessagesStorm-1: f5c1ca7195c552bbbf41f78f44db4c32f1b5ce1f31691e92f060261372379e10
+  TestRejoin2B-1: e953d1942d7c310ad96f1c0db847b7ae9f6a48947d1208d4fc7999dd8269464e
+  TestSnapshotCrashStorm-1: 502514615beb1aa3edadd4223dbab5f2f5d76dcec08cceadeb5daf0519832e81
+  TestSwarm6-1: e2f9cd8906080f596478f6bee099d654c7548109b9aef0c0829c2a54b91ba423
+  TestUnreliableAgree2C-1: e9d371466828291dd2a07b48dcea5bc0d53f42d8e82a2b292a55ded1bd6d4507
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl go --seeds 1:
+  TestLateMessagesStorm-1: 641ebc619a4689f0c47efa20cfae618b02b33b470e1aca67cccffdf993bac439
+  TestRejoin2B-1: 9c1307bc217a2c790bf6dc59a6bc0131964711a5419221e36ae61b902ca607c7
+  TestSnapshotCrashStorm-1: 16c483460f19c2681cd18f5c5d13afd77b8467ce67462ea55c1761302ede3609
+  TestSwarm6-1: 8fc6b5b934d9a8980f329fdd7b8cd27dcfe34e4b5a2175e954a8ead17252d183
+  TestUnreliableAgree2C-1: 78eb2cfacb2d30720cfc61611b2247f135237e3b13bd15b5b669818d5e69b1c4
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl files --seeds 1:
+  TestLateMessagesStorm-1: fff6cf1f137f0c0a1fb8bb0bb8560f73da2fe4b8f6f60c9f1920031b833fbebf
+  TestRejoin2B-1: 4f07bd8856a795e36166780555e8fa9eb51b0a8f37ecd1d4912aefdbb933df55
+  TestSnapshotCrashStorm-1: be218d818b641639a3768489fe21fa7f1c439d14a4697ed7d79a3d55a862620d
+  TestSwarm6-1: 35303ae0748307ae27db59ae4fd2138cab4afc6793f5a57e7fd62f37bb8bafae
+  TestUnreliableAgree2C-1: ab517686a01791c3c16b36b8ae9ed51662e639b7c57606196b66d4163109426c
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_grpc --seeds 1:
+  TestLateMessagesStorm-1: 05c4c2e7fb1c2fcb58e7431ab074112ac0923553d520f280c7efd9f86ba9482c
+  TestPersist12C-1: fc1004c511430e5d30ee1e37fdfeaed744e51b302feb236a0b3c0434391ef01a
+  TestReElection2A-1: 18b1ffcd544e96fdcf36cc8fc55d67887c246432947e4f2ae4cf4b4f3055628e
+  TestRejoin2B-1: 9b00ad03fe9a33efcba16151ef8a80e3faa1e3ae3f6a297513b5b9f1345006c1
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_fastapi --seeds 1:
+  TestLateMessagesStorm-1: 44c76798dcfea96f695100ab3acac5c5b16d3d2a48ce37630a68dc1aee563ff4
+  TestPersist12C-1: 892b74f1b2b41112735525fa44023dd25428b41be0fdafd88167379f92a88a7b
+  TestReElection2A-1: cf1a8e5e21345bc375ad4a21f64019d11baa859e8c3decd3903273acc00febd1
+  TestRejoin2B-1: 2e2a63fc796719d03b92bea1c8ba744d06d9e5e5de1efdf26b48bacbe70171fb
+stress TestUnreliableOneKey3A --impl reference.py --seeds 1:
+  TestUnreliableOneKey3A-1: 25811f11e6a20c4d9de1192d098c3adc404ad112c1eece8db9bd6acf2561c2ac
+chaos --harsh --impl reference.py --seeds 1:
+  TestChaos-1: e719c1b6b6929be736cb1c3d9d49926ba6211d800b0a36ec8b129a3648fe6e07
+gotest TestReElection2A TestPersist12C --impl go --seed 1:
+  TestPersist12C-1: 85db63ed695b1bd0eef744c1af68aca9621c892c32d0df932d374e630e7036b1
+  TestReElection2A-1: d5e9a10a50d1b1b40d046213b7f0df43e83592acb8d63043d9b18a5ff2d7e581
+gotest TestManyElections2A --harsh --impl go --seed 1:
+  TestManyElections2A-1: 7c6ed44a3d165d38571eda4d08e74184f2f2b78c1daba9fc28e82fc1dc7a3d4c
