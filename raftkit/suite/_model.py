@@ -9,7 +9,7 @@ from raftkit.cluster.raft_group import SNAPSHOT_EVERY
 from raftkit.model import FIRST_SCHEDULE
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
-from raftkit.suite._step import Step
+from raftkit.suite._step import Step, StepTrait, steps_with
 from raftkit.suite.expressions import COMMAND, Name
 from raftkit.suite.steps.servers import Restart
 
@@ -18,19 +18,6 @@ ServiceKind: TypeAlias = Literal["plain", "snapshotting", "staggered", "slow"]
 HandlerPace: TypeAlias = Literal["usual", "slow"]
 ROUGH_PARTS = ("2B", "2C", "2D")
 """Parts in whose tests messages may be late, or come twice."""
-COUNTING_STEPS = frozenset({"check_rpcs", "check_bytes"})
-PERSISTER_STEPS = frozenset(
-    {
-        "crash",
-        "crash_at_each_operation",
-        "wipe",
-        "down",
-        "disk_error",
-        "unreadable_snapshot",
-        "replace_disk",
-        "check_saved_state",
-    }
-)
 Share: TypeAlias = Literal["each", "any"]
 Judgement: TypeAlias = Literal["all", "safety"]
 
@@ -125,7 +112,8 @@ class Test:
     @property
     def may_be_rough(self) -> bool:
         """Whether the schedule may make its network rough; not if it counts or times messages."""
-        return self.part in ROUGH_PARTS and self.network != "steady" and not self.step_names & COUNTING_STEPS
+        counts_messages = self.step_names & steps_with(StepTrait.COUNTS_MESSAGES)
+        return self.part in ROUGH_PARTS and self.network != "steady" and not counts_messages
 
     @property
     def all_steps(self) -> Iterator[Step]:
@@ -143,7 +131,7 @@ class Test:
         """Whether a server has to save its state. ``restart: crashed`` alone restarts no server."""
         restarted = (step.servers.node for step in every_step(self.steps) if isinstance(step, Restart))
         restarts = any(not (isinstance(node, Name) and node.name == "crashed") for node in restarted)
-        return restarts or bool(self.step_names & PERSISTER_STEPS)
+        return restarts or bool(self.step_names & steps_with(StepTrait.NEEDS_PERSISTER))
 
     @property
     def draws(self) -> bool:

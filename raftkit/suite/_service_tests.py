@@ -4,17 +4,13 @@ import re
 from collections.abc import Mapping
 
 from raftkit.suite._model import Test
+from raftkit.suite._step import StepTrait
 from raftkit.suite._yaml_nodes import Scalar, YamlNode, describe
 from raftkit.suite.steps.clerks import ClerkStep
 
 MAX_CLERKS = 20
 RAFT_FIELDS = ("service", "snapshot_every", "largest_snapshot", "needs", "voters")
 SERVICE_FIELDS = ("max_raft_state", "handlers")
-RAFT_STEPS = frozenset({
-    "agree", "start", "check_liveness", "check_majority", "start_clients", "stop_clients", "check_log_holds",
-    "start_workload", "check_linearizable", "check_committed", "wait_committed",
-})  # fmt: skip
-"""They give commands to a Raft, or look for such commands. A service would not understand them."""
 
 
 def read_clerks(node: YamlNode) -> int:
@@ -38,7 +34,7 @@ def check_service_test(test: Test, fields: Mapping[str, YamlNode]) -> None:
         if name in fields:
             raise fields[name].place.error(f"`{name}` {misfit}")
     for step in test.all_steps:
-        if step.name in RAFT_STEPS if test.clerks else isinstance(step, ClerkStep):
+        if StepTrait.ONLY_FOR_RAFT in step.traits if test.clerks else isinstance(step, ClerkStep):
             advice = "use `call`, `start_clerks` and `check_service`" if test.clerks else "add `clerks: 3`"
             raise step.place.error(f"`{step.name}` {misfit}", advice=advice)
 

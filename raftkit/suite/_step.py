@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from enum import Flag, auto
 from typing import ClassVar, TypeVar
 
 from raftkit.suite._context import Context
@@ -10,6 +11,20 @@ from raftkit.suite._fields import Fielded, build, specs
 from raftkit.suite._mistakes import Mistakes
 from raftkit.suite._yaml_nodes import Mapping, Scalar, SourceLocation, YamlNode, suggest
 from raftkit.suite.expressions import Scope
+
+
+class StepTrait(Flag):
+    """What the rest of raftkit must know about a step. Most steps have none of these."""
+
+    NONE = 0
+    ONLY_CHECKS = auto()
+    """It checks or reports, and saves nothing that other steps need. ``explore`` leaves it out."""
+    COUNTS_MESSAGES = auto()
+    """Its test gets no late or repeated messages, which would add to the count."""
+    NEEDS_PERSISTER = auto()
+    """Only a Raft that saves its state can pass its test."""
+    ONLY_FOR_RAFT = auto()
+    """It gives commands to a Raft, or looks for such commands. A service would not understand them."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,6 +41,7 @@ class Step(Fielded):
     name: ClassVar[str] = ""
     main: ClassVar[str] = ""
     beside: ClassVar[bool] = False
+    traits: ClassVar[StepTrait] = StepTrait.NONE
 
     @property
     def assumes_pushed_entries(self) -> bool:
@@ -69,16 +85,23 @@ STEPS: dict[str, type[Step]] = {}
 _S = TypeVar("_S", bound=type[Step])
 
 
-def step(name: str, *, main: str = "", beside: bool = False) -> Callable[[_S], _S]:
+def step(
+    name: str, *, main: str = "", beside: bool = False, traits: StepTrait = StepTrait.NONE
+) -> Callable[[_S], _S]:
     """Register a step under its name in YAML."""
 
     def register(cls: _S) -> _S:
         assert name not in STEPS, name
-        cls.name, cls.main, cls.beside = name, main, beside
+        cls.name, cls.main, cls.beside, cls.traits = name, main, beside, traits
         STEPS[name] = cls
         return cls
 
     return register
+
+
+def steps_with(trait: StepTrait) -> frozenset[str]:
+    """Return the names of the steps that have the trait."""
+    return frozenset(name for name, cls in STEPS.items() if trait in cls.traits)
 
 
 def sentence(cls: type) -> str:

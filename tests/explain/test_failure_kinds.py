@@ -39,7 +39,7 @@ def test_every_kind_has_a_row() -> None:
     """Without a row it would be explained as an exception of the implementation."""
     named = {kind for file in ROOT.rglob("*.py") for kind in kinds_in(nodes_of(file))}
     assert {"VotedTwice", "NotCaughtUp", "StartAccepted", "EarlyElection", "BusyLoop", "StrayLine"} <= named
-    assert named - KINDS.keys() == set()
+    assert named - KINDS.keys() == set(), "add a row for each to KINDS in raftkit/model/failure_kinds.py"
 
 
 def test_every_row_is_of_a_kind_that_is_used() -> None:

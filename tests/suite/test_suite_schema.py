@@ -9,7 +9,7 @@ import jsonschema
 import pytest
 import yaml
 
-from raftkit.suite import load_suite, schema, suites_dir
+from raftkit.suite import load_suite, schema, steps, suites_dir
 from raftkit.suite._fields import specs
 from raftkit.suite._generate_docs import replaced
 from raftkit.suite._schema import rendered
@@ -30,9 +30,8 @@ def validator() -> jsonschema.Draft202012Validator:
 
 
 def test_the_schema_is_one_and_its_file_is_up_to_date() -> None:
-    """Else: python -m raftkit.suite."""
     jsonschema.Draft202012Validator.check_schema(schema())
-    assert (suites_dir() / "schema.json").read_text(encoding="utf-8") == rendered()
+    assert (suites_dir() / "schema.json").read_text(encoding="utf-8") == rendered(), "run `make schema`"
     assert json.loads(rendered()) == schema()
 
 
@@ -96,9 +95,14 @@ def test_every_step_and_every_field_has_its_sentence(name: str) -> None:
 
 
 def test_the_reference_page_is_up_to_date() -> None:
-    """Else: python -m raftkit.suite."""
     page = (DOCS / "steps.md").read_text(encoding="utf-8")
-    assert page == replaced(page)
+    assert page == replaced(page), "run `make schema`"
+
+
+def test_every_file_of_steps_is_registered() -> None:
+    files = {file.stem for file in Path(steps.__file__).parent.glob("[!_]*.py")}
+    registered = {cls.__module__.rpartition(".")[2] for cls in STEPS.values()}
+    assert files == registered, "import the new file in raftkit/suite/steps/__init__.py"
 
 
 def blocks() -> list[str]:

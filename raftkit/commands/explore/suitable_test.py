@@ -7,7 +7,7 @@ from raftkit.commands.shrink.suite_tree import STEP_LISTS, Tree, isolate_test, t
 from raftkit.errors import RaftkitError
 from raftkit.model import FIRST_SCHEDULE
 from raftkit.runs.batch.subjects import only_for_rafts
-from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.suite import StepTrait, Test, find_tests, steps_with, suites_dir
 
 EXAMPLE = "TestRejoin2B"
 
@@ -25,11 +25,6 @@ UNSUITABLE_STEPS = {
     "check_liveness": "its step `check_liveness` needs a cluster without faults",
 }
 """Steps that a test must not have, and why."""
-STEPS_WITHOUT_EFFECT = frozenset({
-    "check", "check_bytes", "check_committed", "check_no_leader", "check_not_committed", "check_rpcs",
-    "check_saved_state", "remark", "warn",
-})  # fmt: skip
-"""Steps that only check or report, and save nothing that other steps need."""
 _EXPECTATIONS = ("must_happen", "must_bite", "ruled_out_by", "schedule")
 """Fields of a test that apply only to the run without added faults."""
 
@@ -96,7 +91,8 @@ def _without_checks(tree: Tree) -> Tree:
     made = {name: _without_checks(each) for name, each in tree.items()}
     for name in STEP_LISTS:
         if isinstance(steps := made.get(name), list):
-            made[name] = [each for each in steps if _step_name(each) not in STEPS_WITHOUT_EFFECT] or steps
+            checks = steps_with(StepTrait.ONLY_CHECKS)
+            made[name] = [each for each in steps if _step_name(each) not in checks] or steps
     for step, expectation, more in (("agree", "index", {"retry": "true"}), ("start", "expect", {})):
         fields = made.get(step)
         if isinstance(fields, dict) and "command" in fields:

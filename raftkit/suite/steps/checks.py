@@ -8,7 +8,7 @@ from raftkit.model import Quorum, Remark
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved, TextSpec
 from raftkit.suite._fields import declared, saves, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import COMMAND, DURATION, NUMBER, SERVERS, TRUTH, Expression, ValueKind, show
 from raftkit.suite.steps._excusable_step import UNLESS, ExcusableStep
 from raftkit.suite.steps.commands import servers_words
@@ -29,7 +29,7 @@ class CheckOneLeader(Step):
         return "check that there is one leader" + (f": `{self.save.name}`" if self.save else "")
 
 
-@step("check_no_leader")
+@step("check_no_leader", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class CheckNoLeader(Step):
     """Check that no connected server says that it leads."""
@@ -78,7 +78,7 @@ class CheckTerms(Step):
         return f"check that all are in the same term{least}" + (f": `{self.save.name}`" if self.save else "")
 
 
-@step("check_not_committed", main="index")
+@step("check_not_committed", main="index", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class CheckNotCommitted(ExcusableStep):
     """Check that no server has applied an entry at a log index."""
@@ -103,7 +103,7 @@ class CheckNotCommitted(ExcusableStep):
         return f"check that index {self.index.words(n)} is committed nowhere"
 
 
-@step("check_committed")
+@step("check_committed", traits=StepTrait.ONLY_CHECKS | StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckCommitted(Step):
     """Check that enough servers have already applied the entry at a log index."""
@@ -146,7 +146,7 @@ def refuse_faults(check: Step, context: Context) -> None:
         )
 
 
-@step("check_liveness", main="within")
+@step("check_liveness", main="within", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckLiveness(Step):
     """Check that the cluster works after all faults have ended. It must elect a leader and commit a command, and
@@ -171,7 +171,7 @@ class CheckLiveness(Step):
         return f"check that within {self.within.words(n)} somebody leads, commands commit, and all catch up"
 
 
-@step("check_majority", main="servers")
+@step("check_majority", main="servers", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckMajority(Step):
     """Check that a majority of the servers has a leader and commits a command. The majority must do so even if its
@@ -225,7 +225,7 @@ def _hears(context: Context) -> dict[int, list[int]]:
     }
 
 
-@step("check", main="that")
+@step("check", main="that", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class CheckStep(ExcusableStep):
     """Check that a condition holds."""
@@ -250,7 +250,7 @@ class CheckStep(ExcusableStep):
         return f"check that {self.that.words(n)}"
 
 
-@step("warn")
+@step("warn", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class Warn(Step):
     """Show a warning if a condition holds. The test does not fail."""
@@ -266,7 +266,7 @@ class Warn(Step):
         return f"warn when {self.when.words(n)}: {self.text}"
 
 
-@step("remark")
+@step("remark", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class RemarkStep(Step):
     """If a condition holds, add a remark: a warning about behaviour that Raft allows, but that could be better. The

@@ -9,7 +9,7 @@ from raftkit.suite._cluster_interface import Command
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved
 from raftkit.suite._fields import Fielded, GroupSpec, declared, saves, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import (
     COMMAND,
     GROUPS,
@@ -72,7 +72,7 @@ class _Answer:
     accepted: bool
 
 
-@step("agree")
+@step("agree", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class Agree(Step):
     """Send a command to the connected servers, one by one, until a server accepts it. Then wait until enough
@@ -117,7 +117,7 @@ class Agree(Step):
         return text + _saved(self.save)
 
 
-@step("start")
+@step("start", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class StartStep(ExcusableStep):
     """Give a command to servers by calling `start()`. Do not wait until the command is committed. Only a leader
@@ -235,7 +235,7 @@ class StartStep(ExcusableStep):
         return text + (f"; save {', '.join(f'`{name}`' for name in others)}" if others else "")
 
 
-@step("wait_committed")
+@step("wait_committed", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class WaitCommitted(ExcusableStep):
     """Wait until enough servers have applied the entry at a log index. If this takes more than about 30 s, the

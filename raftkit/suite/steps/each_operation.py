@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from raftkit.cluster.faults import CrashAtEachOperation
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
-from raftkit.suite._step import Block, Step, check_steps, step
+from raftkit.suite._step import Block, Step, StepTrait, check_steps, step
 from raftkit.suite.expressions import DURATION, SERVERS, TRUTH, Expression, Scope
 from raftkit.suite.steps._counts import steps_field
 
 
-@step("crash_at_each_operation", main="within", beside=True)
+@step("crash_at_each_operation", main="within", beside=True, traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class EachOperation(Step):
     """Test crash recovery at every point at which the implementation saves something. When a server reaches a point

@@ -9,7 +9,7 @@ from raftkit.model import Configuration
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved
 from raftkit.suite._fields import saves, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import (
     COMMAND,
     DURATION,
@@ -117,7 +117,7 @@ class AskRandomChange(MembersStep):
         return f"ask the leaders among {self.server.words(n)} for a random change of members"
 
 
-@step("replace_disk", main="server")
+@step("replace_disk", main="server", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class ReplaceDisk(MembersStep):
     """Remove a server from the members, restart it with an empty disk, and add it again. All faults must have ended,

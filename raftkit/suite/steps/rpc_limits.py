@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import NUMBER, Expression, Scope
 
 
@@ -55,7 +55,7 @@ class _CheckTraffic(Step):
         return f"check that {' and '.join(parts) or 'any number of'} {what} were sent{start}"
 
 
-@step("check_rpcs")
+@step("check_rpcs", traits=StepTrait.ONLY_CHECKS | StepTrait.COUNTS_MESSAGES)
 @dataclass(frozen=True, kw_only=True)
 class CheckRpcs(_CheckTraffic):
     """Check how many RPCs have reached servers since the test began. To count only from some point in the test, add the
@@ -68,7 +68,7 @@ class CheckRpcs(_CheckTraffic):
         return self._words("RPCs", n)
 
 
-@step("check_bytes")
+@step("check_bytes", traits=StepTrait.ONLY_CHECKS | StepTrait.COUNTS_MESSAGES)
 @dataclass(frozen=True, kw_only=True)
 class CheckBytes(_CheckTraffic):
     """Check how many bytes of RPCs were sent since the test began. To count only from some point in the test, add the
@@ -81,7 +81,7 @@ class CheckBytes(_CheckTraffic):
         return self._words("bytes", n)
 
 
-@step("check_saved_state")
+@step("check_saved_state", traits=StepTrait.ONLY_CHECKS | StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class CheckSavedState(Step):
     """Check that the saved Raft state of every server is small enough. After a snapshot, a server must remove old

@@ -15,7 +15,7 @@ from raftkit.cluster.faults import (
 )
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import (
     CHANCE,
     DURATION,
@@ -47,7 +47,7 @@ class OutageStep(FaultStep):
         return servers, " ".join(f"S{server}" for server in servers)
 
 
-@step("down", main="servers")
+@step("down", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class DownStep(OutageStep):
     """Crash servers. When the fault ends, restart them and connect them again."""
@@ -89,7 +89,7 @@ class StallStep(OutageStep):
         return f"stall the services of {self.servers.words(n)}"
 
 
-@step("unreadable_snapshot", main="servers")
+@step("unreadable_snapshot", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class UnreadableSnapshotStep(OutageStep):
     """Make `persister.read_snapshot()` raise OSError on servers that have saved a snapshot. A restart does not end the
@@ -105,7 +105,7 @@ class UnreadableSnapshotStep(OutageStep):
         return f"make the snapshots of {self.servers.words(n)} unreadable"
 
 
-@step("disk_error")
+@step("disk_error", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class DiskErrorStep(OutageStep):
     """Make servers fail to save their state: each failed save raises OSError, and nothing is saved. If a server crashes

@@ -9,7 +9,7 @@ from raftkit.errors import SuiteError
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved, WordSpec
 from raftkit.suite._fields import declared, saves, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import (
     DURATION,
     MAYBE_SERVERS,
@@ -55,7 +55,7 @@ class Connect(Step):
         return f"connect {self.servers.words(n)}"
 
 
-@step("crash", main="servers")
+@step("crash", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class Crash(FaultStep):
     """Crash servers. They lose everything that they have not saved. With `when`, only one server crashes: the first
@@ -143,7 +143,7 @@ class Crash(FaultStep):
         return f"crash the first of {self.servers.words(n)} to come{time} to this point: {self.when.replace('_', ' ')}"
 
 
-@step("wipe", main="servers")
+@step("wipe", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class Wipe(Step):
     """Crash servers, and delete all that they have saved, so that `restart` starts them with an empty disk. In Raft,

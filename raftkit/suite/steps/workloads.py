@@ -8,7 +8,7 @@ from raftkit.linearizability import MODELS
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import WordSpec
 from raftkit.suite._fields import declared, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import NUMBER, Expression, Scope
 from raftkit.suite.steps._counts import check_count, count_of
 
@@ -16,7 +16,7 @@ MAX_CLIENTS = 20
 MAX_KEYS = 10
 
 
-@step("start_workload")
+@step("start_workload", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class StartWorkload(Step):
     """Start clients that use a replicated service. At the end of the test, the history of their requests and
@@ -75,7 +75,7 @@ class StartWorkload(Step):
         ) + (", whose gets use read_index()" if self.needs else "")
 
 
-@step("check_linearizable")
+@step("check_linearizable", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckLinearizable(Step):
     """Stop the clients of `start_workload`, and check that the history of their requests and replies is

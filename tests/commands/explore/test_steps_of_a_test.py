@@ -178,4 +178,6 @@ def test_background_faults_are_refused(capsys: pytest.CaptureFixture[str]) -> No
 def test_every_fault_of_a_test_is_known() -> None:
     """But for crashes, which are steps of the lab's own tests."""
     faults = {name for name, cls in STEPS.items() if issubclass(cls, FaultStep)}
-    assert faults - {"crash"} <= UNSUITABLE_STEPS.keys() <= STEPS.keys()
+    assert faults - {"crash"} <= UNSUITABLE_STEPS.keys() <= STEPS.keys(), (
+        "add each new fault to UNSUITABLE_STEPS in raftkit/commands/explore/suitable_test.py"
+    )

@@ -202,7 +202,9 @@ def test_each_kind_of_fault_belongs_to_an_ingredient():
     """Else a defect that needs a new fault would be said to need none."""
     for name in (name for name, step in STEPS.items() if issubclass(step, FaultStep)):
         tree = {"tests": {"Test": {"servers": "3", "steps": [{name: {"for": "1s"}}]}}}
-        assert take_out(INGREDIENTS, tree, 1)["tests"]["Test"]["steps"] == [{"sleep": "1ms"}], name
+        assert take_out(INGREDIENTS, tree, 1)["tests"]["Test"]["steps"] == [{"sleep": "1ms"}], (
+            f"add `{name}` to INGREDIENTS in raftkit/commands/needs/ingredients.py"
+        )
 
 
 @pytest.mark.parametrize(
