@@ -11,4 +11,8 @@
 
 Programs and long runs cannot be recorded, and few field rules hold while members change. A new cause for a Raft with
 fixed members is a field rule. Add one to ``from_trace/`` only if the fields do not show the bug.
+
+One bug has one name in ``from_trace/`` and ``instrumented/``. If a kind of failure is exactly that bug, use its name:
+``voted_twice`` for ``VotedTwice``. To rename a cause, add its old name to ``RENAMED_CAUSES`` in
+``raftkit/support/stored_texts.py``, so that stored results get the new one.
 """

@@ -3,6 +3,9 @@
 A *fault* is a small frozen thing: what it is, in words, and how it begins and ends on a cluster. It tells when it
 *bites*, that is, has an effect; one that never did has tested nothing. The package knows clusters and their network,
 and nothing of suites and verdicts.
+
+``_rare_events.py`` has the kinds of event at which faults aim, and their chances. ``_each_operation.py`` has the
+places of the step ``crash_at_each_operation``.
 """
 
 from raftkit.cluster.faults._each_operation import CrashAtEachOperation

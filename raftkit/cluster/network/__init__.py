@@ -2,6 +2,8 @@
 
 It carries bytes between numbered servers. Of Raft it knows the names of its messages, so that a rule can be
 aimed at one; it knows nothing of suites, or of where the servers run.
+
+``_delays.py`` chooses which messages are late, lost or repeated.
 """
 
 from raftkit.cluster.network._delays import Weather

@@ -1,4 +1,8 @@
-"""Explains the failure of a key/value service. It follows one call of a clerk, or else one server's service."""
+"""Explains the failure of a key/value service. It follows one call of a clerk, or else one server's service.
+
+Its rows are laid out in ``raftkit/report/service_rows.py``. For ``gotest``,
+``raftkit/runner/gotest/tracing/services.py`` finds the call that has failed.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace

@@ -9,6 +9,9 @@
 A chain states facts, and blames nobody. It is made of the threads' stacks and the syntax of their lines, so it is the
 same for a Raft and a service, in Go and in Python. An instrumented run also knows who has taken a lock, and which
 threads have ended. With only stacks, the source tells which locks a thread must hold.
+
+``raftkit/explain/instrumented/stuck.py`` says which threads of a Raft are stuck, and ``raftkit/report/wait_rows.py``
+lays out the row.
 """
 
 from raftkit.explain.waits._chain import Thread, WaitGraph

@@ -3,6 +3,9 @@
 An event has two lengths. ``event_text`` is the whole line: ``S1 applies 200 at index 3``. The brief form is for a
 server's own column or track, where room is short and the subject is known: ``applies 3: 200``. ``sentence_of`` gives
 the parts of a sentence, for those who compare two events. Every text is one line that is safe to print.
+
+A new kind of event also needs its topic in ``raftkit/report/log_view/step_lines.py``, and its lane in
+``raftkit/report/timeline/page/events.js``.
 """
 
 from raftkit.explain.wording._brief_calls import brief_reply, brief_request, copy_text

@@ -4,6 +4,9 @@ The package is built with its own ``_test.go`` files, harness and network; only 
 tester are replaced (``one_process.py``). In virtual time, Go's own library gets its clock and its random numbers from
 outside, as in the world of a Go lab. The verdict is that of Go's ``testing``. A failure gets its trace and its cause
 from a second run (``tracing/``).
+
+``complaints.py`` says what a tester's error message proves. What a run's folder keeps, and its replay, are in
+``raftkit/runs/gotest/``.
 """
 
 from raftkit.runner.gotest.build import Package, build_tests, daemons_of

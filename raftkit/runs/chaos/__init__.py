@@ -5,6 +5,9 @@ suites treats it like any other. The package knows how suites are written, and n
 The same options and the same seed give the same text, byte for byte.
 
 An option such as ``--servers`` fixes one choice, and leaves the seed's other choices as they were.
+
+A new kind of fault is drawn here, and implemented in ``raftkit/cluster/faults/``. Its words for the row ``needs`` go
+into ``raftkit/commands/needs/ingredients.py``.
 """
 
 from raftkit.runs.chaos._fault_types import NEED_A_PERSISTER, NEMESES

@@ -3,6 +3,10 @@
 The package is built with Go's own build tag ``faketime``, under which time stands still while any goroutine can
 run; through an overlay, so that nothing is written beside it. It speaks the boundary over two pipes, and is
 watched and checked like any world in a process.
+
+``_flags.py`` has the flags of Go's compiler and linker. ``source/driver/`` calls the lab; it is the same for all
+labs, and compiled once. Only what needs the lab's types goes into ``source/world/``, which is compiled after each
+save.
 """
 
 from raftkit.worlds.go._build import (

@@ -85,6 +85,13 @@ def test_files_that_are_named_exist(page: Path) -> None:
         assert (ROOT / name).exists(), name
 
 
+def test_files_that_a_package_names_exist() -> None:
+    texts = (file.read_text() for file in ROOT.glob("raftkit/**/__init__.py"))
+    names = re.findall(r"``((?:raftkit|docs|tests)/[\w/.]+)``", "".join(texts))
+    assert "raftkit/report/wait_rows.py" in names
+    assert [name for name in names if not (ROOT / name).exists()] == []
+
+
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_python_on_the_pages_is_python(page):
     """Every block parses."""

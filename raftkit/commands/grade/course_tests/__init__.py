@@ -11,4 +11,8 @@ The tests share a process with the submission, so a pass is checked in two ways.
 * By its messages: ``message_check.py`` repeats a few passed tests with taps, and ``unsent_commands.py`` reads them.
 
 ``pass_checks.py`` adds what both have found to a grade.
+
+To name another way to cheat, extend ``reaches.py`` if one file shows it, or else
+``raftkit/worlds/go/source/inspector/``. Add the cheat and an honest twin to
+``tests/commands/grade/test_suspect_code.py``.
 """

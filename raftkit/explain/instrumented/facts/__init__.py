@@ -6,6 +6,9 @@
             S1 commitIndex  2 → 3 at t=1.045s, raft.go:838 in commit
 
 A fact blames nothing. It helps where the bug is an omission, or lies in another thread than the marked line.
+
+``_choice.py`` orders the facts, and ``_checked.py`` has the variables of each rule and cause. The row is laid out in
+``raftkit/report/field_facts.py``.
 """
 
 from raftkit.explain.instrumented.facts._choice import field_facts
