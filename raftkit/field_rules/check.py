@@ -32,17 +32,20 @@ class FieldCheck:
     Attributes:
         steps: The first wrong step of each kind, the earliest first.
         left_out: Why some rules could not judge the run, as a clause; mostly empty.
+        rules: The names of those that have judged it.
     """
 
     steps: tuple[WrongStep, ...]
     left_out: str
+    rules: tuple[str, ...]
 
 
 def check_fields(recording: Recording, events: Sequence[Event]) -> FieldCheck:
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
-    obstacles = {*filter(None, _obstacles(history).values())}
-    return FieldCheck(mistakes_in(history), _left_out_text(obstacles))
+    obstacles = _obstacles(history)
+    rules = tuple(rule.name for rule, obstacle in obstacles.items() if obstacle is None)
+    return FieldCheck(mistakes_in(history), _left_out_text({*filter(None, obstacles.values())}), rules)
 
 
 def mistakes_in(history: History) -> tuple[WrongStep, ...]:

@@ -45,7 +45,9 @@ class PassedRunChecks:
 
     def check(self, results: list[tuple[str, Result]], jobs: int) -> None:
         """Check the chosen ones of these results, each of which comes with its suite."""
+        has_pass = any(result.verdict is Verdict.PASSED for _, result in results)
         if not (runs := self._choose(results)):
+            self.findings.expects_checks = has_checks(self._asked.mode) and (has_pass or self._checks_each)
             return
         importlib.import_module("raftkit.runner.side_runs.checked_fields")  # once, and not in each child
         with closing(open_screen()) as screen, closing(LocalPool(min(jobs, len(runs)), SuiteWorker)) as pool:
@@ -73,7 +75,7 @@ class PassedRunChecks:
         return [
             (request, result)
             for request, result in runs
-            if (result.id, result.seed) in keys and can_be_checked(request, result)
+            if (result.id, result.seed) in keys and can_be_checked(result)
         ]
 
     def _check_run(self, worker: SuiteWorker, request: RunRequest, passed: Result) -> Entry:

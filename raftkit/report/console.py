@@ -301,6 +301,7 @@ class Console:
             self._missing,
             len(checks.findings),
         )
+        checked = checks.extent.lines(is_clean=not (self._failures or checks.findings))
         if is_github_actions():
             from raftkit.report.github import finding_annotations, publish_run
 
@@ -308,18 +309,20 @@ class Console:
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
             publish_run(
                 last,
-                [*table(results, self._planned), *unchecked, *remarks],
+                [*table(results, self._planned), *unchecked, *remarks, *checked],
                 defects,
                 findings=finding_annotations(checks, ending),
             )
         if self._failures or checks.findings:
             last = in_one_row(last, self._screen.width)
         below = [*(COVERED if self._is_app and ending.has_passed else ()), *next_step.splitlines()]
+        if checks.extent.reason or checks.findings or not self.is_quiet:
+            below[:0] = checked
         if self._failures:
             self._print_defects(results, ending.counts, defects, checks, [*below, last])
         else:
             self._print_notes(results)
-            self._print_checks(checks, [*below, last])
+            self._print_findings(checks, [*below, last])
         for line in below:
             self._screen.line(line)
         self._screen.line(last, ending.style)
@@ -336,18 +339,14 @@ class Console:
         if is_whole and (printed := sum(result.printed_lines for result in results)) and not self._in_full:
             self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
 
-    def _print_checks(self, checks: CheckSummary, below: list[str]) -> None:
-        """Print the findings of a run without failures, or else how much was checked."""
-        if not checks.runs:
+    def _print_findings(self, checks: CheckSummary, below: list[str]) -> None:
+        """Print the findings of a run without failures."""
+        if not checks.findings:
             return
-        from raftkit.report.finding_text import checked_lines, closing_findings, with_style
+        from raftkit.report.finding_text import closing_findings, with_style
         from raftkit.report.last_screen import COLUMNS
 
-        if checks.findings:
-            lines = closing_findings(checks.findings, checks.runs, below, self._screen.width or COLUMNS)
-        else:
-            lines = [] if self.is_quiet else checked_lines(checks)
-        for line in lines:
+        for line in closing_findings(checks.findings, checks.runs, below, self._screen.width or COLUMNS):
             self._screen.line(*with_style(line))
 
     def _print_defects(

@@ -42,11 +42,15 @@ def finding_sentence(finding: ReportedFinding) -> str:
     return f"{test} passed, but {when}{finding_reason(finding)}."
 
 
-def finding_head(finding: ReportedFinding, width: int, runs: int = 0) -> list[str]:
-    """Return the sentence, and in how many of all checked ``runs`` it has happened."""
-    rate = (
-        f"This happened in {format_count(finding.count)} of {pluralize(runs, 'checked run')}." if runs else ""
-    )
+def finding_rate(count: int, among: int, checked_runs: int) -> str:
+    """Return ``in 20 of 45 checked runs``. A run that only the tester has judged is no checked run."""
+    noun = "checked run" if among <= checked_runs else "further run"
+    return f"in {format_count(count)} of {pluralize(among, noun)}"
+
+
+def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) -> list[str]:
+    """Return the sentence. Once the number of checked ``runs`` is final, also say how often it has happened."""
+    rate = "" if runs is None else f"This happened {finding_rate(finding.count, finding.among, runs)}."
     return wrap_words(
         f"{finding_sentence(finding)} {rate}".rstrip(), width, initial_indent=LABEL, subsequent_indent="  "
     )
@@ -136,20 +140,6 @@ def with_style(text: str) -> tuple[str, str]:
     return text, "bold yellow" if text.startswith(LABEL) else line_style(text)
 
 
-def checked_lines(checks: CheckSummary) -> list[str]:
-    """Say what a command without findings has checked."""
-    if not checks.runs:
-        return []
-    if not checks.has_oracles:
-        return [f"no finding in {pluralize(checks.runs, 'further run')} with slow places"]
-    slow = f", {format_count(checks.slow_runs)} of them with slow places" if checks.slow_runs else ""
-    lines = [f"no finding in {pluralize(checks.runs, 'checked run')}{slow}"]
-    if checks.blind_runs:
-        runs = pluralize(checks.blind_runs, "run")
-        lines.append(f"not all rules of Raft were checked in {runs}: {sanitize_line(checks.blind_spot)}")
-    return lines
-
-
 def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
     """Return a finding for ``run.json``. That says enough even if the hunt ends before it writes the folder."""
     record = finding.record
@@ -161,6 +151,7 @@ def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
         "repeat": record.repeat,
         "folder": finding.folder,
         "count": finding.count,
+        "among": finding.among,
         "slow_places": finding.has_pauses,
     }
 
@@ -168,15 +159,12 @@ def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
 def findings_json(checks: CheckSummary) -> dict[str, Any]:
     """Return the fields of a JSON report."""
     return {
-        "checked": {
-            "runs": checks.runs,
-            "with_slow_places": checks.slow_runs,
-            "in_part": checks.blind_runs,
-        },
+        "checked": msgspec.to_builtins(checks.extent),
         "findings": [
             {
                 "summary": finding_sentence(each),
                 "count": each.count,
+                "among": each.among,
                 "test": each.record.result.id,
                 "seed": each.record.result.seed,
                 "slow_places": each.has_pauses,

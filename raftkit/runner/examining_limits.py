@@ -43,17 +43,20 @@ def can_be_examined(request: RunRequest, result: Result) -> bool:
     return request.mode.clock is not Clock.REAL and Ability.RECORDING in can
 
 
-def can_be_checked(request: RunRequest, result: Result) -> bool:
-    """Whether a run has passed with a Raft of the user's own, in a language that has a recorder."""
-    if result.verdict is not Verdict.PASSED or not result.events:
-        return False
+def can_be_checked(result: Result) -> bool:
+    """Whether a run has passed, and something has happened in it."""
+    return result.verdict is Verdict.PASSED and bool(result.events)
+
+
+def why_not_checked(request: RunRequest) -> str:
+    """Say why no fields can be checked; nothing for a Raft of the user's own, in a language that has a recorder."""
     try:
         location = request.location
     except (ContractError, OSError):
-        return False
-    return Ability.RECORDING in location.language.can and not (
-        location.service and location.service.on_reference
-    )
+        return "the implementation can no longer be read"
+    if Ability.RECORDING not in location.language.can:
+        return "raftkit records fields only in Go and Python"
+    return "this service has no Raft of its own" if location.service and location.service.on_reference else ""
 
 
 def with_reason_for_no_line(request: RunRequest, result: Result) -> Result:

@@ -56,6 +56,7 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:], *options)
     assert (done.returncode, lines_of(report)) == (code, [LINE])
     assert done.stdout.splitlines()[-1].startswith(f"{word}  1 passed, 1 finding")
+    assert done.stdout.splitlines()[-2].endswith("rules were checked in 1 run")
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
 
 
@@ -90,10 +91,17 @@ from raftkit.runs.batch.second_runs import _checks
 def interrupt(*arguments):
     raise KeyboardInterrupt
 
+def save():
+    with open("raft.py", "a") as file:
+        file.write("# a comment")
+
 raftkit.suite.PARTS, session.DEFAULT_STORMS, session.DEFAULT_SCENARIOS = ["{TEST}"], (), ()
 _checks.TEST_SHARE = 1
 if sys.argv[1] == "interrupted":
     _checking.SuiteWorker.check = interrupt
+if sys.argv[1] == "saved":
+    check = _checking.SuiteWorker.check
+    _checking.SuiteWorker.check = lambda *arguments: (check(*arguments), save())[0]
 main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
 """
 
@@ -114,6 +122,19 @@ def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, ver
     report = json.loads(done.stderr)
     assert (report["verdict"], lines_of(report)) == (verdict, lines)
     assert ("was interrupted" in done.stdout) is (not lines)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("options", "code"), [((), 0), (("--fail-on-remarks",), 3)])
+def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, options, code):
+    (tmp_path / "raft.py").write_text(WRONG)
+    command = [sys.executable, "-c", SHORT_WHOLE_TEST, "saved", *options]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert (done.returncode, "are left out" in done.stdout, "no finding" in done.stdout) == (
+        code,
+        True,
+        False,
+    )
 
 
 @pytest.mark.slow

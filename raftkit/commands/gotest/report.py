@@ -70,6 +70,7 @@ class OneSeedView(View):
             "\n".join(steps),
             progress.session_cpu_seconds,
             defects=progress.find_defects().defects,
+            checks=progress.check_summary(),
         )
 
     def _record(self, entry: Entry) -> ReportedResult:

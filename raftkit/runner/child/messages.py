@@ -114,10 +114,11 @@ class Done(msgspec.Struct, frozen=True, tag="done"):
 
 
 class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
-    """The first wrong step of each kind, and why not all rules were checked, if so."""
+    """The first wrong step of each kind, how many rules have judged the run, and why not all, if so."""
 
     wrong_steps: tuple[Failure, ...] = ()
     blind_spot: str = ""
+    rules: int = 0
 
 
 class InternalError(msgspec.Struct, frozen=True, tag="broken"):

@@ -75,6 +75,7 @@ class GoTestProgram:
         remarks: What would keep ``go test`` from running these tests.
         tapped: The same tests with the taps that the oracles need, if they are built.
         sources: The files of Raft that this twin can record.
+        why_untapped: Why there is no such twin, although one was wanted.
     """
 
     path: Path
@@ -89,6 +90,7 @@ class GoTestProgram:
     remarks: tuple[Remark, ...] = ()
     tapped: Path | None = None
     sources: tuple[SourceLoaded, ...] = ()
+    why_untapped: str = ""
 
     @property
     def virtual_settings(self) -> dict[str, str]:

@@ -3,6 +3,7 @@
 from functools import partial
 from pathlib import Path
 from tempfile import mkdtemp
+from typing import NamedTuple
 
 from raftkit.contract import Location, has_make
 from raftkit.course.editions import shared_name
@@ -16,28 +17,26 @@ from raftkit.worlds.go import Replacements, Survey, put_taps, recorder_flags
 from raftkit.worlds.messages import SourceLoaded
 
 
-def build_tapped(
-    package: Package, mode: RunMode, program: Path
-) -> tuple[Path | None, tuple[SourceLoaded, ...]]:
-    """Put it beside the program, where its tests find their data.
+class TappedBuild(NamedTuple):
+    """The twin and the files that it can record, or else why there is none."""
 
-    Return it, or None if there are no rules to check; and the files that it can record.
+    path: Path | None = None
+    sources: tuple[SourceLoaded, ...] = ()
+    why_not: str = ""
+
+
+def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
+    """Put it beside the program, where its tests find their data.
 
     Raises:
         ContractError: It cannot be built, and the mode asks that every run is checked.
     """
     raft = raft_beside(package)
     if shared_name(package.folder.name) in WITHOUT_RAFT or raft is None or not has_make(raft.path.parent):
+        why = "these tests use no Raft with a function Make"
         if mode.checks_rules:
-            say(
-                [
-                    (
-                        "warning: no rules are checked, because these tests use no Raft with a function Make",
-                        "yellow",
-                    )
-                ]
-            )
-        return None, ()
+            say([(f"warning: no rules are checked, because {why}", "yellow")])
+        return TappedBuild(why_not=why)
     if mode.clock is Clock.REAL:
         raise ContractError(
             "this tester runs only in real time, where raftkit cannot check rules",
@@ -50,14 +49,14 @@ def build_tapped(
             built, sources = build(Layer.RAFT)
         except ContractError:  # its messages can still be checked
             built, sources = build(None)
-        return built.replace(program.with_name("tapped")), sources
+        return TappedBuild(built.replace(program.with_name("tapped")), sources)
     except ContractError as error:
         why = "the lab does not compile with the code that raftkit adds to record messages"
         said = sanitize_line(shorten(" ".join(error.found.split()), 200))
         if mode.checks_rules:
             raise ContractError(why, found=said, advice="leave out --oracles all") from None
         say([(f"warning: Raft's rules are not checked, because {why}: {said}", "yellow")])
-        return None, ()
+        return TappedBuild(why_not=why)
 
 
 def build_with_taps(

@@ -23,7 +23,7 @@ def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
         return FieldsChecked(blind_spot="the recording of the fields cannot be read")
     with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
         check = check_fields(recording, events)
-    return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out)
+    return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out, len(check.rules))
 
 
 def with_sought_step(request: RunRequest, passed: Result) -> Result:

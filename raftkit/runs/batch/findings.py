@@ -8,6 +8,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import WRONG_STEP, Verdict
+from raftkit.report.check_extent import CheckExtent
 from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
 from raftkit.runner.failure_signature import FailureSignature
@@ -16,6 +17,8 @@ from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, for_screen, reported_r
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import case_folder
 from raftkit.runs.batch.spec import BatchSpec
+
+_NONE_CHOSEN = "none of the runs that are chosen for checks has passed"
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,9 +37,10 @@ class FindingRun:
 
 
 class Findings:
-    """What the checked runs of a batch have shown so far. The counts are those of a ``CheckSummary``.
+    """What the checked runs of a batch have shown so far.
 
     Attributes:
+        expects_checks: Whether the user would take silence for a clean check.
         news: Findings that have their cause, and have not been shown yet.
     """
 
@@ -45,18 +49,16 @@ class Findings:
         self._first: dict[tuple[str, ...], FindingRun] = {}
         self._counts = Counter[frozenset[tuple[str, ...]]]()
         """How many runs have had exactly these kinds."""
-        self.runs = self.slow_runs = self.blind_runs = 0
-        self.has_oracles = False
-        self.blind_spot = ""
+        self._extent = CheckExtent()
+        self._reason = 0, ""
+        """That of the run with the fewest rules, behind their number. So it is the same in any order of runs."""
+        self.has_oracles = self.expects_checks = False
         self.news: list[ReportedFinding] = []
 
     def add(self, entry: Entry) -> None:
         """Count the checked runs of a seed."""
         for number, check in enumerate(entry.checks):
-            self.runs += 1
-            self.slow_runs += check.has_pauses
-            self.blind_runs += bool(check.blind_spot)
-            self.blind_spot = max(self.blind_spot, check.blind_spot)  # the same in any order of runs
+            self._count(check)
             self.has_oracles |= check.has_oracles
             found = [*filter(None, [check.broke]), *check.wrong_steps]
             self._counts[frozenset(broke.key for broke in found)] += 1
@@ -66,6 +68,40 @@ class Findings:
                     self._first.get(broke.key, run), run, key=lambda each: each.place
                 )
 
+    def _count(self, check: CheckedRun) -> None:
+        old, rules = self._extent, check.rules or 0
+        if check.blind_spot:
+            reason = rules, check.blind_spot
+            self._reason = min(self._reason, reason) if self._reason[1] else reason
+        if not check.is_checked:
+            self._extent = replace(old, only_tester=old.only_tester + check.has_pauses)
+            return
+        self._extent = replace(
+            old,
+            runs=old.runs + 1,
+            with_slow_places=old.with_slow_places + check.has_pauses,
+            in_part=old.in_part + bool(check.blind_spot),
+            with_fields=old.with_fields + bool(rules),
+            only_messages=old.only_messages + (check.rules == 0),
+            fewest_rules=min(filter(None, (old.fewest_rules, rules)), default=0),
+            most_rules=max(old.most_rules, rules),
+        )
+
+    @property
+    def runs(self) -> int:
+        """How many runs were really checked."""
+        return self._extent.runs
+
+    @property
+    def extent(self) -> CheckExtent:
+        """How much was checked."""
+        if not (self._counts or self.expects_checks):
+            return self._extent
+        from raftkit.field_rules.check import CHECKED_RULES  # slow to import
+
+        reason = self._reason[1] if self._counts else _NONE_CHOSEN
+        return replace(self._extent, rules=len(CHECKED_RULES), reason=reason)
+
     @property
     def first_runs(self) -> list[FindingRun]:
         """Of each kind, the run that a hunt with one job makes first."""
@@ -73,14 +109,7 @@ class Findings:
 
     def summary(self, *, is_kept: bool) -> CheckSummary:
         """Return all of it for a report, which names folders only if they are kept."""
-        return CheckSummary(
-            findings=self._by_defect(is_kept),
-            runs=self.runs,
-            slow_runs=self.slow_runs,
-            blind_runs=self.blind_runs,
-            blind_spot=self.blind_spot,
-            has_oracles=self.has_oracles,
-        )
+        return CheckSummary(findings=self._by_defect(is_kept), extent=self.extent)
 
     def _by_defect(self, is_kept: bool) -> list[ReportedFinding]:
         """Return the findings by what their folders say now. Kinds with one line of code are one finding."""
@@ -95,12 +124,23 @@ class Findings:
             kinds = {entry.broke.key for entry in entries if entry.broke}
             count = sum(count for found, count in self._counts.items() if found & kinds)
             shown = runs[id(defect.shown)]
+            among = max(count, self._runs_able_to_show(entries))
             findings.append(
                 ReportedFinding(
-                    defect.shown, shown.entry.folder, shown.spec.mode.harsh, count, self._spec.is_gotest
+                    defect.shown,
+                    shown.entry.folder,
+                    shown.spec.mode.harsh,
+                    count,
+                    self._spec.is_gotest,
+                    among,
                 )
             )
         return findings
+
+    def _runs_able_to_show(self, entries: list[Entry]) -> int:
+        extent = self._extent
+        needs_fields = all(entry.broke and entry.broke.kind == WRONG_STEP for entry in entries)
+        return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.only_tester
 
     def _as_failure(
         self, entry: Entry, check: CheckedRun, broke: FailureSignature, place_in_seed: tuple[int, int]

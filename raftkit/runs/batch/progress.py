@@ -25,7 +25,7 @@ from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.planner import Planner
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.run_warnings import RunWarnings
-from raftkit.runs.batch.second_runs import EARLY_SEEDS, LATER_WORK
+from raftkit.runs.batch.second_runs import EARLY_SEEDS, LATER_WORK, CheckPlan
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.support.files import AtomicFile, encode_json
@@ -46,6 +46,7 @@ class RunProgress:
         self.neighbours = Tally(())
         """Runs of seeds' neighbours, of all versions."""
         self.findings = Findings(folder, spec)
+        self._has_checks = len(spec.versions) == 1 and CheckPlan.of(spec) is not None
         self.excused_complaints: dict[str, str] = {}
         """By test, the first complaint that ``--harsh`` has excused."""
         self.began = time.monotonic()
@@ -180,6 +181,8 @@ class RunProgress:
         self.update(entry)
         self.app_variables = self.app_variables or entry.app_variables
         self.findings.add(entry)
+        has_passed = entry.verdict is Verdict.PASSED
+        self.findings.expects_checks |= self.spec.mode.checks_rules or (self._has_checks and has_passed)
         self._plain_seconds += entry.wall_seconds
         self._check_seconds += sum(check.wall_seconds for check in entry.checks)
         self.run_warnings.add(entry)
@@ -276,7 +279,8 @@ class RunProgress:
             report["pid"] = os.getpid()
         else:
             report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
-        if self.findings.runs:
+        if (extent := self.findings.extent).lines():
+            report["checked"] = extent
             report["checked_runs"] = self.findings.runs
             report["findings"] = [finding_listing(each) for each in self.list_findings()]
         return encode_json(report | corrections) + b"\n"

@@ -11,7 +11,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.examining_limits import can_be_checked
+from raftkit.runner.examining_limits import can_be_checked, why_not_checked
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
@@ -51,17 +51,20 @@ class SuiteWorker:
         except ContractError as error:
             return TaskOutcome(task=task, refused=str(error))
         is_chosen = self._check_plan and self._check_plan.checks_after(task.seed, result.events)
-        checks = (self.check(request, result),) if is_chosen and can_be_checked(request, result) else ()
+        checks = (self.check(request, result),) if is_chosen and can_be_checked(result) else ()
         if not task.keeps_trace(result.verdict):
             remove_run_folder(task.folder)
         return TaskOutcome(task=task, result=result, checks=checks, memory_mb=self._memory_mb())
 
     def check(self, request: RunRequest, passed: Result) -> CheckedRun:
         """Make a run again that has passed, and check its fields."""
+        if reason := why_not_checked(request):
+            return CheckedRun(rules=0, blind_spot=reason)
         began = time.monotonic()
         check = self._child.check_fields(request, passed)
         return CheckedRun(
             wrong_steps=tuple(map(FailureSignature.of, check.wrong_steps)),
+            rules=check.rules,
             blind_spot=check.blind_spot,
             wall_seconds=round(time.monotonic() - began, 6),
         )

@@ -17,7 +17,6 @@ from raftkit.report.defects import Defect
 from raftkit.report.ending import count_texts
 from raftkit.report.finding_text import (
     beside_defects,
-    checked_lines,
     closing_findings,
     with_style,
 )
@@ -128,11 +127,13 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
     notes, found = list(note_lines(progress)), progress.find_defects()
     checks = progress.check_summary()
-    if not (found.defects or checks.findings):
-        yield from (*rate, *((text, "") for text in checked_lines(checks)), *notes, *lines, last)
+    is_clean = not (found.defects or checks.findings)
+    checked = [(text, "") for text in checks.extent.lines(is_clean=is_clean)]
+    if is_clean:
+        yield from (*rate, *checked, *notes, *lines, last)
         return
     yield from [*notes, ("", "")] if notes else ()
-    below = [*rate, *lines, (in_one_row(last[0], width), ending.style)]
+    below = [*rate, *checked, *lines, (in_one_row(last[0], width), ending.style)]
     statistics = [text for text, _ in (*rate, *_folder_lines(progress))]
     if not found.defects:
         closing = closing_findings(
@@ -186,7 +187,9 @@ def publish_batch(progress: RunProgress) -> None:
     tally, found = progress.tally, progress.find_defects()
     *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
     overview = [text for text, _ in (*counts_table(tally.tests.items()), *note_lines(progress), *others)]
-    findings = finding_annotations(progress.check_summary(), progress.ending)
+    checks = progress.check_summary()
+    overview += checks.extent.lines(is_clean=not (found.defects or checks.findings))
+    findings = finding_annotations(checks, progress.ending)
     publish_run(last, overview, found.defects, partial(_defect_lines, progress, found), findings)
 
 

@@ -7,9 +7,12 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 
+import msgspec
+
 from raftkit.model import WRONG_STEP, Result
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
+from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.second_runs import CheckPlan
 
@@ -26,19 +29,30 @@ def check_seed(runner: SeedRunner, plan: CheckPlan, passed: Result) -> Iterator[
     for check in plan.checks_after(passed.seed, estimate_events(passed)):
         is_same_run = (check.seed, check.has_pauses) == (passed.seed, runner.built_for.harsh)
         if is_same_run and not runner.program.tapped:
+            yield CheckedRun(has_oracles=False, rules=0, blind_spot=runner.program.why_untapped)
             continue
         mode, began = replace(runner.built_for, checks_rules=True, harsh=check.has_pauses), time.monotonic()
         with runner.starting(passed.id, check.seed) as start:
             run = runner.decide(start, mode, has_passed=True, checks_fields=check.checks_fields)
-        yield CheckedRun(
+        yield msgspec.structs.replace(
+            checks_of(run, runner.program),
             seed=None if check.seed == passed.seed else check.seed,
-            has_pauses=check.has_pauses,
-            has_oracles=bool(runner.program.tapped),
             broke=other_finding(run),
             wrong_steps=tuple(map(FailureSignature.of, run.check.wrong_steps)) if run.check else (),
-            blind_spot=run.check.blind_spot if run.check else "",
             wall_seconds=round(time.monotonic() - began, 6),
         )
+
+
+def checks_of(run: GoTestRun, program: GoTestProgram) -> CheckedRun:
+    """Return how much of a run was checked, without what was found."""
+    check = run.check
+    return CheckedRun(
+        has_pauses=run.has_pauses,
+        has_oracles=bool(program.tapped),
+        rules=check.rules if check else 0,
+        has_messages=bool(check and check.has_messages),
+        blind_spot=check.blind_spot if check else program.why_untapped,
+    )
 
 
 def other_finding(run: GoTestRun) -> FailureSignature | None:

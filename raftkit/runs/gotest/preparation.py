@@ -8,7 +8,7 @@ from raftkit.report.terminal import say
 from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.select import part_of
-from raftkit.runner.gotest.tapped_build import build_tapped
+from raftkit.runner.gotest.tapped_build import TappedBuild, build_tapped
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.batch.second_runs import CheckPlan
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
@@ -25,7 +25,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         say([(f"warning: {warning}", "yellow")])
     with shown_build(package.root, run.mode):
         program = build_tests(package, run.mode, folder.resolve())
-        tapped, sources = build_tapped(package, run.mode, program) if _needs_oracles(run) else (None, ())
+        tapped = build_tapped(package, run.mode, program) if _needs_oracles(run) else TappedBuild()
         remarks = go_test_remarks(package.source(isolate=run.mode.isolate))
     if not schedules.GO_TEST_REMARKS.is_in(run.mode.schedule):
         remarks = tuple(remark for remark in remarks if remark.kind == "VetFinding")
@@ -36,8 +36,9 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         run.mode.isolate,
         (str(package.root),),
         remarks=remarks,
-        tapped=tapped,
-        sources=sources,
+        tapped=tapped.path,
+        sources=tapped.sources,
+        why_untapped=tapped.why_not,
     )
 
 

@@ -23,7 +23,7 @@ from raftkit.runner.machine_check import as_error, checked_run
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.second_runs import CheckPlan
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
-from raftkit.runs.gotest.hunt import check_seed
+from raftkit.runs.gotest.hunt import check_seed, checks_of
 from raftkit.support.machine_faults import full_disk
 from raftkit.support.paths import OUTPUT_FILE
 
@@ -42,6 +42,7 @@ class GoTestWorker:
         on_begin: Called with the name of each test as it begins.
         built_in: The module's folder on the machine that has built the program, if that is another one.
         check_plan: That of a hunt, which checks some of the seeds that pass.
+        counts_checks: Whether a summary will say how much was checked. If not, each run warns of its own gaps.
     """
 
     package: Package
@@ -52,6 +53,7 @@ class GoTestWorker:
     on_begin: Callable[[str], None] | None = None
     built_in: Path | None = None
     check_plan: CheckPlan | None = None
+    counts_checks: bool = False
     _runners: dict[RunMode, SeedRunner] = field(default_factory=dict, init=False, compare=False)
 
     def close(self) -> None:
@@ -124,7 +126,7 @@ class GoTestWorker:
             lab_ns=ended.lab_ns,
             slow_ns=max(ended.lab_ns, 1) if run.has_pauses else 0,
             unpaused_ns=run.unpaused_ns,
-            warnings=_warnings(test, run, task.mode),
+            warnings=() if self.counts_checks else _warnings(test, run, task.mode),
             wall_seconds=ended.wall_seconds,
             cpu_seconds=ended.cpu_seconds,
             servers=output.numbers.servers,
@@ -135,7 +137,9 @@ class GoTestWorker:
         if self.defers_causes and result.failure and can_be_traced(result):
             result = replace(result, failure=replace(result.failure, is_watch_deferred=True))
         broke = ending.signature(ended.lab_ns) if ending else None
-        return TaskOutcome(task=task, result=result, broke=broke, printed=printed)
+        is_counted = self.counts_checks and task.mode.checks_rules and (run.check or not run.failure)
+        checks = (checks_of(run, self.program),) if is_counted else ()
+        return TaskOutcome(task=task, result=result, broke=broke, printed=printed, checks=checks)
 
 
 def _warnings(test: str, run: GoTestRun, mode: RunMode) -> tuple[str, ...]:

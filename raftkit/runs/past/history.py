@@ -16,6 +16,7 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
+from raftkit.report.check_extent import CheckExtent
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
     run_argument,
@@ -73,6 +74,7 @@ class DefectReport(msgspec.Struct):
 class FindingReport(TestReport):
     """A finding of a hunt: the first checked run that shows it, and how many do."""
 
+    among: int = 0
     count: int = 1
     slow_places: bool = False
 
@@ -94,6 +96,8 @@ class RunReport(msgspec.Struct):
     tests: list[TestReport] = msgspec.field(default_factory=list)
     defects: list[DefectReport] = msgspec.field(default_factory=list)
     """The one to start with comes first. A run that has not ended has none, and neither has one of an older version."""
+    checked: CheckExtent | None = None
+    """Releases up to 1.4.0 have stored only the next number for a batch."""
     checked_runs: int = 0
     """The further runs of a hunt. They are in none of the counts above."""
     findings: list[FindingReport] = msgspec.field(default_factory=list)

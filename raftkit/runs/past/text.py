@@ -15,6 +15,7 @@ from raftkit.report.advised_commands import with_argument
 from raftkit.report.decided import load_decided
 from raftkit.report.ending import RunVerdict, count_texts, verdict_word
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text
+from raftkit.report.finding_text import finding_rate
 from raftkit.report.last_screen import shrunk
 from raftkit.report.needs import load_needs
 from raftkit.report.reported_result import ReportedResult, repeat_stored
@@ -129,7 +130,10 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
-    if report.checked_runs:
+    if report.checked and report.checked.rules:
+        is_clean = not (report.findings or report.failed)
+        yield from (f"checked  {line}" for line in report.checked.lines(is_clean=is_clean))
+    elif report.checked_runs:
         found = pluralize(len(report.findings), "finding") if report.findings else "no finding"
         yield f"checked  {found} in {pluralize(report.checked_runs, 'further run')}"
     yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
@@ -227,7 +231,7 @@ def _finding_text(
     run: SavedRun, finding: FindingReport, checked_runs: int, width: int | None
 ) -> Iterator[str]:
     seed = f"seed {finding.seed}{' with slow places' if finding.slow_places else ''}"
-    rate = f"in {finding.count:,} of {pluralize(checked_runs, 'checked run')}"
+    rate = finding_rate(finding.count, finding.among or checked_runs, checked_runs)
     yield f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
     yield from _indented_failure(run, run.load_test(finding), width)
 

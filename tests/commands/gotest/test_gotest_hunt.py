@@ -183,7 +183,17 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     checked = report["checked"]
     assert (report["findings"], checked["in_part"]) == ([], 0)
     assert checked["runs"] > checked["with_slow_places"] >= 12
-    assert f"no finding in {checked['runs']} checked runs" in done.stdout
+    rules = checked["rules"]
+    assert (
+        f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} runs" in done.stdout
+    )
+    assert f"and only messages in {checked['runs'] - checked['with_fields']};" in done.stdout
+
+
+@in_go
+def test_a_single_checked_run_says_so_too(tmp_path):
+    done, report = gotest(tmp_path, HUNT[0], "--oracles", "all", "--impl", str(LAB))
+    assert (report["checked"]["with_fields"], "rules were checked in 1 run" in done.stdout) == (1, True)
 
 
 def test_rules_cannot_be_checked_in_real_time(tmp_path):

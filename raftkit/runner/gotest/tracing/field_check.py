@@ -13,20 +13,21 @@ from raftkit.trace import Event, TestEnded
 
 def find_wrong_steps(
     written: WrittenTrace, events: Sequence[Event], recording_until: Callable[[int], Recording | None]
-) -> tuple[list[Failure], str]:
-    """Return the first wrong step of each kind, and why some rules were left out."""
+) -> tuple[list[Failure], str, int]:
+    """Return the first wrong step of each kind, why some rules were left out, and how many were not."""
     recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
     if recording is None:  # a group that begins late has none
         return (
             [],
             "" if written.checked_lines < written.lines - 1 else "the run left no recording of Raft's fields",
+            0,
         )
     check = check_fields(recording, seen)
     steps = [
         replace(each, evidence=replace(each.any_evidence, checked_until_ns=seen[-1].at_ns))
         for each in map(failure_of_step, check.steps)
     ]
-    return steps, check.left_out
+    return steps, check.left_out, len(check.rules)
 
 
 def has_step(
@@ -36,7 +37,7 @@ def has_step(
     recording_until: Callable[[int], Recording | None],
 ) -> bool:
     """Whether it is this group that has taken a wrong step."""
-    found, _ = find_wrong_steps(written, events, recording_until)
+    found, *_ = find_wrong_steps(written, events, recording_until)
     return (step.variant, step.any_evidence.rule_broken_ns) in [
         (each.variant, each.any_evidence.rule_broken_ns) for each in found
     ]

@@ -27,6 +27,8 @@ class RuleCheck:
 
     Attributes:
         wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
+        rules: How many rules on fields have judged it.
+        has_messages: Whether the oracles could read its messages.
         blind_spot: Why not all rules were checked; mostly empty.
         stall: What was overdue at the end, if that was sought.
         late_pauses_ns: When that time began, if it had pauses.
@@ -34,6 +36,8 @@ class RuleCheck:
 
     broken_rule: Failure | None = None
     wrong_steps: tuple[Failure, ...] = ()
+    rules: int = 0
+    has_messages: bool = False
     blind_spot: str = ""
     stall: str = ""
     late_pauses_ns: int | None = None
@@ -70,6 +74,7 @@ def _check(
     judged, check = (
         (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
     )
+    check = replace(check, has_messages=judged.has_read_messages or bool(judged.objection))
     if objection := judged.objection:
         evidence = replace(objection.failure.any_evidence, rule_broken_ns=objection.at_ns)
         return replace(check, broken_rule=replace(objection.failure, evidence=evidence))
@@ -91,17 +96,20 @@ def _with_fields(
     if not sources:
         why = "the lab does not compile with the code that raftkit adds to record fields"
         return run.judge_groups(), RuleCheck(blind_spot=why)
-    judged, steps, blind_spot = [], [], ""
+    judged, steps, blind_spot, most_rules = [], [], "", 0
     for group in run.layout.groups:
         events: list[Event] = []
         written = run.judge_group(group, events)
-        found, left_out = find_wrong_steps(
+        found, left_out, rules = find_wrong_steps(
             written, as_stored(events), partial(recording_of, reader.raft, sources, written)
         )
         judged.append(written)
         steps += found
         blind_spot = blind_spot or left_out
+        most_rules = max(most_rules, rules)
     firsts: dict[str, Failure] = {}
     for step in sorted(steps, key=lambda each: each.any_evidence.rule_broken_ns or 0):
         firsts.setdefault(step.variant, step)
-    return worst_of(judged), RuleCheck(wrong_steps=tuple(firsts.values()), blind_spot=blind_spot)
+    return worst_of(judged), RuleCheck(
+        wrong_steps=tuple(firsts.values()), rules=most_rules, blind_spot=blind_spot
+    )

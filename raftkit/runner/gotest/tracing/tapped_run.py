@@ -75,6 +75,7 @@ class WrittenTrace:
     wrong_indexes: dict[int, Objection]
     not_judged: tuple[NotJudged, ...]
     blind_spot: str
+    has_read_messages: bool
     parts: list[RecordedPart]
     incarnations: dict[int, tuple[int, int]]
     offers: list[SnapshotOffer]
@@ -216,6 +217,7 @@ class TappedRun:
             wrong_indexes={index: each for index, each in wrong_indexes.items() if each.line < renewed},
             not_judged=judge.not_judged if judge else (),
             blind_spot=self._blind_spot(judge, writer, blindness) if judge else "",
+            has_read_messages=judge is not None and not (judge.has_unreadable_messages or self.unseen.reason),
             parts=writer.parts,
             incarnations=writer.incarnations,
             offers=writer.offers,

@@ -1,0 +1,67 @@
+"""How much a command has checked. Without that, "no finding" could also mean that raftkit has not looked."""
+
+from dataclasses import dataclass
+
+from raftkit.support.text import format_count, pluralize, sanitize_line
+
+HELP = "see `raftkit docs findings`"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckExtent:
+    """The field ``checked`` of the JSON reports.
+
+    Attributes:
+        runs: Those in which a rule on fields or the oracles have judged something.
+        with_slow_places: Those of them that had slow places.
+        in_part: Those of them in which something had to be left out.
+        with_fields: Those of them that a rule on fields has judged.
+        only_messages: Those of them that only the oracles have judged. A run that release 1.4.0 or an earlier one
+            has checked before ``--resume`` is in neither of these two counts.
+        only_tester: Further runs with slow places that only the lab's tester has judged.
+        rules: How many rules on fields there are.
+        fewest_rules: How many of them have judged each of the runs ``with_fields`` at least.
+        most_rules: How many at most.
+        reason: Why something was left out; mostly empty.
+    """
+
+    runs: int = 0
+    with_slow_places: int = 0
+    in_part: int = 0
+    with_fields: int = 0
+    only_messages: int = 0
+    only_tester: int = 0
+    rules: int = 0
+    fewest_rules: int = 0
+    most_rules: int = 0
+    reason: str = ""
+
+    def lines(self, *, is_clean: bool = False) -> list[str]:
+        """Return the one line that says it, or none for a command that was not to check anything.
+
+        ``is_clean`` says that the command has neither a finding nor a failure.
+        """
+        if not (self.runs or self.only_tester or self.reason):
+            return []
+        clauses = ["no finding"] if is_clean and self.with_fields else []
+        earlier = self.runs - self.with_fields - self.only_messages
+        if earlier:
+            clauses.append(f"an earlier version has checked {pluralize(earlier, 'run')}")
+        if self.with_fields or self.only_messages or not earlier:
+            clauses.append(self._rules_text())
+        if self.with_slow_places:
+            clauses.append(f"{format_count(self.with_slow_places)} had slow places")
+        if self.only_tester:
+            clauses.append(f"only the tester judged {pluralize(self.only_tester, 'run')} with slow places")
+        if self.reason:
+            clauses += [sanitize_line(self.reason), HELP]
+        return ["; ".join(clauses)]
+
+    def _rules_text(self) -> str:
+        if not self.with_fields:
+            messages = f", only the messages of {pluralize(self.only_messages, 'run')}"
+            return f"no rule on fields was checked{messages if self.only_messages else ''}"
+        fewest = f"{self.fewest_rules} to " if self.fewest_rules < self.most_rules else ""
+        runs = pluralize(self.with_fields, "run")
+        others = f", and only messages in {format_count(self.only_messages)}" if self.only_messages else ""
+        return f"{fewest}{self.most_rules} of {self.rules} rules were checked in {runs}{others}"

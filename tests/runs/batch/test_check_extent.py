@@ -1,0 +1,91 @@
+"""A batch says how much it has checked, whatever else it has found, and counts only what was really checked."""
+
+import json
+from itertools import permutations
+
+import msgspec
+import pytest
+
+from raftkit.field_rules.check import CHECKED_RULES
+from raftkit.model import WRONG_STEP, Failure, Limits, Verdict
+from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.tested_source import Implementation
+from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.journal import Entry
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.summary import summary_lines
+
+ALL = len(CHECKED_RULES)
+WHOLE = CheckedRun(rules=ALL)
+IN_PART = CheckedRun(rules=3, blind_spot="no log")
+MESSAGES = CheckedRun(rules=0, has_messages=True, has_pauses=True)
+NOTHING = CheckedRun(rules=0, has_oracles=False, blind_spot="no Make")
+TESTER = msgspec.structs.replace(NOTHING, has_pauses=True)
+STEP = FailureSignature.of(Failure(kind=WRONG_STEP, summary="cleared", variant="vote"))
+OF_RELEASE_1_4 = msgspec.json.decode(b'{"wall_seconds": 0.1}', type=CheckedRun)
+
+
+def batch_with(folder, *checks, seeds=10):
+    test = PlannedTest(name="T", id="T", command="T", suite="", part="2A", title="", servers=3, cost=1)
+    spec = BatchSpec(
+        versions=(Implementation(named="reference", spec="reference", files={}),),
+        tests=(test,),
+        seeds=Seeds(listed=tuple(range(seeds))),
+        limits=Limits(),
+    )
+    progress = RunProgress(folder, spec, 1)
+    progress.add(Entry(test="T", seed=0, verdict=Verdict.PASSED, checks=checks))
+    return progress
+
+
+def screen_of(progress):
+    return "\n".join(text for text, _ in summary_lines(progress, 80))
+
+
+@pytest.mark.parametrize(
+    ("checks", "runs", "line"),
+    [
+        ((WHOLE, WHOLE), 2, f"no finding; {ALL} of {ALL} rules were checked in 2 runs\n"),
+        ((WHOLE, IN_PART), 2, f"no finding; 3 to {ALL} of {ALL} rules were checked in 2 runs; no log; see"),
+        (
+            (IN_PART, MESSAGES),
+            2,
+            f"no finding; 3 of {ALL} rules were checked in 1 run, and only messages in 1",
+        ),
+        ((MESSAGES,), 1, "no rule on fields was checked, only the messages of 1 run"),
+        ((NOTHING,), 0, "no rule on fields was checked; no Make; see"),
+        ((NOTHING, TESTER), 0, "no rule on fields was checked; only the tester judged 1 run"),
+        ((), 0, "no rule on fields was checked; none of the runs"),
+        ((OF_RELEASE_1_4,), 1, "an earlier version has checked 1 run\n"),
+    ],
+)
+def test_the_line_and_the_report_count_what_was_checked(tmp_path, checks, runs, line):
+    progress = batch_with(tmp_path, *checks)
+    assert f"\n{line}" in screen_of(progress)
+    assert json.loads(progress.run_report())["checked"]["runs"] == runs
+
+
+def test_a_batch_that_is_not_to_check_has_no_line(tmp_path):
+    assert "checked" not in screen_of(batch_with(tmp_path, seeds=2))
+
+
+@pytest.mark.parametrize(("has_finding", "has_failure"), [(True, False), (False, True), (True, True)])
+def test_neither_a_finding_nor_a_failure_hides_the_line(tmp_path, has_finding, has_failure):
+    progress = batch_with(tmp_path, msgspec.structs.replace(IN_PART, wrong_steps=(STEP,) * has_finding))
+    if has_failure:
+        broke = FailureSignature.of(Failure(kind="CheckFailed", summary="1 == 2"))
+        progress.add(Entry(test="T", seed=1, verdict=Verdict.FAILED, broke=broke))
+    assert f"\n3 of {ALL} rules were checked in 1 run; no log" in screen_of(progress)
+
+
+def test_the_rate_of_a_wrong_step_leaves_out_the_runs_without_fields(tmp_path):
+    wrong = msgspec.structs.replace(WHOLE, wrong_steps=(STEP,))
+    (finding,) = batch_with(tmp_path, wrong, WHOLE, MESSAGES, TESTER).list_findings()
+    assert (finding.count, finding.among) == (1, 2)
+
+
+def test_the_order_of_the_runs_does_not_matter(tmp_path):
+    orders = permutations((WHOLE, IN_PART, MESSAGES, NOTHING))
+    assert len({batch_with(tmp_path, *order).findings.extent for order in orders}) == 1
