@@ -1,10 +1,14 @@
 """When the watchdog strikes: never at a test that the machine starved."""
 
+import subprocess
+import sys
+
 import pytest
+from waiting import wait_for
 
 from raftkit.model import Limits
 from raftkit.runner.child.watchdog import ASLEEP_LOOKS, LimitHit, Watchdog
-from raftkit.support.processes.stats import ProcessSample
+from raftkit.support.processes.stats import ProcessSample, sample_of
 
 LIMITS = Limits(idle_seconds=5.0, cpu_seconds=100.0, memory_bytes=1000)
 
@@ -25,7 +29,10 @@ def look(seconds: float, cpu: float, state: str) -> LimitHit | None:
         pytest.param(5.1, 5.0, "R", LimitHit.IDLE, id="burns"),
         pytest.param(5.1, 0.0, "S", LimitHit.IDLE, id="waits-in-a-call"),
         pytest.param(5.1, 0.3, "R", None, id="is-given-no-time"),
-        pytest.param(20.0, 2.6, "R", LimitHit.IDLE, id="burns-slowly"),
+        pytest.param(20.0, 5.0, "R", LimitHit.IDLE, id="burns-slowly"),
+        pytest.param(20.0, 4.9, "R", None, id="within-the-limit-under-load"),
+        pytest.param(100.0, 4.9, "R", None, id="within-the-limit-under-heavy-load"),
+        pytest.param(2.6, 5.0, "R", LimitHit.IDLE, id="burns-on-two-cores"),
         pytest.param(5.1, 0.0, "T", None, id="is-stopped"),
         pytest.param(5.1, 0.0, "D", None, id="waits-for-the-disk"),
         pytest.param(61.0, 0.3, "R", LimitHit.STARVED, id="is-given-no-time-for-a-minute"),
@@ -60,6 +67,23 @@ def test_while_we_were_away_nothing_counts() -> None:
 
     assert dog.look(600.0, ProcessSample(0.0, "S")) is None
     assert dog.look(600.9, ProcessSample(0.0, "S")) is None
+
+
+def test_a_starved_parent_does_not_forget_the_processor_time() -> None:
+    dog = Watchdog(LIMITS, now=0.0, sample=ProcessSample(0.0, "R"))
+
+    assert dog.look(30.0, ProcessSample(5.0, "R")) is None
+    assert dog.look(30.1, ProcessSample(5.0, "R")) is LimitHit.IDLE
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, ps looks at the threads")
+def test_a_process_is_not_asleep_while_its_second_thread_computes() -> None:
+    code = "import threading; threading.Thread(target=exec, args=['while 1: pass', {}]).start()"
+    with subprocess.Popen([sys.executable, "-S", "-c", code]) as child:
+        try:
+            wait_for(lambda: (sample := sample_of(child.pid)).state == "S" and not sample.is_asleep())
+        finally:
+            child.kill()
 
 
 def test_without_samples_the_wall_clock_decides() -> None:

@@ -1,7 +1,7 @@
 """When to stop waiting for a test: decisions alone, no clocks and no processes.
 
 A student must not lose a point to a slow machine. So *no progress* counts against a test only when
-the child had the processor meanwhile (it burns it), or asked for none (it waits in a call that does
+the child has used the whole idle limit as processor time meanwhile, or asked for none (it waits in a call that does
 not return); a child that is runnable and is given no time is the machine's fault, and after long
 patience an inconclusive end.
 """
@@ -14,8 +14,6 @@ from raftkit.support.processes.stats import ProcessSample, sample_of
 
 CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
 """For loading an implementation, which runs its module's own statements."""
-BURNING_SHARE = 0.5
-"""Of the idle limit, spent as CPU: from here on the child was busy, not starved."""
 ASLEEP_LOOKS = 5
 """How often in a row the child must be found asleep: a busy process also sleeps briefly when memory is short."""
 ASKING_SECONDS = 1.0
@@ -24,6 +22,8 @@ AWAY_SECONDS = 1.0
 """We look ten times a second; after a longer pause we were stopped ourselves, or blocked by a pager."""
 STARVED_FACTOR = 12.0
 """Times the idle limit: how long a child may be starved before we give up on the machine."""
+STARVED_SHARE = 0.02
+"""Of a core. With more than that, a busy loop reaches the usual limit in about four minutes, so we wait."""
 HARNESS_FACTOR = 2
 """Times a test's limit, or the default limit if that is higher: what raftkit itself may use for one test."""
 
@@ -91,18 +91,18 @@ class Watchdog:
             return LimitHit.MEMORY
         if own.cpu_seconds > most.cpu_seconds or own.resident_bytes > most.memory_bytes:
             return LimitHit.HARNESS
-        if now - self._looked_at > AWAY_SECONDS:  # the parent itself was not running
-            self.beat(now, sample)
-        self._looked_at = now
+        was_away, self._looked_at = now - self._looked_at > AWAY_SECONDS, now
+        if was_away:  # the parent itself was not running, so heartbeats may be waiting to be read
+            self._moved_at, self._asleep = now, 0
+            return None
         idle, limit = self.idle_seconds(now), self._limits.idle_seconds
         is_asleep = idle > limit - ASKING_SECONDS and (sample is None or sample.is_asleep())
         self._asleep = self._asleep + 1 if is_asleep else 0
-        if idle <= limit:
-            return None
         burned = _cpu(sample) - self._cpu_at_move
-        if self._asleep >= ASLEEP_LOOKS or burned >= limit * BURNING_SHARE:
+        if burned >= limit or (idle > limit and self._asleep >= ASLEEP_LOOKS):
             return LimitHit.IDLE
-        return LimitHit.STARVED if idle > limit * STARVED_FACTOR else None
+        is_starved = idle > limit * STARVED_FACTOR and burned < idle * STARVED_SHARE
+        return LimitHit.STARVED if is_starved else None
 
 
 def _cpu(sample: ProcessSample | None) -> float:

@@ -145,7 +145,7 @@ def _stopped(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limi
     if strike == "idle":
         failure = Failure(
             kind="BusyLoop",
-            summary=f"no virtual time passed for {limits.idle_seconds:g} s of real time: a goroutine never waits",
+            summary=f"no virtual time passed for {limits.idle_seconds:g} s: a goroutine never waits",
             details=details,
             advice="add time.Sleep to the loop, or wait on a sync.Cond; with --real, the test also runs without this "
             "change, but slowly",

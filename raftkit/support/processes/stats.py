@@ -31,7 +31,7 @@ class ProcessSample:
 
     def is_asleep(self) -> bool:
         """Whether the process waits for something other than a processor. Outside Linux, this runs ``ps``."""
-        return self.state == "S"
+        return self.state == "S" and not _has_runnable_thread(self.pid)
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +104,15 @@ os.register_at_fork(after_in_child=lambda: _beginnings.append(time.monotonic()))
 def last_core(pid: int) -> int:
     """The core on which a process has last run; 0 if that is not known."""
     return int(fields[36]) if len(fields := _stat(pid)) > 36 else 0
+
+
+def _has_runnable_thread(pid: int) -> bool:
+    """A process has the state of its first thread. In Go, that one may sleep while another computes."""
+    try:
+        threads = os.listdir(f"/proc/{pid}/task")
+    except OSError:
+        return False
+    return any(_stat(int(thread))[:1] == [b"R"] for thread in threads)
 
 
 def _stat(pid: int) -> list[bytes]:
