@@ -5,7 +5,7 @@ from enum import Enum, auto
 from typing import Any, NamedTuple
 
 from raftkit.errors import ContractError, RunFailed
-from raftkit.model import NO_SAVING, NO_SNAPSHOTS, Failure, Verdict
+from raftkit.model import INFERRED, NO_SAVING, NO_SNAPSHOTS, Failure, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, is_unsafe
 from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.trace import Event, Started, Trace
@@ -122,6 +122,7 @@ class AppFacts:
                 NO_SAVING,
                 f"this test needs a disk, but the app {shown}",
                 advice="if it should keep its state, add `saves = True` to the adapter, and the test will run",
+                variant=INFERRED,
                 verdict=Verdict.NOT_APPLICABLE,
             )
 
@@ -148,17 +149,19 @@ class AppFacts:
             return verdict, failure
         return Verdict.NOT_APPLICABLE, Failure(
             kind=NO_SAVING,
+            variant=INFERRED,
             summary="this test ran out of time: each restart waits for the app's late load",
             advice="let the app load its state before it sleeps or listens",
         )
 
-    def compacted(self, server: int) -> RunFailed:
+    def compacted(self, server: int, *, is_declared: bool = False) -> RunFailed:
         """Note that a compaction is confirmed, and return what ends the test."""
         self.cut_logs.clear()
         return RunFailed.of(
             NO_SNAPSHOTS,
             f"server {server} has compacted its log, and raftkit cannot read an app's snapshots",
             advice="turn the app's snapshots off, or raise their threshold, by the adapter's argv() or env()",
+            variant="" if is_declared else INFERRED,
             verdict=Verdict.NOT_APPLICABLE,
         )
 
@@ -172,7 +175,7 @@ class AppFacts:
 
     def _on_compacted(self, output: AppCompacted) -> None:
         if self.judges_logs:
-            raise self.compacted(output.server)
+            raise self.compacted(output.server, is_declared=output.is_declared)
 
     def _on_cut(self, output: AppLogCut) -> None:
         earlier = self.cut_logs.pop(output.server, None)

@@ -12,6 +12,8 @@ NOT_OFFERED = "NotOffered"
 """The same for a Raft without an optional part that a test needs."""
 OTHER_SIZE = "OtherSize"
 """The same for an app that cannot run with the test's number of servers."""
+INFERRED = "inferred"
+"""The variant of a result that is not applicable by what raftkit has concluded, and not by a declaration."""
 MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots", OTHER_SIZE: "other cluster sizes"}
 """The part of Raft that each of these kinds is about."""
 

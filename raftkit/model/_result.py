@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from raftkit.model._failure import TOTAL_LIMIT, Failure, Remark
+from raftkit.model._optional_parts import INFERRED
 from raftkit.model._run_mode import Clock
 from raftkit.model._time import SECOND
 from raftkit.model.slow_places import INCONCLUSIVE
@@ -71,6 +72,15 @@ def unknown_methods_text(methods: Iterable[str]) -> str:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class SideFailure:
+    """A safety rule that was broken in the run that learns the names in messages, and the test that repeats it."""
+
+    suite: str
+    test: str
+    failure: Failure
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Result:
     """One test, one seed, one verdict.
 
@@ -94,6 +104,7 @@ class Result:
         slow_ns: The part of ``lab_ns`` that had slow places, and so counts for no limit.
         unpaused_ns: In ``gotest --harsh``, the time of the same seed without slow places. The total limit counts it.
         app_variables: Of an app, the variables that were read as its state.
+        side_failure: It fails the command, but not this test: that would cost points for unusual names.
     """
 
     id: str
@@ -122,6 +133,12 @@ class Result:
     slow_ns: int = 0
     unpaused_ns: int = 0
     app_variables: str = ""
+    side_failure: SideFailure | None = None
+
+    @property
+    def inference(self) -> str:
+        """The kind of result, if the test is not applicable only by what raftkit has inferred; mostly empty."""
+        return self.failure.kind if self.failure and self.failure.variant == INFERRED else ""
 
     @property
     def is_excused(self) -> bool:

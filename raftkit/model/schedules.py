@@ -14,7 +14,7 @@ SCHEDULE = 7
 FIRST_SCHEDULE = 1
 """Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
 LEARNING_SCHEDULE = 0
-"""For the runs that learn the names in messages. They are as plain as the first, and never judged or repeated."""
+"""For the runs that learn the names in messages. They are as plain as the first, whatever the command's schedule is."""
 KNOWN_SCHEDULES = range(FIRST_SCHEDULE, SCHEDULE + 1)
 
 

@@ -27,6 +27,7 @@ class ChosenRuns:
         root: The folder from which reports name suites.
         junit: The file of ``--junit``. pytest's own report would lack what is decided after a test, or without one.
         has_checks: Whether the fields of some runs that pass are checked; with ``checks_each``, of all.
+        is_repeat: Whether each test has only the seeds with which it has failed.
     """
 
     tests: list[tuple[Test, list[int]]]
@@ -34,6 +35,13 @@ class ChosenRuns:
     junit: Path | None
     has_checks: bool = False
     checks_each: bool = False
+    is_repeat: bool = False
+
+    @property
+    def own_seeds(self) -> dict[str, list[int]]:
+        """The seeds of the tests of a repeat, which pytest's options cannot express."""
+        tests = self.tests if self.is_repeat else []
+        return {f"{Path(test.suite).resolve()}::{test.id}": seeds for test, seeds in tests}
 
     @property
     def by_part(self) -> Counter[str]:
@@ -52,6 +60,7 @@ class ChosenRuns:
 
         known = {(Path(suite), record.result.id, record.result.seed): record for suite, record in records}
         cases: dict[tuple[str, str, int], JunitCase] = {}
+        repeated_seeds = {seed for seeds in self.own_seeds.values() for seed in seeds}
         for test, seeds in self.tests:
             suite = Path(test.suite).resolve()
             for seed in seeds:
@@ -62,7 +71,7 @@ class ChosenRuns:
                     outcome = replace(outcome, message=outcome.text)
                 cases[test.suite, test.id, seed] = JunitCase(
                     classname=".".join(suite.relative_to(self.root).parts),
-                    name=test.id if len(seeds) == 1 else f"{test.id}[{seed}]",
+                    name=test.id if len(repeated_seeds or seeds) == 1 else f"{test.id}[{seed}]",
                     seconds=record.result.wall_seconds if record else 0,
                     outcome=outcome,
                 )

@@ -12,6 +12,7 @@ from raftkit.contract import locate
 from raftkit.pytest_plugin.chosen_runs import with_tests
 from raftkit.pytest_plugin.session import Options, select_tests
 from raftkit.report.terminal import print_error
+from raftkit.runs.batch.side_failures import ANY_SEED
 from raftkit.runs.open_failures import (
     FailedRuns,
     Outcomes,
@@ -103,6 +104,8 @@ def remember_failed(options: Options, named: str, tests: Sequence[Test], results
             result.verdict,
             is_over_total_limit=result.is_over_total_limit,
         )
+    if side := results.side_failure:
+        outcomes.add_side_failure(name_of(side.suite, side.test), ANY_SEED)
     checks = results.check_summary()
     outcomes.lacks_checks = checks.runs < results.ending.counts.passed
     for test, finding in with_tests(checks.findings, tests):

@@ -29,6 +29,7 @@ from raftkit.model import (
     comes_last,
     schedules,
 )
+from raftkit.pytest_plugin.chosen_runs import CHOSEN
 from raftkit.pytest_plugin.suite_files import names_suites
 from raftkit.runs.options import RUN_OPTIONS
 from raftkit.support.option_values import (
@@ -302,12 +303,14 @@ class SharedDecisions:
         spec: The implementation, absolute; empty when none was named.
         folder: Where this run leaves its traces and results.
         signal: The beginning of the names of files by which the controller calls workers off.
+        own_seeds: For ``--last-failed``, the seeds of each test, by ``/path/suite.yaml::TestX``.
     """
 
     seeds: list[int]
     spec: str
     folder: str
     signal: str
+    own_seeds: dict[str, list[int]]
 
     @property
     def headline(self) -> str:
@@ -343,8 +346,10 @@ def _decide(config: pytest.Config) -> SharedDecisions:
     """Decide. Cheap, and it never fails: it happens in every run with xdist, suites or not."""
     asked = settings(config) if has_options(config) else None
     seeds = (asked.seeds if asked else []) or [draw_seed()]
+    chosen = config.stash.get(CHOSEN, None)
     return SharedDecisions(
         seeds=seeds,
+        own_seeds=chosen.own_seeds if chosen else {},
         spec=asked.spec if asked else "",
         folder=str(config.invocation_params.dir / new_run_folder(seeds[0])),
         signal=os.path.join(tempfile.gettempdir(), f"raftkit-{os.getpid()}-{os.urandom(8).hex()}"),

@@ -59,8 +59,8 @@ Planned = Mapping[str, int]
 """How many results each part has if the run does not end early."""
 
 
-def table(results: Sequence[Result], planned: Planned) -> list[str]:
-    """Return a row a part, and a total when there is more than one part."""
+def table(results: Sequence[Result], planned: Planned, ending: CommandEnding | None = None) -> list[str]:
+    """Return a row a part, and a total when there is more than one part. That has the verdict of the ``ending``."""
     rows = [
         (
             sanitize_line(shown_part(part)),
@@ -73,7 +73,10 @@ def table(results: Sequence[Result], planned: Planned) -> list[str]:
         rows.append(("all", list(results), sum(planned.values())))
     width = max([len("part"), *(len(name) for name, _, _ in rows)])
     header = f"{'part':<{width}}  {'passed':>9}  {'virtual s':>9}  {'real s':>7}  {'CPU s':>7}"
-    return [header, *(_row(name.ljust(width), own, count) for name, own, count in rows)]
+    lines = [_row(name.ljust(width), own, count) for name, own, count in rows]
+    if len(rows) > 1 and ending and ending.reasons:
+        lines[-1] = _row("all".ljust(width), results, sum(planned.values()), ending.word)
+    return [header, *lines]
 
 
 def _parts(results: Sequence[Result]) -> list[str]:
@@ -86,14 +89,14 @@ def _parts(results: Sequence[Result]) -> list[str]:
     return [*numbered, *(part for part in parts if part not in numbered)]
 
 
-def _row(name: str, results: Sequence[Result], planned: int) -> str:
+def _row(name: str, results: Sequence[Result], planned: int, word: str = "") -> str:
     ending = CommandEnding.of(results, planned)
     counts = ending.counts
     passed = f"{counts.passed}/{counts.made + counts.not_run - counts.not_applicable}"
     return (
         f"{name}  {passed:>9}  {sum(each.lab_seconds for each in results):9.1f}"
         f"  {sum(each.wall_seconds for each in results):7.2f}"
-        f"  {sum(each.cpu_seconds for each in results):7.2f}  {ending.word}"
+        f"  {sum(each.cpu_seconds for each in results):7.2f}  {word or ending.word}"
     )
 
 
@@ -309,7 +312,7 @@ class Console:
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
             publish_run(
                 last,
-                [*table(results, self._planned), *unchecked, *remarks, *checked],
+                [*table(results, self._planned, ending), *unchecked, *remarks, *checked, *ending.reasons],
                 defects,
                 findings=finding_annotations(checks, ending),
             )
@@ -319,19 +322,22 @@ class Console:
         if checks.extent.reason or checks.findings or not self.is_quiet:
             below[:0] = checked
         if self._failures:
+            for line in ending.reasons:  # the last screen belongs to the first defect
+                self._screen.line(line, "yellow")
             self._print_defects(results, ending.counts, defects, checks, [*below, last])
         else:
-            self._print_notes(results)
+            below += ending.reasons
+            self._print_notes(results, ending)
             self._print_findings(checks, [*below, last])
         for line in below:
             self._screen.line(line)
         self._screen.line(last, ending.style)
 
-    def _print_notes(self, results: Sequence[Result]) -> None:
+    def _print_notes(self, results: Sequence[Result], ending: CommandEnding) -> None:
         """Print the table, what was not judged, and the remarks."""
         is_whole = bool(results) and not self.is_quiet
         if is_whole:
-            for line in ["", *table(results, self._planned), ""]:
+            for line in ["", *table(results, self._planned, ending), ""]:
                 self._screen.line(line)
         unchecked = UncheckedSummary(result.not_judged for result in results).lines() if is_whole else []
         for line in [*unchecked, *RemarksTold(result.remarks for result in results).lines()]:

@@ -12,6 +12,7 @@ from typing import Any, Self
 
 from raftkit.model import Result, Verdict
 from raftkit.model.exit_codes import Exit
+from raftkit.report.side_failure import ReportedSideFailure
 
 
 class RunVerdict(StrEnum):
@@ -117,6 +118,8 @@ class CommandEnding:
     Attributes:
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
         fails_on_finding: Whether there is a finding, and ``--fail-on-remarks`` is given.
+        side_failure: A safety rule that was broken outside the tests.
+        excused_parts: A sentence on each part of which an inference has excused every test.
         troubles: What has ended the command early, or puts its results in doubt, such as a lost report.
         refusal: Why the implementation could not be loaded.
         was_signalled: Whether Ctrl-C or another signal has come.
@@ -128,6 +131,8 @@ class CommandEnding:
     counts: Counts
     lacks_tests: bool = False
     fails_on_finding: bool = False
+    side_failure: ReportedSideFailure | None = None
+    excused_parts: tuple[str, ...] = ()
     troubles: tuple[str, ...] = ()
     refusal: str = ""
     was_signalled: bool = False
@@ -157,11 +162,22 @@ class CommandEnding:
         has_runs_left = counts.missing or self.is_endless or not counts.made
         if self.has_lost_output or (self.was_signalled and has_runs_left):
             return RunVerdict.INTERRUPTED
-        if counts.failed or counts.over_limit or self.fails_on_finding:
+        if self.has_failure:
             return RunVerdict.FAILED  # no later trouble takes a failure back
-        if counts.inconclusive or self.lacks_tests or self.troubles or self.refusal:
+        if counts.inconclusive or self.lacks_tests or self.excused_parts or self.troubles or self.refusal:
             return RunVerdict.INCONCLUSIVE
         return RunVerdict.PASSED if counts.made else RunVerdict.EMPTY
+
+    @property
+    def has_failure(self) -> bool:
+        return bool(
+            self.counts.failed or self.counts.over_limit or self.fails_on_finding or self.side_failure
+        )
+
+    @property
+    def reasons(self) -> list[str]:
+        """The lines that say why a command has not passed, where no single test shows that."""
+        return [*(self.side_failure.lines() if self.side_failure else ()), *self.excused_parts]
 
     @property
     def exit_code(self) -> Exit:
@@ -186,4 +202,10 @@ class CommandEnding:
 
     def as_json(self) -> dict[str, Any]:
         """Return the fields that all JSON reports share."""
-        return {"verdict": self.verdict.value, "counts": self.counts.shown, "not_run": self.counts.not_run}
+        return {
+            "verdict": self.verdict.value,
+            "counts": self.counts.shown,
+            "not_run": self.counts.not_run,
+            **({"side_failure": self.side_failure.as_json()} if self.side_failure else {}),
+            **({"excused_parts": self.excused_parts} if self.excused_parts else {}),
+        }

@@ -89,8 +89,8 @@ def publish_run(
 
 
 def finding_annotations(checks: CheckSummary, ending: CommandEnding) -> list[Annotation]:
-    """Return the findings as warnings, or as errors if they fail the command."""
-    return [
+    """Return the findings as warnings, or as errors if they fail the command, and the failure of a side run."""
+    annotations = [
         Annotation(
             title=LABEL + finding_sentence(each),
             message="\n".join(finding_report(each, checks.runs, PLAIN_WIDTH)),
@@ -99,6 +99,9 @@ def finding_annotations(checks: CheckSummary, ending: CommandEnding) -> list[Ann
         )
         for each in checks.findings
     ]
+    if side := ending.side_failure:
+        annotations.append(Annotation(title=side.title, message="\n".join(side.lines()), place=None))
+    return annotations
 
 
 def publish_refusal(text: str, package: str = "") -> None:

@@ -85,10 +85,16 @@ def command_junit_xml(
         elif finding.outcome:
             notes.setdefault((finding.classname, finding.name), []).append(finding.outcome.text)
     cases = [replace(case, output="\n\n".join(notes.pop((case.classname, case.name), ()))) for case in cases]
+    if side := ending.side_failure:
+        outcome = JunitOutcome("failure", side.title, escape_commands("\n".join(side.lines())))
+        cases = [
+            *cases,
+            JunitCase(classname="raftkit", name="learning the names", seconds=0, outcome=outcome),
+        ]
     is_red = any(case.outcome and case.outcome.tag != "skipped" for case in cases)
     if ending.exit_code is not Exit.PASSED and not is_red:
         message = f"{ending.word}: {', '.join(count_texts(ending.counts.shown))}"
-        text = escape_commands(ending.refusal or "\n".join(ending.troubles))
+        text = escape_commands(ending.refusal or "\n".join((*ending.excused_parts, *ending.troubles)))
         outcome = JunitOutcome("error", message, text)
         cases = [*cases, JunitCase(classname="raftkit", name="the whole run", seconds=0, outcome=outcome)]
     began = datetime.now().astimezone() - timedelta(seconds=seconds)

@@ -11,6 +11,7 @@ from raftkit.cluster import Cluster
 from raftkit.cluster.faults import FaultInjector
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND
+from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.oracles import Record
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.calls import Call
@@ -35,8 +36,11 @@ class CompactionCheck:
         """If the steps in the block end or fail while a log is cut, give its server the chance to show why."""
         try:
             yield
-        except RunFailed:
-            self._wait_for_heartbeats(faults)
+        except RunFailed as error:
+            kind = error.failure.kind
+            # No compaction excuses two leaders or two votes in a term.
+            if not (has_trait(kind, Trait.SAFETY) and has_trait(kind, Trait.TERM)):
+                self._wait_for_heartbeats(faults)
             raise
         self._wait_for_heartbeats(faults)
 

@@ -8,6 +8,7 @@ from raftkit.contract.languages import Ability
 from raftkit.errors import RunFailed
 from raftkit.model import (
     CHAOS,
+    INFERRED,
     SECOND,
     STORM,
     SWARM,
@@ -104,7 +105,7 @@ class Diagnosis:
         else:
             return None
         if self._oracle_runner.fetching.is_shown:
-            return Verdict.NOT_APPLICABLE, followers_fetch(failure)
+            return Verdict.NOT_APPLICABLE, replace(followers_fetch(failure), variant=INFERRED)
         fact = self._oracle_runner.excuse(*self._test.ruled_out_by)
         return (Verdict.NOT_APPLICABLE, ruled_out(failure, fact)) if fact else (Verdict.VACUOUS, failure)
 
@@ -146,7 +147,7 @@ class Diagnosis:
                 )
         is_excusable = verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind)
         if is_excusable and (excuse := self._if_other_design(failure)):
-            return Verdict.NOT_APPLICABLE, excuse
+            return Verdict.NOT_APPLICABLE, replace(excuse, variant=INFERRED)
         if verdict is Verdict.TIMED_OUT:
             failure = self._with_service_threads(self._with_pending(failure))
         elif is_overdue(failure.kind) and not failure.details:

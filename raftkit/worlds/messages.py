@@ -314,6 +314,7 @@ class AppCompacted(_Message, frozen=True, tag="AppCompacted", gc=False):
 
     server: int
     incarnation: int
+    is_declared: bool = False
 
 
 class AppWarning(_Message, frozen=True, tag="AppWarning", gc=False):

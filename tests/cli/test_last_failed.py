@@ -186,3 +186,13 @@ def test_a_name_that_has_not_failed_leads_to_one_that_has(lab, test):
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")
     none = test("--lf", "2A.yaml::TestFirst2A")
     assert (none.returncode, "TestSecond2A" in none.stderr) == (5, True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("jobs", ["1", "2"])
+def test_each_test_is_repeated_only_with_its_own_seeds(lab, raftkit, test, jobs):
+    failing = [("TestThird2A", 1), ("TestFirst2A", 2), ("TestThird2A", 3)]
+    lab(*fails_if(f"(request.test, request.seed) in {failing}"))
+    test("2A.yaml", "--impl", "raft.py", "--seeds", "1..3")
+    lab()
+    assert (raftkit("test", "--lf", "-j", jobs, "--json", "r.json").returncode, runs()) == (0, failing)

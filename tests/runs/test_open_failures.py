@@ -91,6 +91,9 @@ def still_open() -> str:
         pytest.param("A1f", "A1+", {"mode": CHECKED}, "", id="finding-is-gone"),
         pytest.param("A1f", "A1+", {"mode": CHECKED, "lacks_checks": True}, "A1", id="checks-are-cut-short"),
         pytest.param("A1f B1f", "A1f B1+", {"mode": CHECKED}, "A1 B1", id="finding-is-reported-once"),
+        pytest.param("A1f A2+", "A3+", EDITED | {"mode": CHECKED}, "A1", id="rare-finding-and-fewer-seeds"),
+        pytest.param("A1f A2+", "A3+ A4+", EDITED | {"mode": CHECKED}, "", id="rare-finding-and-as-many"),
+        pytest.param("A1f A2+", "A3f", EDITED, "A1 A3", id="rare-finding-and-a-common-one"),
         pytest.param("A1f", "A2f", {}, "A1 A2", id="another-finding"),
         pytest.param("A1f B1f", "A2f", EDITED, "A2 B1", id="edit-and-another-finding"),
     ],
@@ -135,6 +138,13 @@ def test_in_gotest_a_run_that_fails_again_stays_what_it_was(is_finding):
     outcomes = Outcomes(entries[0].with_runs(()), entries)
     outcomes.add("A", 1, Verdict.FAILED)
     assert [each.is_finding for each in outcomes.applied_to(entries, findings_fail=True)] == [is_finding]
+
+
+def test_a_finding_that_is_repeated_stays_as_rare_as_it_was():
+    command("A1f A2+")
+    command("A1f", mode=CHECKED)
+    command("A3+", mode=CHECKED, **EDITED)
+    assert still_open() == "A1"
 
 
 def test_a_finding_replaces_no_failure():

@@ -14,14 +14,15 @@ With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/slow
 
 import re
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
-from raftkit.model import Failure, RunMode, Verdict, schedules
+from raftkit.errors import RaftkitError
+from raftkit.model import Failure, RunMode, SideFailure, Verdict, schedules
 from raftkit.model.slow_places import LONGEST_PAUSE_NS, LastPause
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.go_test_output import GoTestOutput, read_output
@@ -143,6 +144,12 @@ class SeedRunner:
 
         sources = self.program.sources if tapped.has_fields else None
         return check_rules(self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources)
+
+    def find_side_failure(self) -> SideFailure | None:
+        """Return the safety rule that was broken while the names for the checks were learned."""
+        with suppress(RaftkitError, OSError):  # the user may edit the lab during a hunt
+            return self._reader.names.find_failure() if self.program.tapped else None
+        return None
 
     @cached_property
     def _reader(self) -> "TapReader":

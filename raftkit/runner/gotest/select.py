@@ -79,6 +79,29 @@ def select_tests(tests: Sequence[str], names: Sequence[str], package: Package | 
     return [test for test in tests if test in wanted or not names]
 
 
+def lab_with_tests(names: Sequence[str], raft: Package) -> Package | None:
+    """Return the other lab to which the names belong, if Raft has none of its tests or parts under one of them.
+
+    A lab's own name goes before that of another edition: in 2023, 3A is a part of kvraft, and not Raft's 2A.
+
+    Raises:
+        SuiteError: The names belong to several labs.
+    """
+    own = WITHOUT_GO.tests(raft.folder) if names else []
+    foreign = [name for name in names if not _called(own, name)]
+    beside = labs_beside(raft) if foreign else {}
+    tests = {lab: WITHOUT_GO.tests(package.folder) for lab, package in beside.items()}
+    known = {lab: [name for name in foreign if _called(tests[lab], name)] for lab in beside}
+    owners = [lab for lab in known if known[lab]]
+    if not owners:
+        return None
+    if len(owners) == 1 and len(known[owners[0]]) == len(names):
+        return beside[owners[0]]
+    commands = [shlex.join(["raftkit", "gotest", lab, *known[lab]]) for lab in owners]
+    advice = f"name one lab first, as in {' or '.join(commands)}"
+    raise SuiteError(f"`{' '.join(names)}` does not name the tests of one lab", file="", advice=advice)
+
+
 def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str]:
     folder = package.folder.name if package and is_service(package) else "raft"
     numbers = _OTHER_EDITION.get(folder, {})

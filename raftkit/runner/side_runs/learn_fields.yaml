@@ -1,4 +1,4 @@
-# What servers do while raftkit learns what their messages mean. No verdict comes of it.
+# What servers do while raftkit learns what their messages mean. Only a broken safety rule counts against them.
 # Any two of three elect by one vote, so that it is known who gave it; whoever lacks entries is refused; terms, indexes
 # and commit index go different ways.
 part: learning

@@ -6,6 +6,7 @@ from raftkit.report.reported_result import A_WHILE
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import BatchReporter
+from raftkit.runs.batch.side_failures import ANY_SEED
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.open_failures import Command, FailedRuns, Outcomes, open_entries, remember, whole_command
 from raftkit.runs.options import gotest_options, run_options
@@ -54,6 +55,8 @@ class FailedRunsReporter(BatchReporter):
             )
             result = finding.record.result
             self._outcomes.add_finding(self._names[result.id], result.seed, mode)
+        if (side := progress.side_failure) and not spec.is_gotest:
+            self._outcomes.add_side_failure(lasting_name(side.suite, side.test), ANY_SEED)
         self._outcomes.lacks_checks = progress.was_interrupted
         remember(self._command, self._outcomes, progress.warn)
 

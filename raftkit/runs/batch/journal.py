@@ -11,7 +11,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
-from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, Verdict
+from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, SideFailure, Verdict
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
 from raftkit.runs.batch.spec import BatchSpec
@@ -35,7 +35,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
         remarks: What they noticed that does not fail the test.
-        is_excused: As in ``Result``, like ``app_variables`` and ``warnings``.
+        is_excused: As in ``Result``, like ``inference``, ``side_failure``, ``app_variables`` and ``warnings``.
         checks: The further runs that a hunt has made of its seed.
         result: The whole result of a Go package's own test, because ``--json`` lists these, also after ``--resume``.
     """
@@ -55,6 +55,8 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     not_judged: tuple[NotJudged, ...] = ()
     remarks: tuple[Remark, ...] = ()
     is_excused: bool = False
+    inference: str = ""
+    side_failure: SideFailure | None = None
     app_variables: str = ""
     warnings: tuple[str, ...] = ()
     checks: tuple[CheckedRun, ...] = ()

@@ -148,7 +148,9 @@ class BatchLoop:
             raise RunCancelled
         until, first = self._until, self._first_result_at
         has_failed = until.failure and (
-            progress.fails_on_finding or any(tally.all.failed for tally in progress.tallies)
+            progress.fails_on_finding
+            or bool(progress.side_failure)
+            or any(tally.all.failed for tally in progress.tallies)
         )
         is_late = until.seconds is not None and until.seconds <= (0.0 if first is None else now - first)
         cannot_pass = has_failed or bool(progress.troubles) or self._has_machine_fault

@@ -55,6 +55,11 @@ class Planner:
             for version in range(len(spec.versions))
             for place in range(len(spec.tests))
         }
+        self._unwanted = 0
+        """The runs that a repeat leaves out. They count as done from the start."""
+        for test, own in spec.own_seeds.items():
+            for seed in set(spec.seeds.listed).difference(own):
+                self._unwanted += self.note(0, test, seed)
         self.extra = 0
         """The number of additional runs, for neighbours of seeds."""
 
@@ -62,7 +67,7 @@ class Planner:
     def size(self) -> int | None:
         """How many runs there will be; None for no end."""
         seeds = self._spec.seeds.size
-        return None if seeds is None else seeds * len(self._done) + self.extra
+        return None if seeds is None else seeds * len(self._done) - self._unwanted + self.extra
 
     @property
     def is_complete(self) -> bool:

@@ -10,9 +10,10 @@ from typing import Any
 
 import msgspec
 
-from raftkit.model import Verdict
+from raftkit.model import SideFailure, Verdict
 from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.ending import CommandEnding, Counts
+from raftkit.report.excused_parts import ExcusedParts
 from raftkit.report.finding_text import finding_listing
 from raftkit.report.json_report import VERSIONS
 from raftkit.report.report_files import ReportFiles
@@ -26,6 +27,7 @@ from raftkit.runs.batch.planner import Planner
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.run_warnings import RunWarnings
 from raftkit.runs.batch.second_runs import EARLY_SEEDS, LATER_WORK, CheckPlan
+from raftkit.runs.batch.side_failures import reported_side_failure
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.support.files import AtomicFile, encode_json
@@ -55,6 +57,8 @@ class RunProgress:
         """What has ended the run early, in lines for people. Such a run has not passed."""
         self.refusal = ""
         self.app_variables = ""
+        self.side_failure: SideFailure | None = None
+        self._excused_parts = ExcusedParts()
         self.is_under_way = False
         self.reports = ReportFiles(lambda: self.ending)
         self.warnings: list[str] = []
@@ -180,6 +184,8 @@ class RunProgress:
             return True
         self.update(entry)
         self.app_variables = self.app_variables or entry.app_variables
+        self.side_failure = self.side_failure or entry.side_failure
+        self._excused_parts.add(self.spec.test(entry.test).part, entry.verdict, entry.inference)
         self.findings.add(entry)
         has_passed = entry.verdict is Verdict.PASSED
         self.findings.expects_checks |= self.spec.mode.checks_rules or (self._has_checks and has_passed)
@@ -218,10 +224,13 @@ class RunProgress:
     @property
     def ending(self) -> CommandEnding:
         """How the batch stands."""
+        side, named = self.side_failure, self.spec.versions[0].named
         return CommandEnding(
             counts=Counts.of(self._verdicts, excused=len(self.tally.all.excused_seeds), missing=self.missing),
             lacks_tests=bool(self.tests_not_run or self.excused_tests),
             fails_on_finding=self.fails_on_finding,
+            side_failure=reported_side_failure(side, named, self.spec.mode) if side else None,
+            excused_parts=self._excused_parts.sentences(),
             troubles=(*self.troubles, *(f"error: {text}" for text in self.reports.lost)),
             refusal=self.refusal,
             was_signalled=self.was_interrupted,

@@ -63,6 +63,8 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         not_judged=result.not_judged,
         remarks=result.remarks,
         is_excused=result.is_excused,
+        inference=result.inference,
+        side_failure=result.side_failure,
         app_variables=result.app_variables,
         warnings=() if spec.is_gotest else result.warnings,
         checks=outcome.checks,

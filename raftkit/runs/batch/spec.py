@@ -66,6 +66,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         selection: The arguments that choose these tests, for the command that repeats a failure by the total limit.
             It is None for ``chaos`` and ``bisect``, and in batches of releases up to 1.2.0.
         started_in: The folder from which the user has named the suites and the implementation.
+        own_seeds: For ``--last-failed``, those of the ``seeds`` with which each test runs.
     """
 
     versions: tuple[Implementation, ...]
@@ -78,6 +79,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     is_gotest: bool = False
     selection: tuple[str, ...] | None = None
     started_in: str = msgspec.field(default_factory=current_folder)
+    own_seeds: dict[str, list[int]] = {}
 
     @property
     def has_total_limit(self) -> bool:
@@ -122,6 +124,10 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     def test(self, name: str) -> PlannedTest:
         """Return the test with this name."""
         return next(test for test in self.tests if test.name == name)
+
+    def has_run(self, test: str, seed: int) -> bool:
+        """Whether a test runs with one of the batch's seeds."""
+        return test not in self.own_seeds or seed in self.own_seeds[test]
 
     def save(self, folder: Path) -> None:
         """Write the spec into a batch's folder.

@@ -194,10 +194,11 @@ def publish_batch(progress: RunProgress) -> None:
 
 
 def note_lines(progress: RunProgress) -> Iterator[Line]:
-    """Yield what the counts leave out: inconclusive runs, skipped checks and remarks."""
+    """Yield what the counts leave out: inconclusive runs, skipped checks, remarks, and a failure outside the tests."""
     tally = progress.tally
     for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
+    yield from ((text, "yellow") for text in progress.ending.reasons)
     if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
         yield f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""
 

@@ -1,6 +1,5 @@
 """Settles the runs of each seed in the order of the tests, for the total limit."""
 
-from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
@@ -42,9 +41,16 @@ def in_test_order(
         earlier: The runs of earlier sessions. Their verdicts stand, so their times count first.
     """
     places = {test.name: place for place, test in enumerate(spec.tests)}
-    seeds = defaultdict[int, _Seed](lambda: _Seed(TotalLimit(spec.limits.total_ns), list(places.values())))
+    seeds: dict[int, _Seed] = {}
+
+    def runs_of(seed: int) -> _Seed:
+        if seed not in seeds:
+            planned = [place for test, place in places.items() if spec.has_run(test, seed)]
+            seeds[seed] = _Seed(TotalLimit(spec.limits.total_ns), planned)
+        return seeds[seed]
+
     for entry in earlier:
-        seed, place = seeds[entry.seed], places[entry.test]
+        seed, place = runs_of(entry.seed), places[entry.test]
         if place in seed.open_places:
             seed.open_places.remove(place)
             seed.limit.judge(stored_result(entry, spec.tests[place]))
@@ -57,7 +63,7 @@ def in_test_order(
     try:
         for outcome in outcomes:
             assert outcome.task.test is not None
-            seed = seeds[outcome.task.seed]
+            seed = runs_of(outcome.task.seed)
             seed.waiting[places[outcome.task.test.name]] = outcome
             while seed.open_places and seed.open_places[0] in seed.waiting:
                 yield seed.settle(seed.open_places.pop(0))

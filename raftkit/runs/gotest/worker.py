@@ -78,7 +78,9 @@ class GoTestWorker:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
         if self.check_plan and result.verdict is Verdict.PASSED:
             checks = tuple(check_seed(self._runner(task.mode), self.check_plan, result))
-            return msgspec.structs.replace(outcome, checks=checks)
+            outcome = msgspec.structs.replace(outcome, checks=checks)
+        if side := self._runner(task.mode).find_side_failure():
+            return msgspec.structs.replace(outcome, result=replace(result, side_failure=side))
         return outcome
 
     def _runner(self, mode: RunMode) -> SeedRunner:

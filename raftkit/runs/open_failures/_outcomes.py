@@ -5,7 +5,7 @@ fails again, it moves to the entry of the new command.
 
 After an edit, a seed may take another path, and the seeds of bugs that were fixed long ago must not pile up. So a run
 then also leaves when its test has run with as many new seeds as it took to find it: one for an everyday failure, but
-500 for that of a hunt of 500.
+500 for that of a hunt of 500. The same holds for a finding.
 """
 
 from collections import Counter
@@ -60,6 +60,13 @@ class Outcomes:
         """Take a finding, with the mode that shows it again."""
         self._findings.setdefault(mode, set()).add((test, seed))
 
+    def add_side_failure(self, test: str, seed: int) -> None:
+        """Take the failure of a side run, as that of the test which repeats it."""
+        self.command = msgspec.structs.replace(
+            self.command, tests=list(dict.fromkeys([*self.command.tests, test]))
+        )
+        self.add(test, seed, Verdict.FAILED)
+
     def applied_to(self, entries: list[FailedRuns], *, findings_fail: bool) -> list[FailedRuns]:
         """Return the entries that are open after the command, the newest last.
 
@@ -71,7 +78,9 @@ class Outcomes:
             over_limit=frozenset(self._over_limit),
         ).with_runs(self._failed)
         findings = [
-            msgspec.structs.replace(self.command, mode=mode, is_finding=True).with_runs(runs)
+            msgspec.structs.replace(
+                self.command, mode=mode, is_finding=True, tried={test: self._tried[test] for test, _ in runs}
+            ).with_runs(runs)
             for mode, runs in self._findings.items()
         ]
         left = []
@@ -81,8 +90,10 @@ class Outcomes:
                 failures = _as_heir(
                     failures, entry, is_repeat=not self._new_seeds, findings_fail=findings_fail
                 )
-            for finding in findings:
-                settled |= _found_again(entry, finding)
+            for place, finding in enumerate(findings):
+                if replaced := self._found_again(entry, finding):
+                    settled |= replaced
+                    findings[place] = _as_rare_as(finding, entry)
             left.append(entry.with_runs(entry.runs - settled))
         return [entry for entry in (*left, *findings, failures) if entry.failed]
 
@@ -97,11 +108,24 @@ class Outcomes:
         if not (_has_options_of(entry, command) if is_edited else _is_as_strict(entry, command)):
             return
         for seed, runs in entry.by_seed():
-            outdated = {run for run in runs if self._new_seeds[run[0]] >= max(entry.tried.get(run[0], 0), 1)}
+            outdated = {run for run in runs if self._is_outdated(entry, run)}
             known = (runs & self._made_again) | (outdated if is_edited else set())
             is_sum_known = known == runs and (is_edited or command.limits.total_ns <= entry.limits.total_ns)
             if is_sum_known or seed not in entry.over_limit:
                 yield from known
+
+    def _is_outdated(self, entry: FailedRuns, run: Run) -> bool:
+        """Whether its test has now had as many new seeds as it took to find it."""
+        test, _ = run
+        return self._new_seeds[test] >= max(entry.tried.get(test, 0), 1)
+
+    def _found_again(self, entry: FailedRuns, finding: FailedRuns) -> set[Run]:
+        """Return the runs that a new finding replaces: the same ones or, after an edit, outdated ones of its tests."""
+        if not entry.is_finding or (entry.spec, entry.mode) != (finding.spec, finding.mode):
+            return set()
+        others = entry.among(finding.failed).runs if _is_edited(entry, finding) else set()
+        known = {run for run in others if run in self._made_again or self._is_outdated(entry, run)}
+        return known | (entry.runs & finding.runs)
 
 
 def _is_edited(entry: FailedRuns, command: FailedRuns) -> bool:
@@ -126,18 +150,15 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
     return not is_milder and set(mode_options(replace(before, schedule=SCHEDULE))) <= set(mode_options(now))
 
 
-def _found_again(entry: FailedRuns, finding: FailedRuns) -> set[Run]:
-    """Return the runs that a new finding replaces: the same ones or, after an edit, those of the same tests."""
-    if not entry.is_finding or (entry.spec, entry.mode) != (finding.spec, finding.mode):
-        return set()
-    return entry.among(finding.failed).runs if _is_edited(entry, finding) else finding.runs
+def _as_rare_as(new: FailedRuns, old: FailedRuns) -> FailedRuns:
+    tried = {test: max(count, old.tried.get(test, 0)) for test, count in new.tried.items()}
+    return msgspec.structs.replace(new, tried=tried)
 
 
 def _as_heir(new: FailedRuns, old: FailedRuns, *, is_repeat: bool, findings_fail: bool) -> FailedRuns:
     """A run that fails again stays as rare as it was, and a repeat still leads back to the whole run."""
-    tried = {test: max(count, old.tried.get(test, 0)) for test, count in new.tried.items()}
     if is_repeat and set(new.tests) <= set(old.tests):
         new = msgspec.structs.replace(
             new, whole=old.whole_from_here, tests=old.tests, is_finding=old.is_finding and findings_fail
         )
-    return msgspec.structs.replace(new, tried=tried)
+    return _as_rare_as(new, old)

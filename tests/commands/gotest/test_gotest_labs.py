@@ -8,6 +8,7 @@ from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.errors import ContractError, SuiteError
 from raftkit.runner.gotest import Package, find_package, select_tests
 from raftkit.runner.gotest.labs import labs_beside, names_a_lab, raft_beside
+from raftkit.runner.gotest.select import lab_with_tests
 
 OLD = {"raft": "Election2A", "kvraft": "Basic3A Size3B", "shardctrler": "Basic", "mr": "", "main": ""}
 NEW = {
@@ -128,3 +129,23 @@ def test_of_two_editions_the_imported_raft_counts(service: str, raft: str, tmp_p
     assert below is not None
     assert below.path.parent == find(source, service, "raft").folder == source / raft
     assert find(source, raft, "kvraft").folder == source / service
+
+
+@pytest.mark.parametrize(
+    ("course", "names", "lab"),
+    [
+        (OLD, "3A 3B", "kvraft"),
+        (OLD, "2A", None),
+        (OLD, "TestElection3A", None),
+        (NEW, "3A", None),
+        (NEW, "2A", None),
+    ],
+)
+def test_a_labs_own_name_goes_before_that_of_another_edition(tmp_path, course, names, lab) -> None:
+    owner = lab_with_tests(names.split(), find(make_course(tmp_path, course), "src"))
+    assert (owner and owner.folder.name) == lab
+
+
+def test_parts_of_two_labs_are_refused(tmp_path: Path) -> None:
+    with pytest.raises(SuiteError, match="raftkit gotest kvraft 3A"):
+        lab_with_tests(["2A", "3A"], find(make_course(tmp_path, OLD), "src"))

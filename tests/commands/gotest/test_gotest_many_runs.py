@@ -28,8 +28,10 @@ def report(folder: Path, *arguments: str) -> tuple[subprocess.CompletedProcess[s
     return done, json.loads((folder / "report.json").read_text())
 
 
-def test_in_the_root_a_part_is_rafts_and_in_a_lab_its_own(lab: Path) -> None:
-    in_root = gotest(lab, "3A")
+def test_in_the_root_a_part_is_of_the_lab_that_has_it_and_in_a_lab_its_own(lab: Path) -> None:
+    assert "Test (3A): unreliable net, many clients ..." in gotest(lab / "src", "3A").stdout
+    assert "Test (2A): TestInitialElection2A ..." in gotest(lab / "src/raft", "3A").stdout
+    in_root = gotest(lab, "2A")
     assert "Test (2A): TestInitialElection2A ..." in in_root.stdout
     assert "the other labs are kvraft: raftkit gotest kvraft" in in_root.stdout
     in_lab = gotest(lab / "src/kvraft", "3A")

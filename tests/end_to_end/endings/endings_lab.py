@@ -11,7 +11,8 @@ import shutil
 import signal
 import time
 from collections import Counter
-from contextlib import suppress
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from subprocess import CompletedProcess
 
@@ -23,16 +24,22 @@ from waiting import is_alive, wait_for
 
 TESTS = ("TestA", "TestB", "TestC")
 FOR_SECONDS = 0.5
+BUSY_SECONDS = 2.7
+"""A run that computes so long, and waits as long for a core, takes more real time than the limit of 5 s."""
 OPEN_GATE = bytes(4000)
 """More than any command reads."""
 
 IDLE_RAFT = """
+import resource
 from contextlib import suppress
 
 class Raft:
     def __init__(self, peers, me, persister, apply_ch):
         with suppress(OSError), open({gate!r}, "rb", buffering=0) as gate:
             gate.read(1), gate.read(1)
+        end = resource.getrusage(resource.RUSAGE_SELF).ru_utime + {busy_seconds}
+        while resource.getrusage(resource.RUSAGE_SELF).ru_utime < end:
+            sum(range(1_000_000))
 
     def get_state(self): return 0, False
     def start(self, command): return 0, 0, False
@@ -64,6 +71,21 @@ func meetsSlowPlace() bool {
 	return false
 }
 
+func cpuNs() int64 {
+	var used syscall.Rusage
+	syscall.Getrusage(syscall.RUSAGE_SELF, &used)
+	return used.Utime.Nano()
+}
+
+func compute() {
+	end := cpuNs() + BUSY_SECONDS*1e9
+	for i := 0; i < 1<<40; i++ {
+		if i%1000000 == 0 && cpuNs() > end {
+			return
+		}
+	}
+}
+
 // The scripts are data, so that new ones need no new build.
 func follow(t *testing.T) {
 	gate, _ := syscall.Open("OUTSIDE/gate", syscall.O_RDONLY, 0)
@@ -75,6 +97,9 @@ func follow(t *testing.T) {
 	script, _ := os.ReadFile("testdata/" + t.Name())
 	seconds, end, isUnlucky := 0, "", rand.Intn(2) == 0
 	fmt.Sscan(string(script), &seconds, &end)
+	if end == "computes" {
+		compute()
+	}
 	isSlow := (end == "late" || end == "unsafe") && meetsSlowPlace()
 	time.Sleep(time.Duration(seconds) * time.Second)
 	if end == "vacuous" {
@@ -110,16 +135,17 @@ WITHOUT_DISK = {
 }
 FAILING_PERCENT = Counter(flaky=50, fails=100)
 ENDS = {
-    "idle.py": ("flaky", "fails", "vacuous", "skipped"),
+    "idle.py": ("flaky", "fails", "vacuous", "skipped", "computes"),
+    "foreign.py": ("flaky", "fails"),
     "app": ("flaky", "fails", "skipped"),
-    "raft": ("flaky", "fails", "vacuous", "late", "unsafe"),
+    "raft": ("flaky", "fails", "vacuous", "late", "unsafe", "computes"),
     "shaky.py": ("flaky", "fails"),
 }
 """What the tests of each implementation can do. With any other script, they pass."""
 
 
 class ScriptedLab:
-    """Two Rafts, an app without a disk, and a Go package. Each lab has the same path, so Go's cache knows it."""
+    """Three Rafts, an app without a disk, and a Go package. Each lab has one path, so Go's cache knows it."""
 
     def __init__(self, outside: Path, scripts: dict[str, Script]) -> None:
         self.folder = outside / "lab"
@@ -135,20 +161,25 @@ class ScriptedLab:
         shutil.copy(ROOT / "impls/reference/raft.py", self.folder / "reference.py")
         self.edit(scripts)
 
-    def edit(self, scripts: dict[str, Script]) -> None:
+    def edit(self, scripts: dict[str, Script], *, compares_logs: bool = False) -> None:
         """Change what the tests do, and the code of each implementation."""
-        self._scripts = scripts
+        self.written = scripts
         self.version += 1
         gate, version = str(self._gate), f"Version = {self.version}\n"
+        foreign = (self.folder / "reference.py").read_text().replace("prev_log_term", "mandato_anterior")
+        busy_seconds = BUSY_SECONDS * (scripts["TestA"].end == "computes")
         files = {
-            **{f"{impl}.yaml": self.suite(impl, TESTS) for impl in ("idle.py", "app")},
+            "foreign.py": (foreign if compares_logs else foreign.replace(">= ours", "!= ()")) + version,
+            **{f"{impl}.yaml": self.suite(impl, TESTS) for impl in ("idle.py", "app", "foreign.py")},
             "app/node.py": self._app + version,
-            "idle.py": IDLE_RAFT.format(gate=gate) + version,
+            "idle.py": IDLE_RAFT.format(gate=gate, busy_seconds=busy_seconds) + version,
             "shaky.py": CHAOS_RAFT.format(gate=gate, percent=FAILING_PERCENT[scripts["TestA"].end]) + version,
             "go.mod": "module lab\n\ngo 1.22\n",
             "raft/raft.go": GO_RAFT,
             "raft/testdata/version": version,
-            "raft/test_test.go": GO_TESTS.replace("OUTSIDE", str(self.folder.parent)),
+            "raft/test_test.go": GO_TESTS.replace("OUTSIDE", str(self.folder.parent)).replace(
+                "BUSY_SECONDS", str(BUSY_SECONDS)
+            ),
             **{f"raft/testdata/{test}": f"{script.seconds} {script.end}" for test, script in scripts.items()},
         }
         for name, text in files.items():
@@ -157,13 +188,13 @@ class ScriptedLab:
     def scripts(self, impl: str, tests: tuple[str, ...]) -> dict[str, Script]:
         """``chaos`` has one test, which fails like the first. A real Raft sleeps only briefly, since that costs time."""
         chosen = (
-            {"TestChaos": self._scripts["TestA"]}
+            {"TestChaos": self.written["TestA"]}
             if impl == "shaky.py"
-            else {test: self._scripts[test] for test in tests}
+            else {test: self.written[test] for test in tests}
         )
         return {
             test: Script(
-                1 if impl in ("app", "shaky.py") else script.seconds,
+                1 if impl in ("app", "shaky.py", "foreign.py") else script.seconds,
                 script.end if script.end in ENDS[impl] else "passes",
             )
             for test, script in chosen.items()
@@ -179,7 +210,9 @@ class ScriptedLab:
         self._gate.write_bytes(OPEN_GATE)
         return run_raftkit(*words, cwd=self.folder / subfolder, timeout=600)
 
-    def run_disturbed(self, words: list[str], stop: Stop, after: int) -> tuple[CompletedProcess[str], bool]:
+    def run_disturbed(
+        self, words: list[str], strike: Callable[[int], None], after: int
+    ) -> tuple[CompletedProcess[str], bool]:
         """Strike when ``after`` runs have passed the gate and another waits there; also say whether it came to that."""
         self._gate.unlink(missing_ok=True)
         os.mkfifo(self._gate)
@@ -194,7 +227,7 @@ class ScriptedLab:
                 wait_for(lambda: is_run_waiting() or not is_alive(pid))
                 if has_struck := is_run_waiting():
                     with suppress(ProcessLookupError, psutil.NoSuchProcess):  # -x may have cancelled that run
-                        _strike(pid, stop)
+                        strike(pid)
                 gate.write(OPEN_GATE)
 
             gate.write(bytes(2 * after + 1))
@@ -212,7 +245,18 @@ def command_line(command: str, impl: str, tests: tuple[str, ...]) -> str:
     return " ".join([command, *words, "--impl", impl])
 
 
-def _strike(pid: int, stop: Stop) -> None:
+def withhold_core(pid: int) -> None:
+    """Do to a run what other work on the machine does, without using a core for that."""
+    time.sleep(FOR_SECONDS)  # for its last heartbeat; one that comes later only makes the load lighter
+    runs = [child for child in psutil.Process(pid).children(recursive=True) if not child.children()]
+    with ExitStack() as stack:
+        for child in runs:
+            child.suspend()
+            stack.callback(child.resume)
+        time.sleep(BUSY_SECONDS)
+
+
+def strike_with(stop: Stop, pid: int) -> None:
     if stop is Stop.TIME_UP:
         time.sleep(2 * FOR_SECONDS)
     elif stop in SIGNALS:
@@ -233,4 +277,5 @@ def _as_yaml(impl: str, test: str, script: Script) -> str:
         return f"  {test}: {{servers: 1, {lacking}}}\n"
     needs = "must_happen: [leader_elected], " if script.end == "vacuous" else ""
     failure = f"{{chance: {FAILING_PERCENT[script.end]}%, steps: [{{check: 1 == 2}}]}}"
-    return f"  {test}: {{servers: 1, {needs}steps: [{{sleep: {script.seconds}s}}, {failure}]}}\n"
+    servers = 3 if impl == "foreign.py" else 1
+    return f"  {test}: {{servers: {servers}, {needs}steps: [{{sleep: {script.seconds}s}}, {failure}]}}\n"

@@ -45,12 +45,14 @@ SIGNALS = {Stop.SIGINT, Stop.SIGTERM}
 LOSSES = {Stop.LOST_RUN, Stop.LOST_WORKER}
 TEST_LIMIT, TOTAL_LIMIT = 120, 600
 HUNT_SEEDS = 10
+LEARNING_RUN = "TestMessages", 1
 
 Run = tuple[str, int]
 """A test and a seed."""
 Outcomes = dict[Run, Outcome]
 OUTCOMES = {
     "passes": Outcome.PASSED,
+    "computes": Outcome.PASSED,
     "fails": Outcome.FAILED,
     "unsafe": Outcome.FAILED,
     "vacuous": Outcome.INCONCLUSIVE,
@@ -64,7 +66,7 @@ class Script:
     """A test that sleeps for some virtual seconds, and then ``passes``, ``fails``, or is ``flaky`` or ``vacuous``.
 
     A test of a suite can also be ``skipped``. A Go test that has met a slow place can complain that the lab is
-    ``late``, or that it is ``unsafe``.
+    ``late``, or that it is ``unsafe``. A test that ``computes`` is busy for less than the limit, and passes.
     """
 
     seconds: int
@@ -80,6 +82,9 @@ class Model:
         unlucky: The runs in which a flaky test fails.
         slow: The runs that meet a slow place if they have any.
         mode: Further options, such as ``--harsh``.
+        infers_skips: Whether raftkit skips tests by what it infers, and not by what is declared.
+        is_unsafe_in_learning: Whether the run that learns the names in messages breaks a safety rule.
+        only_runs: Those of ``--last-failed``; empty if each test has all seeds.
         findings: The runs in which the latest command has reported one.
         seeds: Those that were asked for last.
         stops: What has struck the latest command, and the options that a resume may have inherited.
@@ -92,6 +97,9 @@ class Model:
     unlucky: set[Run]
     slow: set[Run]
     mode: str
+    infers_skips: bool = False
+    is_unsafe_in_learning: bool = False
+    only_runs: set[Run] = field(default_factory=set)
     findings: Sequence[Run] = ()
     seeds: Sequence[int]
     test_limit: int
@@ -109,6 +117,19 @@ class Model:
     @property
     def fails_on_finding(self) -> bool:
         return bool(self.findings) and "--fail-on-remarks" in self.mode
+
+    def has_seen_broken_rule(self, reported: Outcomes) -> bool:
+        """Each run in which servers talk needs the names."""
+        return self.is_unsafe_in_learning and not {Outcome.PASSED, Outcome.FAILED}.isdisjoint(
+            reported.values()
+        )
+
+    def is_excused_by_inference(self, reported: Outcomes) -> bool:
+        """All tests are of one part."""
+        return self.infers_skips and set(reported.values()) - {Outcome.NOT_RUN} == {Outcome.NOT_APPLICABLE}
+
+    def _is_planned(self, test: str, seed: int) -> bool:
+        return not self.only_runs or (test, seed) in self.only_runs
 
     def may_find(self, test: str, reported: Outcomes) -> bool:
         """Only a hunt has findings here, and only in a test that slow places make unsafe."""
@@ -128,9 +149,14 @@ class Model:
     def _times(self, seed: int) -> list[int]:
         """A run that is unsafe with slow places is not made without them, so it has no time that counts."""
         return [
-            0 if self._end(test, seed) in ("skipped", "unsafe") else min(script.seconds, self.test_limit)
+            0
+            if self._end(test, seed) in ("skipped", "unsafe") or not self._is_planned(test, seed)
+            else min(script.seconds, self.test_limit)
             for test, script in self.scripts.items()
         ]
+
+    def is_too_slow(self, seed: int) -> bool:
+        return sum(self._times(seed)) > self.total_limit
 
     def alone(self, test: str, seed: int) -> Outcome:
         """The outcome of a run if there were no total limit."""
@@ -150,7 +176,8 @@ class Model:
         kept = {run[1] for run, was in self.recorded.items() if was is not Outcome.NOT_RUN or run in reported}
         for seed in sorted({*self.seeds, *kept}):
             for test in self.scripts:
-                yield (test, seed), self._legal_for((test, seed), reported)
+                if self._is_planned(test, seed):
+                    yield (test, seed), self._legal_for((test, seed), reported)
 
     def _legal_for(self, run: Run, reported: Outcomes) -> set[Outcome]:
         before, seed = self.recorded.get(run, Outcome.NOT_RUN), run[1]
@@ -172,7 +199,7 @@ class Model:
         unknown = {Outcome.NOT_RUN, Outcome.INCONCLUSIVE} if self.stops & LOSSES else {Outcome.NOT_RUN}
         outcomes = [reported.get((test, seed), Outcome.NOT_RUN) for test in self.scripts]
         has_gap = any(one in unknown and other is not Outcome.NOT_RUN for one, other in pairwise(outcomes))
-        is_too_slow = sum(self._times(seed)) > self.total_limit
+        is_too_slow = self.is_too_slow(seed)
         return seed in self.out_of_order or (is_too_slow and has_gap and self._may_end_early(reported))
 
     def legal_exits(self, reported: Outcomes) -> set[Exit]:
@@ -182,9 +209,18 @@ class Model:
         lacks_runs = any(self.undisturbed(*run) is not Outcome.NOT_RUN for run in missing)
         lacks_tests = {run[0] for run in made if reported[run] is not Outcome.EXCUSED} != set(self.scripts)
         is_cut_short = lacks_runs and not self._may_end_by_option(reported)
-        if Outcome.FAILED in reported.values() or self.fails_on_finding:
+        if (
+            Outcome.FAILED in reported.values()
+            or self.fails_on_finding
+            or self.has_seen_broken_rule(reported)
+        ):
             verdict = Exit.FAILED
-        elif Outcome.INCONCLUSIVE in reported.values() or lacks_tests or is_cut_short:
+        elif (
+            Outcome.INCONCLUSIVE in reported.values()
+            or lacks_tests
+            or is_cut_short
+            or self.is_excused_by_inference(reported)
+        ):
             verdict = Exit.NO_VERDICT
         else:
             verdict = Exit.PASSED
@@ -198,6 +234,7 @@ class Model:
     def _may_end_by_option(self, reported: Outcomes) -> bool:
         stops_at = {Outcome.FAILED, Outcome.INCONCLUSIVE} if self.command == "test" else {Outcome.FAILED}
         has_failed = not stops_at.isdisjoint(reported.values()) or self.fails_on_finding
+        has_failed |= self.has_seen_broken_rule(reported)
         return bool(self.stops & TIMES) or (Stop.FIRST_FAILURE in self.stops and has_failed)
 
 
@@ -207,11 +244,11 @@ class OpenRuns:
 
     Attributes:
         by_mode: What ``--last-failed`` must still know. After an edit, it may forget that.
-        seeds: All that it may know.
+        ever: All that it may know.
     """
 
     by_mode: dict[str, set[Run]] = field(default_factory=dict)
-    seeds: set[int] = field(default_factory=set)
+    ever: set[Run] = field(default_factory=set)
 
     def add(self, model: Model, outcomes: Outcomes) -> None:
         own = self.by_mode.setdefault(model.mode, set())
@@ -221,7 +258,13 @@ class OpenRuns:
         not_passed = (
             run for run, outcome in outcomes.items() if outcome in (Outcome.FAILED, Outcome.INCONCLUSIVE)
         )
-        self.seeds |= {seed for _, seed in (*not_passed, *model.findings)}
+        self.ever |= {*not_passed, *model.findings}
+        self.ever |= {
+            run for run in outcomes if model.is_too_slow(run[1])
+        }  # no test crosses that limit alone
+        if model.has_seen_broken_rule(outcomes):
+            own.add(LEARNING_RUN)
+            self.ever.add(LEARNING_RUN)
 
     @property
     def runs(self) -> set[Run]:

@@ -1,7 +1,11 @@
 """A drawn user runs, stops, edits and resumes, and follows printed commands. All outputs must agree with a model.
 
 Two laws span several commands. A test with a seed has one verdict in any order, with any ``-j``, and with or without
-``--isolate``. And ``--last-failed`` knows a failure or a finding until it has passed.
+``--isolate``. And ``--last-failed`` knows a failure or a finding until it has passed, and repeats no other run.
+
+Three more hold for each command. ``foreign.py`` breaks a safety rule only in the run that learns its names, which must
+fail the command. The app's tests are skipped by an inference, so its part must not pass without another test. And load
+changes no verdict.
 
 ``ENDINGS_SECONDS=600 ENDINGS_SEED=7 pytest tests/end_to_end/endings -rP`` goes on for ten minutes with other draws, and
 says what it has tried. To test another checkout, run the ``pytest`` of that checkout's environment here.
@@ -18,6 +22,7 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from subprocess import CompletedProcess
 from typing import Any
@@ -25,7 +30,7 @@ from xml.etree import ElementTree
 
 import hypothesis
 import pytest
-from endings_lab import FOR_SECONDS, TESTS, ScriptedLab, command_line
+from endings_lab import FOR_SECONDS, TESTS, ScriptedLab, command_line, strike_with, withhold_core
 from endings_model import (
     HUNT_SEEDS,
     LOSSES,
@@ -84,11 +89,11 @@ class Command:
     total_limit: int = TOTAL_LIMIT
     has_own_folder: bool = False
     mode: str = ""
-    is_of_app: bool = False
+    other_impl: str = ""
 
     @property
     def impl(self) -> str:
-        return "app" if self.is_of_app else IMPLS[self.name]
+        return self.other_impl or IMPLS[self.name]
 
     @property
     def repeated_by(self) -> str:
@@ -136,7 +141,7 @@ def commands(*names: str, **own):
 
 
 COMMAND = st.one_of(
-    commands("test", "stress", is_of_app=one_of(False, False, True)),
+    commands("test", "stress", other_impl=one_of("", "", "app", "foreign.py")),
     commands("stress", "chaos"),
     commands("gotest", mode=one_of(*ORACLES, "--harsh", "--harsh", "--harsh --oracles all")),
     commands("gotest", "gotest", "stress", runs=st.just(HUNT_SEEDS)),
@@ -203,8 +208,8 @@ class User(RuleBasedStateMachine):
         self.follow_advice(0, "")
         if self.open:
             self.history.append("an edit: all tests pass")
-            self.lab.edit(dict.fromkeys(TESTS, Script(1, "passes")))
-        for command, impls in (("test", {"idle.py", "app"}), ("gotest", {"raft"})):
+            self.lab.edit(dict.fromkeys(TESTS, Script(1, "passes")), compares_logs=True)
+        for command, impls in (("test", {"idle.py", "app", "foreign.py"}), ("gotest", {"raft"})):
             if impls & self.open.keys():
                 self._repeat_all(command, sorted(impls))
         self.search.typed |= {word for line in self.history for word in line.split()}
@@ -220,9 +225,9 @@ class User(RuleBasedStateMachine):
         self._compare(done, [("the exit code when nothing is open", done.returncode, Exit.NOTHING)])
         for impl in impls:
             self.search.tried["open runs"] += len(self.open[impl].runs)
-            invented = {seed for _, seed in repeated[impl]} - self.open[impl].seeds
+            invented = repeated[impl] - self.open[impl].ever
             self._compare(done, [("what was forgotten", self.open[impl].runs - repeated[impl], set())])
-            self._compare(done, [("the seeds that have never failed", invented, set())])
+            self._compare(done, [("the runs that have never failed", invented, set())])
 
     @rule(jobs=one_of(1, 2))
     def repeat_last_failed(self, jobs):
@@ -237,9 +242,30 @@ class User(RuleBasedStateMachine):
         runs = json_runs(self._json()) if done.returncode < Exit.REFUSED else {}
         self._compare(done, [("the failures that were not repeated", failed - runs.keys(), set())])
         tests, seeds = sorted({test for test, _ in runs}), sorted({seed for _, seed in runs})
-        if seeds and seeds[-1] <= LAST_SEED:  # a finding can have a seed that the model does not know
+        never_failed = runs.keys() - self.open[last.command.impl].ever
+        self._compare(done, [("the runs that have never failed", never_failed, set())])
+        # The model knows neither the further seeds of a hunt, nor the test that repeats the learning run.
+        if seeds and seeds[-1] <= LAST_SEED and set(tests) <= set(TESTS):
             command = replace(last.command, name=last.command.repeated_by, tests=tuple(tests))
-            self._check(StoredRun(command, self._model(command, seeds), self.lab.version, ""), done, None)
+            model = replace(self._model(command, seeds), only_runs=set(runs))
+            self._check(StoredRun(command, model, self.lab.version, ""), done, None)
+
+    @rule(name=one_of("test", "gotest", "stress"), jobs=one_of(1, 2))
+    def compute_under_load(self, name, jobs):
+        """That takes real seconds, so each command does it once in a search."""
+        if self.search.tried[f"{name} under load"]:
+            return
+        self.search.tried[f"{name} under load"] += 1
+        before = self.lab.written
+        self._edit(dict.fromkeys(TESTS, Script(1, "computes")))
+        command = Command(name, TESTS[:1])
+        line = f"{command_line(name, command.impl, command.tests)} --seeds 1 -j {jobs} {REPORTS}"
+        self.history.append(f"$ raftkit {line}  # under load")
+        done, has_struck = self.lab.run_disturbed(line.split(), withhold_core, 0)
+        assert has_struck, done.stdout + done.stderr
+        self.newest = None
+        self._check(StoredRun(command, self._model(command, [1]), self.lab.version, ""), done, None)
+        self._edit(before)
 
     @rule(order=st.permutations(TESTS).map(tuple), jobs=one_of(2, 1), isolate=st.booleans())
     def rearrange(self, order, jobs, isolate):
@@ -266,11 +292,14 @@ class User(RuleBasedStateMachine):
 
     @rule(scripts=SCRIPTS, conditions=CONDITIONS)
     def edit_and_run_again(self, scripts, conditions):
+        self._edit(scripts)
+        self._start(self.stored[-1].command, conditions)
+
+    def _edit(self, scripts: dict[str, Script]) -> None:
         self.history.append(f"an edit: {scripts}")
         self.lab.edit(scripts)
         for each in self.open.values():
             each.by_mode.clear()
-        self._start(self.stored[-1].command, conditions)
 
     @precondition(lambda self: self._batches())
     @rule(back=one_of(0, 0, 1), resume=RESUME)
@@ -336,6 +365,8 @@ class User(RuleBasedStateMachine):
             unlucky=self.search.unlucky[IMPLS[command.name]],
             slow=self.search.slow,
             mode=command.mode,
+            infers_skips=command.impl == "app",
+            is_unsafe_in_learning=command.impl == "foreign.py",
             seeds=seeds,
             test_limit=command.test_limit,
             total_limit=command.total_limit,
@@ -347,7 +378,7 @@ class User(RuleBasedStateMachine):
     def _run_and_check(self, run: StoredRun, line: str, conditions: Conditions) -> None:
         for name in ("report.json", "junit.xml"):
             (self.lab.folder / name).unlink(missing_ok=True)
-        if run.command.is_of_app and conditions.stop not in (Stop.FIRST_FAILURE, Stop.NO_TIME):
+        if run.command.other_impl and conditions.stop not in (Stop.FIRST_FAILURE, Stop.NO_TIME):
             conditions = replace(conditions, stop=None)
         self._check(run, *self._type_and_stop(f"{line} {REPORTS}", conditions))
 
@@ -377,6 +408,11 @@ class User(RuleBasedStateMachine):
         ]
         if ending.code is Exit.FAILED and ending.counts["failed"]:
             self._compare(done, [("whether a failure has a command", bool(advice), True)])
+        if run.model.has_seen_broken_rule(ending.outcomes):
+            self.search.tried["broken rule in learning"] += 1
+            is_told = "side_failure" in self._json() and any("TestMessages" in each.repeat for each in advice)
+            self._compare(done, [("whether the learning run has a report and a command", is_told, True)])
+        self.search.tried["excused part"] += run.model.is_excused_by_inference(ending.outcomes)
         self.advice += [(run, each) for each in advice]
         self._check_listing()
 
@@ -417,7 +453,7 @@ class User(RuleBasedStateMachine):
         if stop not in {Stop.TIME_UP, *SIGNALS, *LOSSES}:
             return self._type(line), stop
         after = 0 if stop is Stop.TIME_UP else conditions.after
-        done, has_struck = self.lab.run_disturbed(line.split(), stop, after)
+        done, has_struck = self.lab.run_disturbed(line.split(), partial(strike_with, stop), after)
         self.history.append(f"$ raftkit {line}" + (f"  # {stop} in run {after + 1}" if has_struck else ""))
         if has_struck:
             return done, stop
@@ -462,13 +498,25 @@ def tell_stories(search: Search) -> None:
 
     user = User(search)
     user.write_lab({"TestA": Script(7, "flaky"), "TestB": Script(7, "fails"), "TestC": Script(7, "skipped")})
-    user.run(Command("test", is_of_app=True), UNDISTURBED)
+    user.run(Command("test", other_impl="app"), UNDISTURBED)
     user.rearrange(TESTS[::-1], jobs=1, isolate=True)
     user.run(Command("chaos", runs=2), Conditions(1, Stop.SIGTERM, 1))
     user.run(Command("stress", runs=3), Conditions(2, Stop.SIGINT, 4))
     user.run(Command("test", runs=2), Conditions(2, Stop.SIGINT, 1))
     user.run(Command("test", first_seed=3), Conditions(1, Stop.FIRST_FAILURE, 0))
     user.teardown()
+
+    user = User(search)
+    user.write_lab({"TestA": Script(7, "skipped"), "TestB": Script(7, "flaky"), "TestC": Script(7, "flaky")})
+    user.run(Command("stress", TESTS[:1], other_impl="foreign.py"), UNDISTURBED)
+    user.follow_advice(0, "")
+    user.run(Command("stress", TESTS[:1], other_impl="app"), UNDISTURBED)
+    user.run(Command("gotest", runs=5), UNDISTURBED)
+    user.repeat_last_failed(jobs=2)
+    user.compute_under_load("gotest", jobs=1)
+    user.compute_under_load("test", jobs=1)
+    user.teardown()
+    assert {"broken rule in learning", "excused part"} <= (+search.tried).keys(), search.report()
     assert {"finding", "app", Outcome.EXCUSED, Outcome.NOT_APPLICABLE} <= search.tried.keys(), search.report()
     assert search.typed >= DRAWN
 

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.errors import RaftkitError
+from raftkit.model import SideFailure
 from raftkit.runner.go_lab import declared_names
 from raftkit.runner.request import RunRequest
 from raftkit.trace.layouts import MethodLayouts
@@ -12,6 +13,9 @@ from raftkit.worlds.go import built_edition
 
 if TYPE_CHECKING:
     from raftkit.runner.side_runs.learn_fields import Lessons
+
+_WRONG_WITH_ANY_TESTER = ("StateMachineSafetyViolated", "ElectionSafetyViolated")
+"""A lab's own tester may have other rules than raftkit's for gaps, no-ops and snapshots."""
 
 
 class LabNames:
@@ -27,6 +31,16 @@ class LabNames:
     def error(self) -> str:
         """Return why names that were needed could not be learned; mostly empty."""
         return self._refusal or (self._lessons.error if self._lessons else "")
+
+    def find_failure(self) -> SideFailure | None:
+        """Return the safety rule that the learning run has broken, if there was such a run."""
+        if self._lessons is None or not self._lessons.error:
+            return None
+        from raftkit.runner.run_test import run_test  # it imports all worlds
+
+        with self._lock:
+            side = self._lessons.find_failure(run_test)
+        return side if side and side.failure.kind in _WRONG_WITH_ANY_TESTER else None
 
     def translator(self) -> NameTranslator:
         """Return what translates the messages of one trace."""

@@ -86,7 +86,8 @@ class CheckPlan:
         if spec.mode.checks_rules:
             is_wanted = not spec.is_gotest  # gotest then checks the run that decides
         else:
-            is_wanted = spec.seeds.size is None or spec.seeds.size >= EARLY_SEEDS
+            has_many_seeds = spec.seeds.size is None or spec.seeds.size >= EARLY_SEEDS
+            is_wanted = has_many_seeds and not spec.own_seeds  # a repeat is no hunt
         plan = cls(spec.seeds, len(spec.tests), spec.mode, spec.is_gotest)
         return plan if is_wanted and has_checks(spec.mode, is_gotest=spec.is_gotest) else None
 

@@ -60,7 +60,7 @@ class LogCheck:
         is_declared = has_dropped_commands and self._compacts is True
         is_shown = may_lack_beginning and self._compacts is not False and _has_snapshot(now, committed)
         if is_declared or is_shown:
-            server.world.emit(AppCompacted(server.number, server.incarnation))
+            server.world.emit(AppCompacted(server.number, server.incarnation, self._compacts is True))
             return False
         if damage is None and earlier is not None and self._was_seen_damaged:
             # What is compacted never comes back. But one no-op looks like another.

@@ -1,0 +1,34 @@
+"""The report of a safety rule that was broken in the run that learns the names in messages."""
+
+from dataclasses import dataclass
+from typing import Any
+
+import msgspec
+
+from raftkit.model import Failure
+from raftkit.support.text import sanitize_line
+
+
+@dataclass(frozen=True, slots=True)
+class ReportedSideFailure:
+    """The failure, and the command that makes its run as a test. That command also finds the cause."""
+
+    failure: Failure
+    repeat: str
+
+    @property
+    def title(self) -> str:
+        return sanitize_line(f"{self.failure.kind}: {self.failure.summary}")
+
+    def lines(self) -> list[str]:
+        """Return the report."""
+        rows = {
+            "in": "the run in which raftkit learns the names in your messages",
+            "seen": self.failure.observed,
+            "repeat": self.repeat,
+        }
+        return [self.title, *(f"  {label:<8}{sanitize_line(text)}" for label, text in rows.items() if text)]
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the same for programs."""
+        return {"failure": msgspec.to_builtins(self.failure), "repeat": self.repeat}
