@@ -2,7 +2,7 @@
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.instrumented.conclusion import cause_of_step
-from raftkit.field_rules.check import mistakes_in
+from raftkit.field_rules.check import find_reported_step
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.model import WRONG_STEP, Failure
@@ -24,5 +24,5 @@ def failure_of_step(wrong: WrongStep) -> Failure:
 
 def find_step_again(failure: Failure, history: History) -> Cause | None:
     """Return the step of such a failure as its cause, with its line."""
-    wrong = next((each for each in mistakes_in(history) if each.name == failure.variant), None)
+    wrong = find_reported_step(history, failure)
     return cause_of_step(failure, history, wrong, ()) if wrong else None

@@ -1,20 +1,24 @@
 """Checks the fields of a run that nothing else objects to, so only what is surely a mistake may be reported."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from raftkit.field_rules.copies import StartCopy, restored_state
+from raftkit.field_rules.recording.doubts import Doubt, find_doubts
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import Certainty, FieldRule, RunSort
-from raftkit.field_rules.rules import FIELD_RULES, elections, kept_votes, snapshots, terms
+from raftkit.field_rules.rules import FIELD_RULES
 from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.model import Failure
 from raftkit.support.text import listed
 from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in FIELD_RULES if rule.certainty is not Certainty.HINT)
-_WITHOUT_LOG = (terms.new_terms, elections.unelected_leaders, kept_votes.cleared_votes)
+MOST_COPIES = 8
+"""For one rule in one run."""
 _SUBJECTS: dict[RunSort | Field, str] = {
     Field.TERM: "the term",
     Field.VOTE: "the vote",
@@ -40,47 +44,60 @@ class FieldCheck:
     rules: tuple[str, ...]
 
 
-def check_fields(recording: Recording, events: Sequence[Event]) -> FieldCheck:
+def check_fields(
+    recording: Recording, events: Sequence[Event], start_copy: StartCopy | None = None
+) -> FieldCheck:
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
-    obstacles = _obstacles(history)
-    rules = tuple(rule.name for rule, obstacle in obstacles.items() if obstacle is None)
-    return FieldCheck(mistakes_in(history), _left_out_text({*filter(None, obstacles.values())}), rules)
-
-
-def mistakes_in(history: History) -> tuple[WrongStep, ...]:
-    """Return the first wrong step of the run, and those of other kinds that cannot follow from it."""
-    firsts = [(wrong, rule) for rule in sure_rules(history) if (wrong := _first_mistake(history, rule))]
-    firsts.sort(key=lambda first: first[0].at.position)
+    doubts = find_doubts(history)
+    firsts = [
+        (wrong, rule)
+        for rule in CHECKED_RULES
+        if (wrong := _first_proved(history, _suspects(history, rule, doubts), start_copy))
+    ]
+    # The first wrong step of the run counts, and those of other kinds that cannot follow from it.
     by_kind: dict[str, WrongStep] = {}
-    for wrong, rule in firsts:
+    for wrong, rule in sorted(firsts, key=lambda first: first[0].at.position):
         if not by_kind or rule.certainty is Certainty.BY_ITSELF:
             by_kind.setdefault(wrong.name, wrong)
-    return tuple(by_kind.values())
-
-
-def sure_rules(history: History) -> list[FieldRule]:
-    """Return the rules that can prove a mistake in this run."""
-    return [rule for rule, obstacle in _obstacles(history).items() if obstacle is None]
-
-
-def _obstacles(history: History) -> dict[FieldRule, RunSort | Field | None]:
-    """Return for each rule why it cannot judge the run, or None.
-
-    If entries seem to change their indexes at a snapshot, raftkit may have taken the wrong field for the log's start.
-    Then only the rules that never look at a log are left.
-    """
-    starts = [*snapshots.wrong_compactions(history)]
-    may_misread_log = bool(starts) and all(wrong.may_be_safe for wrong in starts)
-    return {
-        rule: Field.LOG if may_misread_log and rule not in _WITHOUT_LOG else rule.obstacle(history)
+    obstacles = {
+        rule: rule.obstacle(history) or next((each for each in rule.needs if each in doubts), None)
         for rule in CHECKED_RULES
     }
+    rules = tuple(rule.name for rule, obstacle in obstacles.items() if obstacle is None)
+    return FieldCheck(tuple(by_kind.values()), _left_out_text({*filter(None, obstacles.values())}), rules)
 
 
-def _first_mistake(history: History, rule: FieldRule) -> WrongStep | None:
-    forbidden = (wrong for wrong in rule(history) if wrong.is_sure)
-    return min(forbidden, key=lambda wrong: wrong.at.position, default=None)
+def find_reported_step(history: History, failure: Failure) -> WrongStep | None:
+    """Return the step that a check has proved, in another recording of the same run."""
+    steps = (wrong for rule in CHECKED_RULES for wrong in _suspects(history, rule, {}))
+    sought = failure.variant, failure.any_evidence.rule_broken_ns
+    return next((wrong for wrong in steps if (wrong.name, wrong.step.place.at_ns) == sought), None)
+
+
+def _suspects(history: History, rule: FieldRule, doubts: Mapping[Field, Doubt]) -> list[WrongStep]:
+    """Return the steps that no safe design takes, as far as the run bears their readings out; the earliest first."""
+    steps = () if rule.obstacle(history) else rule(history)
+    sure = (wrong for wrong in steps if wrong.is_sure and wrong.is_borne_out(doubts))
+    return sorted(sure, key=lambda wrong: wrong.at.position)
+
+
+def _first_proved(history: History, steps: list[WrongStep], start_copy: StartCopy | None) -> WrongStep | None:
+    """Return the first step that needs no trial, or fails it. One copy decides for all steps of the same code."""
+    cleared: dict[object, bool] = {}
+    for wrong in steps:
+        if (trial := wrong.trial) is None:
+            return wrong
+        kind = wrong.step.place.stack, trial.is_plain
+        if start_copy and kind not in cleared and len(cleared) < MOST_COPIES:
+            state = restored_state(history, trial.disk, start_copy)
+            is_lost = trial.is_lost(state) if state else None
+            if is_lost:
+                return wrong
+            cleared[kind] = is_lost is False
+        if trial.is_plain and not cleared.get(kind):
+            return wrong
+    return None
 
 
 def _left_out_text(obstacles: set[RunSort | Field]) -> str:

@@ -1,7 +1,7 @@
 """What a rule states about itself: which variables it needs, where it does not hold, and how much it proves."""
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from raftkit.field_rules.recording.history import History
@@ -62,7 +62,7 @@ class FieldRule:
         """Yield the wrong steps. A server with a new disk is not judged, because it has rightly forgotten all."""
         for wrong in self.search(history):
             if not any(wipe < wrong.at.line for wipe in history.trace.wipes(wrong.at.server)):
-                yield wrong
+                yield replace(wrong, rests_on=(*self.needs, *wrong.rests_on))
 
 
 def rule(

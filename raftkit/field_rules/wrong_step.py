@@ -1,11 +1,12 @@
 """What a rule reports: a step that the paper forbids, or one that was due and not taken."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
 
 from raftkit.field_rules.breaches import Breach, Inputs
 from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.doubts import Doubt
 from raftkit.field_rules.recording.life import Place, TraceMark
 from raftkit.field_rules.recording.variables import Field, State
 from raftkit.model import LATE_INDEX_NS, MS, BugPattern
@@ -115,6 +116,20 @@ class Omitted:
 
 
 @dataclass(frozen=True, slots=True)
+class SaveTrial:
+    """The experiment that a step about saving needs: to start a copy from the disk of a save, or of a start.
+
+    Attributes:
+        is_lost: Whether the copy's variables prove the step; None if they do not tell.
+        is_plain: Whether the step is proved even if no copy can be started, because no save can have had the value.
+    """
+
+    disk: TraceMark
+    is_lost: Callable[[State], bool | None]
+    is_plain: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class WrongStep:
     """A wrong step.
 
@@ -129,6 +144,7 @@ class WrongStep:
         pattern: The well-known bug that it is a form of. Then ``advice`` is that bug's remedy, whichever line is shown.
         may_be_safe: Whether a safe design can take this very step. Then it is only a hint, whatever its rule proves.
         lost: The variable that the server's next restart has lost because of it.
+        rests_on: The variables whose reading it relies on. Its rule adds those that it always needs.
     """
 
     breach: Breach
@@ -145,6 +161,17 @@ class WrongStep:
     pattern: BugPattern | None = None
     may_be_safe: bool = False
     lost: Field | None = None
+    rests_on: tuple[Field, ...] = ()
+    trial: SaveTrial | None = None
+
+    def is_borne_out(self, doubts: Mapping[Field, Doubt]) -> bool:
+        """Whether the run confirms the readings on which it rests, up to this step."""
+        return all(self.step.place.position < doubts[each].since for each in self.rests_on if each in doubts)
+
+    @property
+    def needs_copy(self) -> bool:
+        """Whether it is a mere suspicion until a server has been started from what was saved."""
+        return self.trial is not None and not self.trial.is_plain
 
     @property
     def is_sure(self) -> bool:

@@ -174,8 +174,14 @@ def _is_one_bug(first: ReportedResult, second: ReportedResult) -> bool:
 
 
 def _leads_through(code: Code, other: Code) -> bool:
-    """Whether the lines that led to one wrong step include the marked line of another."""
-    return any((line.file, line.line) == (other.file, other.line) for line in code.lines)
+    """Whether the lines that led to one wrong step include the marked line of another.
+
+    Without a proved line, the mark may stand anywhere on the way: at a write, or at the save that comes too late for
+    it. Then all lines of the report count.
+    """
+    are_unproved = code.basis is other.basis is CodeBasis.PATH
+    lines = (*code.lines, *code.excerpt) if are_unproved else code.lines
+    return any((line.file, line.line) == (other.file, other.line) for line in lines)
 
 
 def _cause(failure: Failure) -> str:

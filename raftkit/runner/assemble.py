@@ -73,11 +73,15 @@ def assemble_test(
     return _group(simulation, seed, trace, test, cluster_options, service_options)
 
 
-def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
+def assemble_side_run(
+    request: RunRequest, test: Test, seed: str, trace: Trace, collector: "RecordCollector | None" = None
+) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
-    # It must end as it did beside the first run, so it has neither a debugger's probes nor a recorder.
-    plain = replace(request, probed_program="", is_instrumented=False)
+    # It must end as it did beside the first run, so it has no debugger's probes, and a recorder only of its own.
+    plain = replace(request, probed_program="", is_instrumented=collector is not None)
     simulation = Simulation(make_world(plain, test, seed, None), seed)
+    if collector is not None:
+        collector.attach(simulation, trace, plain)
     options = ClusterOptions(
         servers=test.servers, voters=test.voters, disk=request.mode.disk, is_app=request.location.is_app
     )

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from raftkit.contract import locate
 from raftkit.field_rules.check import FieldCheck, check_fields
+from raftkit.field_rules.copies import StartCopy
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Limits, Result, RunMode
@@ -30,9 +31,10 @@ class FieldRun:
     result: Result
     recording: Recording
     events: list[Event]
+    start_copy: StartCopy | None
 
     def check(self) -> FieldCheck:
-        return check_fields(self.recording, self.events)
+        return check_fields(self.recording, self.events, self.start_copy)
 
     def mistakes(self) -> list[str]:
         return [step.name for step in self.check().steps]
@@ -54,7 +56,7 @@ def run_with_fields(
         fields_only=fields_only,
     )
     collector = RecordCollector(keeps_events=True)
-    return FieldRun(*record(request, collector), collector.events)
+    return FieldRun(*record(request, collector), collector.events, collector.start_copy)
 
 
 def raft_of(source: str | dict[str, str], folder: Path) -> Path:

@@ -144,6 +144,9 @@ def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
     [
         ("restores_in_a_thread", "TestPersist12C"),
         ("takes_safe_shortcuts", VOTES),
+        ("reuses_its_slots", "TestRejoin2B"),
+        ("keeps_unstable_entries", "TestRejoin2B"),
+        ("has_flags_for_its_role", "TestRejoin2B"),
         ("writes_ahead", SNAPSHOTS),
         ("cuts_after_it_has_saved", "TestEntriesBehindSnapshotChaos"),
         ("abstains_after_a_restart", "TestPersist12C"),

@@ -123,6 +123,15 @@ def caused(test: str, cause: str, place: Code, advice: str = "", **told: Any) ->
     return failed(test, code=place, advice=advice, explanation=explanation)
 
 
+@pytest.mark.parametrize(("basis", "defects"), [(CodeBasis.PATH, 1), (CodeBasis.RULE, 2)])
+def test_a_write_and_its_late_save_are_one_defect_unless_their_lines_are_proved(
+    basis: CodeBasis, defects: int
+) -> None:
+    write = code(20, basis)
+    save = replace(code(90, basis), function="persist", excerpt=write.lines)
+    assert len(grouped(caused("A2C", "not_saved", write), caused("B2C", "not_saved", save))) == defects
+
+
 HALF = BugPattern.HALF_AS_MAJORITY
 
 

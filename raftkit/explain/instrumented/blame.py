@@ -11,8 +11,12 @@ from raftkit.explain.instrumented.delays.threads import swallowed_errors
 from raftkit.explain.instrumented.lines import Origin
 from raftkit.explain.instrumented.missing_await import find_await_behind, missing_awaits
 from raftkit.explain.instrumented.rule_order import RULES
-from raftkit.field_rules.check import sure_rules
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.check import CHECKED_RULES
+from raftkit.field_rules.harm import Harm
+from raftkit.field_rules.recording.doubts import Doubt, find_doubts
 from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.model import Failure
 
@@ -41,7 +45,9 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None) -> Wro
     has_service = failure.blame is not None  # only a test of a service says which layer is to blame
     rules = (rule for rule in RULES if not rule.obstacle(history, has_service=has_service))
     by_rule = {rule: [*islice(rule(history), MOST_STEPS)] for rule in rules}
-    harm = harm_of(failure)
+    harm, doubts = harm_of(failure), find_doubts(history)
+    for rule in by_rule.keys() & CHECKED_RULES:
+        by_rule[rule] = [each for each in by_rule[rule] if _may_be_cause(each, harm, doubts)]
     errors = [each for each in by_rule.pop(swallowed_errors) if each.harm & harm]
     chains = Chains(history, failure, [*by_rule.values()])
 
@@ -54,8 +60,20 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None) -> Wro
     of_asyncio = filter(None, (*missing_awaits(history), find_longest_block(history)))
     told = {each.breach for each in (step, cause) if each}
     others = [each for each in (*harmful, *errors, *of_asyncio) if each.breach not in told]
-    sure = [each for rule in sure_rules(history) for each in by_rule.get(rule, ()) if each.is_sure]
-    return WrongSteps(chains, cause, _in_order(others), _own_mistakes(chains, sure))
+    sure = (each for rule in CHECKED_RULES for each in by_rule.get(rule, ()) if each.is_sure)
+    proved = [each for each in sure if each.is_borne_out(doubts) and not each.needs_copy]
+    return WrongSteps(chains, cause, _in_order(others), _own_mistakes(chains, proved))
+
+
+def _may_be_cause(wrong: WrongStep, harm: Harm, doubts: dict[Field, Doubt]) -> bool:
+    """A failure is evidence, too. So a reading counts until it is contradicted, and a lost vote needs no other copy."""
+    if wrong.needs_copy and not (wrong.only and wrong.only & harm):
+        return False
+    is_misread = any(
+        doubts[each].contradicted < wrong.at.position for each in wrong.rests_on if each in doubts
+    )
+    # A wrong request is itself what contradicts a reading, and the harmful one need not be the first.
+    return not (wrong.is_sure and is_misread) or wrong.breach is Breach.WRONG_REQUEST
 
 
 def _own_mistakes(chains: Chains, steps: list[WrongStep]) -> list[WrongStep]:

@@ -3,6 +3,7 @@
 1. A recorder reports small fields, and perhaps statements. It knows nothing of Raft (``records.py``).
 2. ``fields.py`` finds Figure 2's variables by name and shape, and keeps those that agree with the trace.
 3. ``history.py`` then knows which server has had which entry, and who has voted for whom.
+4. ``doubts.py`` says how far the run bears these readings out. Beyond that, they only show values.
 
 The rules use a few words of their own:
 

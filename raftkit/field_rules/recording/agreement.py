@@ -13,6 +13,8 @@ AGREEMENT = 0.5
 """The share of the trace's facts that a field must agree with. The bug itself may contradict some of them."""
 SOME = 0.01
 """The same for the last applied index, which may move only once for many entries."""
+MOST = 0.9
+"""The share for a field whose values get their meanings from the trace. A few requests leave after the next change."""
 ALMOST_ALL = 0.99
 """The share for a log whose start never moves although there are snapshots: the field for its start may be unknown."""
 
@@ -32,6 +34,15 @@ def role_shown(sample: FieldSample) -> str | None:
     if type(sample.event) is RpcSent and sample.call:
         return CANDIDATE if sample.call.is_vote_request else LEADER
     return FOLLOWER if type(sample.event) is ServerCreated else None
+
+
+def leader_agrees(sample: FieldSample, path: str, value: object) -> bool | None:
+    """A field has the leader's value if the server tells the tester that it leads, or sends a leader's request."""
+    has_value = bool(sample.values.get(path) == value)
+    if type(sample.event) is StateRead:
+        return has_value == sample.event.leader
+    role = role_shown(sample)
+    return has_value == (role == LEADER) if role or _endorsed_call(sample) else None
 
 
 def _sent_append(sample: FieldSample) -> PaperCall | None:
@@ -57,10 +68,16 @@ def term_agrees(sample: FieldSample, value: int) -> bool | None:
     return value == call.term
 
 
+def vote_shown(sample: FieldSample) -> int | None:
+    """Return the candidate for whom the server votes, by a reply or by its own request."""
+    call = _endorsed_call(sample)
+    return call.source if call and call.is_vote_request else None
+
+
 def vote_agrees(sample: FieldSample, value: int) -> bool | None:
     """A vote that is missing may be the bug, so only a vote for another server contradicts the trace."""
-    call = _endorsed_call(sample)
-    return value == call.source if call and call.is_vote_request and value >= 0 else None
+    candidate = vote_shown(sample)
+    return None if candidate is None or value < 0 else value == candidate
 
 
 def commit_agrees(sample: FieldSample, value: int) -> bool | None:
@@ -87,7 +104,9 @@ def next_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
 def match_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A match index does not lie beyond what the leader sends."""
     call = _sent_append(sample)
-    return 0 <= value.get(call.target, -2) + 1 <= call.covered_index + 2 if call else None
+    if call is None or call.covered_index <= 0:  # a heartbeat may leave its indexes unset
+        return None
+    return 0 <= value.get(call.target, -2) + 1 <= call.covered_index + 2
 
 
 def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:

@@ -6,17 +6,19 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import product
-from statistics import fmean
+from statistics import fmean, mode
 from typing import Any
 
 from raftkit.field_rules.recording.agreement import (
     AGREEMENT,
     ALMOST_ALL,
+    MOST,
     SOME,
     FieldSample,
     applied_agrees,
     commit_agrees,
     holds_entries,
+    leader_agrees,
     log_agrees,
     log_end_shown,
     match_agrees,
@@ -24,6 +26,7 @@ from raftkit.field_rules.recording.agreement import (
     role_shown,
     term_agrees,
     vote_agrees,
+    vote_shown,
 )
 from raftkit.field_rules.recording.log import Entries
 from raftkit.field_rules.recording.numbering import LogPositions, after_a_snapshot
@@ -42,7 +45,7 @@ _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
 """Words in the names of the log's start: ``lastIncludedIndex``, ``snapIdx``, ``logOffset``."""
 _NAMES = {
     Field.TERM: rf"^(?!.*({_SNAPSHOT}|last|vote)).*(term|epoch)$",
-    Field.VOTE: r"vote(?!s|.*(count|num|cnt|granted|receiv|term|time))[^.]*$",
+    Field.VOTE: r"vote(?!s|.*(count|num|cnt|granted|receiv|term|time))[^.]*(\.(id|name|port|addr\w*))?$",
     Field.ROLE: r"(role|state|status|identity|type|mode|isleader)$",
     Field.BASE: rf"({_SNAPSHOT})(.*(index|offset|ed))?$",
     Field.BASE_TERM: rf"({_SNAPSHOT}).*term$",
@@ -62,6 +65,10 @@ _ANY_NAME = re.compile("|".join(_NAMES.values()))
 def may_be_variable(path: str) -> bool:
     """Whether the name of a scalar or a list of numbers may stand for one of the variables."""
     return bool(_ANY_NAME.search(normalize_name(path)))
+
+
+def _is_named(variable: Field, path: str) -> bool:
+    return bool(re.search(_NAMES[variable], normalize_name(path)))
 
 
 class FieldReading:
@@ -99,7 +106,8 @@ class FieldReading:
         self._choose(Field.TERM, int, term_agrees)
         if Field.TERM not in self.paths:
             self._choose_reported_term()
-        self._choose(Field.VOTE, int, vote_agrees)
+        self._votes: dict[str, int] = {}
+        self._choose_vote()
         self._choose(Field.COMMIT, int, commit_agrees)
         if self._commit_is_next():
             del self.paths[Field.COMMIT]
@@ -143,18 +151,15 @@ class FieldReading:
         if variable is Field.LOG:
             return next((path for path, had in self._shapes.items() if Entries in had), "")
         shape = dict if variable in (Field.NEXT, Field.MATCH) else int
-        named = (path for path in self._candidates(variable, shape) if path not in self.paths.values())
+        named = (path for path in self.named_like(variable, shape) if path not in self.paths.values())
         return next((path for path in named if not _is_setting(path, [self._new_values()], variable)), "")
 
     def state(self, values: Mapping[str, Any]) -> State:
         """Return the variables, given the values of all fields."""
         found = {variable: values.get(path) for variable, path in self.paths.items()}
-        vote = found.get(Field.VOTE)
-        if Field.VOTE in found and (vote is None or vote < 0):
-            vote = NOBODY
         return State(
             term=found.get(Field.TERM),
-            vote=vote,
+            vote=self.vote_of(found[Field.VOTE]) if Field.VOTE in found else None,
             role=self._role_of(found.get(Field.ROLE)),
             log=self._numbering.read(values, found.get(Field.BASE_TERM)) if self._numbering else None,
             commit=found.get(Field.COMMIT),
@@ -163,9 +168,20 @@ class FieldReading:
             match=found.get(Field.MATCH),
         )
 
+    def vote_of(self, value: object) -> int | None:
+        """Return the server that a value of ``votedFor`` stands for, or ``NOBODY``; None if that is not known."""
+        if value in (None, "") or (type(value) is int and value < 0):
+            return NOBODY
+        return value if type(value) is int and not self._votes else self._votes.get(repr(value))
+
+    def vote_text(self, server: int, first_id: int) -> str:
+        """Return the value by which ``votedFor`` names a server."""
+        names = (text for text, each in self._votes.items() if each == server)
+        return next(names, f"S{server}" if self._votes else str(server + first_id))
+
     def spare_bases(self) -> list[str]:
         """Return the fields that are named like the snapshot's index, if the log's start is read from none."""
-        return [] if Field.BASE in self.paths else self._candidates(Field.BASE, int)
+        return [] if Field.BASE in self.paths else self.named_like(Field.BASE, int)
 
     def _role_of(self, value: object) -> str | None:
         """Return the role that a value stands for. Once the leader's value is known, any unknown one is no leader."""
@@ -174,14 +190,14 @@ class FieldReading:
         unknown = OTHER_ROLE if LEADER in self._roles.values() else None
         return role_named(value) or self._roles.get(value, unknown)
 
-    def _candidates(self, variable: Field, shape: type) -> list[str]:
+    def named_like(self, variable: Field, shape: type) -> list[str]:
         """The paths whose name and shape fit, the shortest first."""
         fits = [
             path
             for path, had in self._shapes.items()
             if had == {shape} or (not had and variable is Field.VOTE)
         ]
-        named = [path for path in fits if re.search(_NAMES[variable], normalize_name(path))]
+        named = [path for path in fits if _is_named(variable, path)]
         return sorted(named, key=lambda path: (path.count("."), len(path), path))
 
     def _share(
@@ -209,9 +225,7 @@ class FieldReading:
             for each in self._samples
             if type(each.event) is ServerCreated and not each.event.state_bytes
         ]
-        counters = (
-            path for path in self._candidates(variable, shape) if not _is_setting(path, new, variable)
-        )
+        counters = (path for path in self.named_like(variable, shape) if not _is_setting(path, new, variable))
         best = max(counters, key=share, default=None)
         if best is not None and share(best) >= (SOME if variable is Field.APPLIED else AGREEMENT):
             self.paths[variable] = best
@@ -219,13 +233,36 @@ class FieldReading:
     def _choose_reported_term(self) -> None:
         """The field that ``get_state`` returns is the term, even if all messages have another: that is the bug then."""
         reads = [(each.event.term, each.values) for each in self._samples if type(each.event) is StateRead]
-        for path in self._candidates(Field.TERM, int) if any(term for term, _ in reads) else ():
+        for path in self.named_like(Field.TERM, int) if any(term for term, _ in reads) else ():
             if fmean(values.get(path) == term for term, values in reads) >= AGREEMENT:
                 self.paths.setdefault(Field.TERM, path)
 
+    def _choose_vote(self) -> None:
+        """Find the field of the vote. It may name S0 as 0, as 1 or as ``"node1"``; the granted votes tell how."""
+        self._choose(Field.VOTE, int, vote_agrees)
+        if self._shapes.get(self.paths.get(Field.VOTE, "")):
+            return
+        votes = [(each, candidate) for each in self._samples if (candidate := vote_shown(each)) is not None]
+        named = (path for path in self._shapes if _is_named(Field.VOTE, path))
+        for path in sorted(named, key=len):
+            # Only granted votes count, because a candidate's request may leave late.
+            pairs = Counter(
+                (repr(each.values.get(path)), candidate)
+                for each, candidate in votes
+                if each.server != candidate
+            )
+            meanings = {text: candidate for (text, candidate), _ in reversed(pairs.most_common())}
+            meanings[repr(self._new_values().get(path))] = NOBODY
+            fitting = sum(count for (text, candidate), count in pairs.items() if meanings[text] == candidate)
+            is_name = bool not in self._shapes[path] and len({*meanings.values()}) == len(meanings)
+            if is_name and fitting > MOST * pairs.total():
+                self.paths[Field.VOTE], self._votes = path, meanings
+                return
+
     def _choose_role(self, constants: Mapping[object, str]) -> None:
         """Find the field of the role: by the names of its values, or else by what servers send while it has each."""
-        for path in [each for shape in (str, int, bool) for each in self._candidates(Field.ROLE, shape)]:
+        named = [each for shape in (str, int, bool) for each in self.named_like(Field.ROLE, shape)]
+        for path in named:
             usual = self._usual_values(path)
             names = constants if self._shapes[path] == {int} else {}
             learned = {value: role for role, value in usual.items()}
@@ -236,7 +273,30 @@ class FieldReading:
             tells_roles_apart = len(learned) == len(usual) > 1
             if tells_roles_apart and Field.ROLE not in self.paths:  # unless a later field has names, too
                 self.paths[Field.ROLE], self._roles = path, learned
-        if Field.ROLE not in self.paths and (path := self._field_naming_a_role()):
+        if Field.ROLE not in self.paths:
+            self._choose_leader_mark(
+                [*named, *(path for path, had in self._shapes.items() if had <= {str, bool, int})]
+            )
+
+    def _choose_leader_mark(self, paths: list[str]) -> None:
+        """Take a field of any name that has one value exactly while its server leads: ``True``, or ``"Leader"``."""
+        leading = [each.values for each in self._samples if role_shown(each) == LEADER]
+        values = {path: mode(each.get(path) for each in leading) for path in paths} if leading else {}
+        # Without a fitting name, a count of votes could pass for it.
+        paths = [
+            path
+            for path, value in values.items()
+            if value != self._new_values().get(path)
+            and (value == 1 or role_named(value) or _is_named(Field.ROLE, path))
+        ]
+
+        def share(path: str) -> float:
+            return self._share(partial(leader_agrees, path=path, value=values[path]))
+
+        best = max(paths, key=share, default=None)
+        if best is not None and share(best) >= MOST:
+            self.paths[Field.ROLE], self._roles = best, {values[best]: LEADER}
+        elif path := self._field_naming_roles():
             self.paths[Field.ROLE] = path
 
     def _usual_values(self, path: str) -> dict[str, object]:
@@ -247,12 +307,15 @@ class FieldReading:
                 seen[role][sample.values[path]] += 1
         return {role: counts.most_common(1)[0][0] for role, counts in seen.items()}
 
-    def _field_naming_a_role(self) -> str:
-        """Return the first field, whatever it is called, that has had a value such as ``"Leader"``; empty if none."""
-        naming = (
-            path for path in self._shapes if any(role_named(each.values.get(path)) for each in self._samples)
-        )
-        return next(naming, "")
+    def _field_naming_roles(self) -> str:
+        """Return a field with values such as ``"Follower"``, as in a run without a leader; empty if there is none."""
+        roles = {
+            path: {role_named(each.values.get(path)) for each in self._samples} - {None}
+            for path in self._shapes
+        }
+        # A server may also keep an object for each role. Such a field names that role for ever.
+        naming = [path for path in roles if roles[path]]
+        return next((path for path in naming if len(roles[path]) > 1 or len(naming) == 1), "")
 
     def _choose_log(self, snapshots: Collection[int]) -> LogPositions | None:
         """Find the field of the log and how it is numbered: the reading that agrees best with the trace, if well."""
@@ -305,7 +368,7 @@ class FieldReading:
             has_dummy = self._has_dummy(path)
             # The indexes count from a field, from the index in the first entry, or from 0.
             bases = sorted(
-                self._candidates(Field.BASE, int), key=partial(self._offsets_from_first_entry, path)
+                self.named_like(Field.BASE, int), key=partial(self._offsets_from_first_entry, path)
             )
             sources = [*bases, path, ""]
             for source, shift in product(sources, (0, 1, -1) if has_dummy else (1, 0, 2)):
@@ -355,8 +418,8 @@ class FieldReading:
         self.paths[Field.LOG] = numbering.path
         if numbering.source not in ("", numbering.path):
             self.paths[Field.BASE] = numbering.source
-        stems = {_stem(path) for path in self._candidates(Field.BASE, int) if self._is_base(numbering, path)}
-        terms = (path for path in self._candidates(Field.BASE_TERM, int) if _stem(path) in stems)
+        stems = {_stem(path) for path in self.named_like(Field.BASE, int) if self._is_base(numbering, path)}
+        terms = (path for path in self.named_like(Field.BASE_TERM, int) if _stem(path) in stems)
         if path := next(terms, None):
             self.paths[Field.BASE_TERM] = path
 

@@ -9,7 +9,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
 from raftkit.field_rules.recording.data_flow import names_behind, setters
-from raftkit.field_rules.recording.field_values import FieldWrite, field_writes
+from raftkit.field_rules.recording.field_values import FieldWrite, field_writes, name_in_source
 from raftkit.field_rules.recording.late_starts import fold_late_starts
 from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Log
@@ -18,7 +18,7 @@ from raftkit.field_rules.recording.records import Recording, SiteKind
 from raftkit.field_rules.recording.replay import find_layout, living, read_lives
 from raftkit.field_rules.recording.variables import LEADER, Field, State
 from raftkit.model import Quorum
-from raftkit.trace import Persisted, Restored, RpcReplied, ServerCreated, SnapshotTaken
+from raftkit.trace import Restored, RpcReplied, ServerCreated, SnapshotTaken
 from raftkit.trace.calls import Call, PaperCall, SentEntry
 from raftkit.trace.messages import MessageKind, number
 from raftkit.trace.run_history import RunHistory
@@ -183,9 +183,10 @@ class History:
     @cached_property
     def read_by_commits(self) -> set[str]:
         """The fields and functions on which a new commit index depends."""
-        return names_behind(
-            self.program, setters(self.program, self.name(Field.COMMIT)), with_conditions=True
-        )
+        # A leader may put it into ``nextCommitIndex``, from which the applying thread takes it.
+        names = {self.name(Field.COMMIT), *map(name_in_source, self.layout.named_like(Field.COMMIT, int))}
+        statements = [number for name in names for number in setters(self.program, name)]
+        return names_behind(self.program, statements, with_conditions=True)
 
     def writes_of(self, life: Life) -> dict[str, list[FieldWrite]]:
         """Return the writes of all fields of an incarnation by path, whether they are variables of Figure 2 or not."""
@@ -254,15 +255,14 @@ class History:
         """Return the index of the snapshot that the service of a life has loaded by itself; 0 for none."""
         return self._restored.get((life.server, life.incarnation), 0)
 
-    def lacks_snapshot_at(self, index: int) -> bool:
-        """Whether no service has made a snapshot at an index. The trace of a lab of 2020 shows none, wherever it is."""
-        are_unseen = not self.snapshots and any(save.snapshot_bytes for save in self.trace.all(Persisted))
-        return index not in self.snapshots and not are_unseen
-
     def is_misplaced(self, command: Any, index: int, term: int) -> bool:
         """Whether ``start`` has accepted this command, but another one for this index and term."""
         text = repr(command)
         return text in self._known_commands and self._commands.get((index, term), text) != text
+
+    def is_started_elsewhere(self, command: Any, index: int, term: int) -> bool:
+        """The same, also if it has accepted none for these. A call of ``start`` that a crash has ended is not known."""
+        return (text := repr(command)) in self._known_commands and self._commands.get((index, term)) != text
 
     def voters(self, candidate: int, term: int, position: int) -> set[int]:
         """Return the candidate, and the servers that have granted it their votes by a position."""

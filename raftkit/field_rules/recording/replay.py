@@ -48,7 +48,7 @@ from raftkit.trace.messages import AppendRequest, configuration_in
 
 SAMPLES = 1500
 """About how many events decide which field is which variable."""
-MOST_FIELDS = 60
+MOST_FIELDS = 100
 """How many fields with a fitting name or shape are considered."""
 ONE_UPDATE_NS = 5 * MS
 """Within this time, a thread that was interrupted between its log and its snapshot's index completes the change."""
@@ -121,10 +121,13 @@ def find_layout(
     if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
         samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
         snapshots = snapshots and range(sys.maxsize)
+    # The trace has no call of a service in a lab of 2020, nor if ``Snapshot`` has other parameters.
+    if not snapshots and any(type(event) is Persisted and event.snapshot_bytes for event in events):
+        snapshots = range(sys.maxsize)
     begins_at_zero = any(map(_stores_index_zero, calls.values()))
     if begins_at_zero:
         samples = [_with_index_of_log(each) for each in samples]
-        snapshots = snapshots if hides_entries else {index - 1 for index in snapshots}
+        snapshots = snapshots if type(snapshots) is range else {index - 1 for index in snapshots}
     roles = _role_constants(recording)
     return FieldReading(
         samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=begins_at_zero
@@ -160,23 +163,22 @@ def _sample_fields(
                 shapes.setdefault(record.path, set()).update(() if value is None else (type(value),))
         elif isinstance(record, Emitted) and 0 < record.line <= len(events):
             event = events[record.line - 1]
-            if position % stride == 0 or type(event) is ServerCreated:
-                samples.append(
-                    FieldSample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own))
-                )
+            call = calls.get(getattr(event, "call", -1))
+            is_vote = type(event) is RpcReplied and call and call.is_vote_request and call.is_accepted
+            if position % stride == 0 or type(event) is ServerCreated or is_vote:
+                samples.append(FieldSample(turn.server, event, call, dict(own)))
     return samples, shapes
 
 
 def _is_followed(
     record: Changed | EntriesChanged, followed: Collection[str], has_fitting_name: Callable[[str], bool]
 ) -> bool:
-    """Whether a field may be a variable of Raft: by its name, because it holds entries, or because it names a role."""
+    """Whether a field may be a variable of Raft: by its name, because it holds entries, or as a role or its flag."""
     if record.path in followed:
         return True
-    is_promising = (
-        isinstance(record, EntriesChanged) or has_fitting_name(record.path) or role_named(record.value)
-    )
-    return bool(is_promising) and len(followed) < MOST_FIELDS
+    if isinstance(record, EntriesChanged) or has_fitting_name(record.path) or role_named(record.value):
+        return len(followed) < MOST_FIELDS
+    return record.value in (0, 1) and len(followed) < MOST_FIELDS // 2  # flags must leave room for the others
 
 
 def _hides_entries(events: Sequence[Event], calls: Mapping[int, PaperCall]) -> bool:

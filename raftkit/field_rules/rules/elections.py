@@ -6,7 +6,7 @@ from dataclasses import replace
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
-from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, NOBODY, Field
+from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, NOBODY, OTHER_ROLE, Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.rules.requests import TERM
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
@@ -93,7 +93,8 @@ def _has_won_previous_term(history: History, term_write: Write, promotion: Write
 
 def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> WrongStep:
     """Describe a server that acts as the leader of a term in which it has only had other roles."""
-    text = f"{act.who} acted as the leader of term {term} {act.when}, but it is a {role} in that term"
+    truth = "it does not lead" if role == OTHER_ROLE else f"it is a {role} in"
+    text = f"{act.who} acted as the leader of term {term} {act.when}, but {truth} that term"
     breach = Breach.ACTED_AS_LEADER
     if not act.shows(RpcSent):
         return WrongStep(breach, text, Taken(act))

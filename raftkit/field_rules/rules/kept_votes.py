@@ -6,7 +6,7 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import VOTE, History
 from raftkit.field_rules.recording.life import Write
 from raftkit.field_rules.recording.replay import ONE_UPDATE_NS
-from raftkit.field_rules.recording.variables import FOLLOWER, NOBODY, Field
+from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, NOBODY, Field
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.rules.votes import CastVote, first_votes, up_to_date_outcomes
 from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
@@ -64,7 +64,7 @@ def _refuses_with_free_vote(history: History) -> bool:
     return any(
         not reply.is_yes
         and all(
-            (each.term, each.vote, each.role) == (reply.call.term, NOBODY, FOLLOWER)
+            (each.term, each.vote) == (reply.call.term, NOBODY) and each.role not in (CANDIDATE, LEADER)
             for each in reply.states()
         )
         and up_to_date_outcomes(history, reply) == {True}

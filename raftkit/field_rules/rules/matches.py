@@ -9,7 +9,7 @@ from raftkit.field_rules.recording.data_flow import setters
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.records import Changed, Site
-from raftkit.field_rules.recording.variables import LEADER, Field, State
+from raftkit.field_rules.recording.variables import Field, State
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.rules.elections import last_promotion
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
@@ -103,7 +103,7 @@ def match_too_high(write: Write, slot: str, index: int, why: str) -> WrongStep:
     return WrongStep(Breach.WRONG_MATCH, text, value)
 
 
-@rule(Field.TERM, Field.ROLE, Field.MATCH, certainty=Certainty.BY_ITSELF)
+@rule(Field.TERM, Field.MATCH, certainty=Certainty.BY_ITSELF)
 def kept_matches(history: History) -> Iterator[WrongStep]:
     """A leader sets each match index anew after its election."""
     judged: set[tuple[Life, int, int]] = set()
@@ -114,10 +114,9 @@ def kept_matches(history: History) -> Iterator[WrongStep]:
         if (place.life, call.term, call.target) in judged:
             continue
         judged.add((place.life, call.term, call.target))
-        write, promotion = _write_of_earlier_term(place, call.target), last_promotion(place)
-        if write is None or promotion is None or promotion.after.term != call.term:
+        write = _write_of_earlier_term(history, place, call.target)
+        if write is None or (election := _election_before(place, call.term)) is None:
             continue
-        election = promotion.write_of(Field.ROLE)
         if _has_term_beside(history, write, call.target):
             return
         if not (_may_be_reset(history, election) or _is_reset_next(place, call.target)):
@@ -131,12 +130,21 @@ def kept_matches(history: History) -> Iterator[WrongStep]:
             )
 
 
-def _write_of_earlier_term(place: TraceMark, peer: int) -> Write | None:
+def _election_before(request: TraceMark, term: int) -> Place | None:
+    """Return where a server took the leader's role. Without a field for that, its first request shows that it leads."""
+    if request.state.role is None:
+        reset = request.life.last_write(Field.NEXT, request.position)
+        return reset if reset and reset.state.term == term else request
+    promotion = last_promotion(request)
+    return promotion.write_of(Field.ROLE) if promotion and promotion.after.term == term else None
+
+
+def _write_of_earlier_term(history: History, place: TraceMark, peer: int) -> Write | None:
     """Return the write of a follower's match index, if that is above 0 and comes from an earlier term as the leader."""
     write = place.life.slot_write(Field.MATCH, peer, place.position)
     if write is None or (write.new or {}).get(peer, 0) <= 0:
         return None
-    return write if write.state.role == LEADER and write.state.term != place.state.term else None
+    return write if history.leads(write) and write.state.term != place.state.term else None
 
 
 def _has_term_beside(history: History, match: Write, peer: int) -> bool:
@@ -166,7 +174,7 @@ def _is_reset_next(request: TraceMark, peer: int) -> bool:
     return is_soon and is_lowered and not _is_no_reset(write)
 
 
-def _may_be_reset(history: History, election: Write) -> bool:
+def _may_be_reset(history: History, election: Place) -> bool:
     """Whether an election may have set a match index to the value that it had. A recorder sees only changes.
 
     ``match[i] = commitIndex`` is safe, and so is ``match[i] = min(match[i], lastIndex)``.
@@ -179,9 +187,10 @@ def _may_be_reset(history: History, election: Write) -> bool:
     near |= {called for site in program.sites if site.function in near for called in site.calls}
     name = history.name(Field.MATCH)
     resets = [program.sites[number] for number in {*setters(program, name)} - _other_writers(history)]
-    if any(site.function in near and not _sets_constant(site, name) for site in resets):
-        return True
-    return could_be_common_value and any(not _sets_constant(site, name) for site in resets)
+    may_be_anywhere = could_be_common_value or not isinstance(election, Write)
+    return any(
+        (may_be_anywhere or site.function in near) and not _sets_constant(site, name) for site in resets
+    )
 
 
 def _sets_constant(site: Site, name: str) -> bool:

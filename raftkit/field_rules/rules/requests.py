@@ -36,11 +36,13 @@ class _WrongField(NamedTuple):
     Attributes:
         names: A regular expression for what the source may call that field.
         text: The contradiction in words.
+        may_be_misread: Whether the request would be right if raftkit saw only a part of the sender's state.
     """
 
     names: str
     text: str
     advice: str
+    may_be_misread: bool = False
 
 
 @rule(Field.TERM)
@@ -69,7 +71,8 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
         advice=wrong.advice,
         has_effect=has_effect,
         # A heartbeat may have fields that nobody reads, and a pre-vote has a term that its sender is not in.
-        may_be_safe=not (has_effect and call.brought_entries and call.is_accepted),
+        may_be_safe=wrong.may_be_misread or not (has_effect and call.brought_entries and call.is_accepted),
+        rests_on=() if wrong.names == TERM else (Field.LOG,),
         wrong_field=field_text(call, key),
         rule=paper.TERMS if wrong.names == TERM else None,
     )
@@ -148,7 +151,7 @@ def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongF
     return (
         _wrong_previous_entry(call, state.log)
         or _wrong_entries(history, call, state.log)
-        or _wrong_commit(history, call, state)
+        or _wrong_commit(history, place, call, state)
     )
 
 
@@ -190,7 +193,7 @@ def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
     if call.named_index > log.last:
         text = f"the request follows index {call.named_index}, and its log ended at index {log.last}"
         advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
-        return _WrongField(PREV_INDEX, text, advice)
+        return _WrongField(PREV_INDEX, text, advice, may_be_misread=True)
     # Index 0 has no entry. Any term will do for it, unless the follower has compared that term and refused.
     has_term_for_no_entry = log.is_before_first(call.named_index) and call.named_term > 0
     if log.contradicts(call.named_index, call.named_term) or (
@@ -209,7 +212,11 @@ def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField |
     )
     if call.covered_index > log.last:
         text = f"its entries reach index {call.covered_index}, and its log ended at index {log.last}"
-        return _WrongField(ENTRIES, text, advice)
+        entries = call.brought_entries.items()
+        is_shifted = any(
+            history.is_started_elsewhere(command, index, term) for index, (term, command) in entries
+        )
+        return _WrongField(ENTRIES, text, advice, may_be_misread=not is_shifted)
     for index, (term, command) in call.brought_entries.items():
         if not log.has(index, term):
             text = f"it has an entry of term {term} for index {index}, and its log {log.text_at(index, is_past=True)}"
@@ -221,20 +228,21 @@ def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField |
     return None
 
 
-def _wrong_commit(history: History, call: PaperCall, state: State) -> _WrongField | None:
+def _wrong_commit(history: History, place: TraceMark, call: PaperCall, state: State) -> _WrongField | None:
     """Check that an AppendEntries announces no more than the leader has committed. Less does no harm."""
     announced = call.leader_commit
     if announced is None or state.commit is None or announced <= state.commit:
         return None
     text = f"it names index {announced} as committed, and its {history.name(Field.COMMIT)} was {state.commit}"
-    return _WrongField(COMMIT, text, "send commit_index as leader_commit")
+    is_due = history.quorum.is_majority(history.holders(announced, call.term, place.position))
+    return _WrongField(COMMIT, text, "send commit_index as leader_commit", may_be_misread=is_due)
 
 
 def _wrong_snapshot_end(history: History, call: PaperCall, log: Log) -> _WrongField | None:
     """Check that an InstallSnapshot names the last entry of a snapshot which the leader can have."""
     index, index_names = call.named_index, "(includ|snap).*index$"
     advice = "send the index and the term of the last entry that the snapshot contains"
-    if history.layout.counts_commands and history.lacks_snapshot_at(index):
+    if history.layout.counts_commands and index not in history.snapshots:
         return _WrongField(
             index_names, f"it names index {index}, and no service has made a snapshot there", advice
         )

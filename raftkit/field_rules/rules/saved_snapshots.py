@@ -2,22 +2,18 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import dropwhile
 
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
-from raftkit.field_rules.recording.data_flow import names_behind, setters
-from raftkit.field_rules.recording.field_values import name_in_source
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import Changed
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
-from raftkit.field_rules.recording.write_ahead import is_saved_ahead
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field, State
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.logs import log_changes, snapshot_index
-from raftkit.field_rules.rules.saving import is_save, statements_saving_field
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.field_rules.rules.saving import is_save
+from raftkit.field_rules.wrong_step import Flaw, Omitted, SaveTrial, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
 
@@ -78,15 +74,12 @@ def torn_saves(history: History) -> Iterator[WrongStep]:
         save = _save_of_new_snapshot(history, cut, new.base) if new.base > old.base + 1 else None
         if save is None or save.state.log is None or save.state.log.base != old.base:
             continue
-        if is_saved_ahead(history, change.write_of(Field.LOG, Field.BASE)):
-            continue
-        if _can_finish_cut(history, save, new.base):
-            return
         text = (
             f"{save.who} saved a snapshot up to index {new.base} {save.when}, with a log that still began after "
             f"index {old.base}. It cut the log only afterwards, so a restart could find two that do not belong together"
         )
-        yield WrongStep(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save), has_effect=False)
+        step, trial = _save_and_later_cut(history, save), SaveTrial(save, partial(_is_behind, new.base))
+        yield WrongStep(Breach.SAVED_BEFORE_CUT, text, step, has_effect=False, trial=trial)
 
 
 def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark | None:
@@ -113,43 +106,9 @@ def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark
     return None
 
 
-def _can_finish_cut(history: History, save: TraceMark, index: int) -> bool:
-    """Whether a restart learns where the saved snapshot ends. Then the snapshot may be saved before the log is cut.
-
-    The index may be in the snapshot itself, or in a further field that is saved with it.
-    """
-    inputs = _inputs_of_log_start(history)
-    if mentions("^readsnapshot$", inputs):
-        return True
-    at_save = {
-        record.path: record.value
-        for place, record in history.records_of(save.life, Changed)
-        if place.position < save.position and record.path not in history.layout.paths.values()
-    }
-    return any(
-        value == index and name_in_source(path) in inputs and statements_saving_field(history, save, path)
-        for path, value in at_save.items()
-    )
-
-
-def _inputs_of_log_start(history: History) -> set[str]:
-    """Return the fields and functions from which the log and the last applied index get their values."""
-    program = history.program
-    writers = [
-        number
-        for variable in (*OF_THE_LOG, Field.APPLIED)
-        # A statement that sets ``log`` also sets ``log.base``.
-        for part in history.layout.paths.get(variable, variable.value).split(".")
-        for number in setters(program, name_in_source(part))
-    ]
-    writers += {
-        write.stack[0]
-        for life in history.lives
-        for each in OF_THE_LOG
-        for write in life.writes[each]
-        if write.stack
-    }
-    return names_behind(program, writers, with_conditions=False)
+def _is_behind(index: int, restored: State) -> bool | None:
+    """Whether a restarted server does not know where its snapshot ends. If it does, it can finish the cut."""
+    return (restored.log.base < index - 1 and (restored.applied or 0) < index) if restored.log else None
 
 
 def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:

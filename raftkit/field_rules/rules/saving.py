@@ -3,26 +3,23 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
-from raftkit.field_rules.recording.data_flow import setters
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
 from raftkit.field_rules.recording.log import Log
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import NOBODY, Field, State
-from raftkit.field_rules.recording.write_ahead import is_saved_ahead
+from raftkit.field_rules.recording.variables import NOBODY, OF_THE_LOG, Field, State
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.votes import cannot_count
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.field_rules.wrong_step import Flaw, Omitted, SaveTrial, Taken, WrongStep
 from raftkit.support.text import listed
 from raftkit.trace import Persisted
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name
 
 _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
-_RESTORES = "^(readraftstate|readpersist|restore)$"
 
 
 def is_save(place: TraceMark) -> bool:
@@ -33,12 +30,14 @@ def is_save(place: TraceMark) -> bool:
 @rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
 def promised_unsaved(history: History) -> Iterator[WrongStep]:
     """A server saves its term, its vote and its log before a message relies on them."""
+    abstains = _abstains_after_restart(history)
     for life in history.lives:
-        saved = life.first
+        disk = life.born
         for place in life.emitted:
-            if is_save(place):
-                saved = place.state
-            yield from _not_saved(history, place, saved)
+            disk = place if is_save(place) else disk
+            wrong = _not_saved(history, place, disk) if disk else None
+            if wrong and not (abstains and wrong.harm is Harm.SAVED_VOTE):
+                yield wrong
 
 
 @rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.HINT)
@@ -59,39 +58,40 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
             yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
 
 
-def _not_saved(history: History, place: TraceMark, saved: State) -> Iterator[WrongStep]:
-    """Yield a wrong step if a message of the server's present term relies on a write that its last save lacks."""
+def _not_saved(history: History, place: TraceMark, disk: TraceMark) -> WrongStep | None:
+    """Return a step if a message of the server's present term relies on a write that came after its last save."""
     call = place.call
     if call is None or place.state.term != call.term:
-        return
-    variable = _unsaved_variable(place, call, saved)
+        return None
+    variable = _unsaved_variable(place, call, disk.state)
     write = place.life.last_write(variable, place.position) if variable else None
-    if write is None or (variable is Field.VOTE and _abstains_after_restart(history)):
-        return
-    if not is_saved_ahead(history, write):
-        yield replace(
-            _unsaved_write(place, call, saved, write), may_be_safe=not _is_promise(history, place, call)
-        )
+    if write is None:
+        return None
+    # A handler may save a value before it writes the field, but not before it has got the message.
+    news = write.message_at_hand() or place.request
+    is_plain = not is_save(disk) or (news is not None and disk.position < news.position < write.position)
+    return replace(
+        _unsaved_write(place, call, disk.state, write),
+        may_be_safe=not _is_promise(history, place, call),
+        rests_on=(write.variable,),
+        trial=SaveTrial(disk, partial(_lacks_promise, place, call, write.variable), is_plain),
+    )
+
+
+def _lacks_promise(place: TraceMark, call: PaperCall, variable: Field, restored: State) -> bool | None:
+    """Whether a restarted server lacks what a message has relied on. A vote for itself is as good as the true one."""
+    if variable is Field.LOG:
+        index = _first_unsaved_index(place.state, restored)
+        return (index is not None and index <= _promised_index(place, call)) if restored.log else None
+    if variable is Field.VOTE and restored.term == call.term:
+        return None if restored.vote is None else restored.vote not in (call.source, place.server)
+    return None if restored.term is None else restored.term < call.term
 
 
 def _abstains_after_restart(history: History) -> bool:
-    """Whether the code that restores takes the vote for given: ``votedFor = me``. Then no vote needs to be saved."""
-    program, name = history.program, history.name(Field.VOTE)
-    # The constructor may also hold the loop that begins elections.
-    in_elections = {
-        number
-        for life in history.lives
-        for write in life.writes[Field.VOTE]
-        if life.born and write.position > life.born.position
-        for number in write.stack[:1]
-    }
-    for site in (program.sites[number] for number in {*setters(program, name)} - in_elections):
-        earlier = (program.sites[number] for number in program.functions[site.function])
-        calls = [called for each in earlier if each.line < site.line for called in each.calls]
-        is_own_id = any(part.name == name and mentions("^me$", part.reads) for part in site.assigns)
-        if is_own_id and mentions(_RESTORES, [site.function, *calls]):
-            return True
-    return False
+    """Whether two or more servers have restarted, each with a vote for itself. Then no vote needs to be saved."""
+    votes = {(life.server, life.first.vote) for life in history.lives if life.first.term}
+    return len(votes) > 1 and all(server == vote for server, vote in votes)
 
 
 def _is_promise(history: History, place: TraceMark, call: PaperCall) -> bool:
@@ -116,10 +116,13 @@ def _unsaved_variable(place: TraceMark, call: PaperCall, saved: State) -> Field 
         return None  # a refusal promises nothing but its term
     if call.is_vote_request:  # by asking, a candidate has voted for itself
         return Field.VOTE if place.state.vote == call.source != saved.vote else None
-    # A leader may send entries while it saves them (dissertation §10.2.1), but it must not call them committed.
-    promised_index = (place.state.commit or 0) if place.sent else call.covered_index
     index = _first_unsaved_index(place.state, saved)
-    return Field.LOG if index is not None and index <= promised_index else None
+    return Field.LOG if index is not None and index <= _promised_index(place, call) else None
+
+
+def _promised_index(place: TraceMark, call: PaperCall) -> int:
+    """A leader may send entries while it saves them (dissertation §10.2.1), but it must not call them committed."""
+    return (place.state.commit or 0) if place.sent else call.covered_index
 
 
 def _first_unsaved_index(state: State, saved: State) -> int | None:
@@ -158,7 +161,13 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
     """Compare a restarted server with its last save, and with the messages that it sent after that save."""
     save = before.last_save
     saved = save.state if save else before.first
-    for variable, both_values in _differences(history, saved, restart.life.first):
+    now = restart.life.first
+    # A save may hold values that the fields get only afterwards.
+    later = [change.after for change in before.changes_after(save.position)][:1] if save else []
+    is_ahead = any(not any(_differences(history, state, now)) for state in later)
+    for variable, both_values in () if is_ahead else _differences(history, saved, now):
+        if variable is Field.VOTE and _abstains_after_restart(history):
+            continue
         text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
@@ -168,18 +177,16 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
             step,
             only=harm,
             lost=variable,
+            rests_on=(Field.LOG if variable in OF_THE_LOG else variable,),
             may_be_safe=not _breaks_promise(history, before, restart.life, variable),
         )
-    since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
-    for place in since_save:
-        for wrong in _not_saved(history, place, saved):
-            variable = next(each for each, harm in _HARMS.items() if harm is wrong.harm)
-            yield replace(
-                wrong,
-                text=f"{wrong.text}. It restarted {restart.when} without it",
-                only=None,
-                lost=variable,
-            )
+    if (disk := save or before.born) is None:
+        return
+    for place in before.emitted[before.emitted.index(disk) :]:
+        wrong = _not_saved(history, place, disk)
+        if wrong and wrong.trial and wrong.trial.is_lost(now):  # this restart is the trial
+            text = f"{wrong.text}. It restarted {restart.when} without it"
+            yield replace(wrong, text=text, only=None, lost=wrong.rests_on[0], trial=None)
 
 
 def _breaks_promise(history: History, before: Life, after: Life, variable: Field) -> bool:
@@ -210,7 +217,7 @@ def _differences(history: History, saved: State, now: State) -> Iterator[tuple[F
     if saved.term != now.term:
         yield Field.TERM, f"term {now.term}, but it had term {saved.term}"
     # Term 0 has no election, so its vote means nothing.
-    elif saved.vote != now.vote and saved.term and not _abstains_after_restart(history):
+    elif saved.vote != now.vote and saved.term:
         votes = ["no vote" if each.vote == NOBODY else f"a vote for S{each.vote}" for each in (now, saved)]
         yield Field.VOTE, f"{votes[0]} in term {now.term}, but it had {votes[1]}"
     if saved.log is None or now.log is None or not (difference := _log_difference(saved.log, now.log)):
@@ -257,12 +264,7 @@ def _saving_functions(history: History, save: TraceMark) -> set[str]:
 
 def _statements_saving(history: History, save: TraceMark, variable: Field) -> list[int]:
     """Return the statements that read a variable in the function of a save, or up to two calls below it."""
-    return statements_saving_field(history, save, history.layout.paths.get(variable, ""))
-
-
-def statements_saving_field(history: History, save: TraceMark, path: str) -> list[int]:
-    """The same for any field, by its path."""
-    sites, names = history.recording.sites, set(path.split("."))
+    sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
     savers = _saving_functions(history, save)
     for _ in range(2):  # ``persist`` calls ``encodeState``, which calls a getter
         savers |= {called for site in sites if site.function in savers for called in site.calls}

@@ -39,7 +39,7 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
     true_term = history.committed_term(new.base, change.position)
     if new.base < old.base:
         yield WrongStep(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, flaw=Flaw.EXACT))
-    elif history.lacks_snapshot_at(new.base):
+    elif new.base not in history.snapshots:
         yield WrongStep(
             Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write, flaw=Flaw.VALUE)
         )

@@ -8,7 +8,7 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import VOTE, History, Reply
 from raftkit.field_rules.recording.life import END, TraceMark, Write
-from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, Field
+from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER, OTHER_ROLE, Field
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.trace.calls import PaperCall
@@ -80,7 +80,10 @@ def vote_replies(history: History) -> Iterator[tuple[Reply, CastVote | None]]:
 def _asks_as_candidate(place: TraceMark, term: int) -> bool:
     """Whether a server sends a request here as that term's candidate. A follower that asks has cast no vote."""
     states = place.life.states_in(term, place.position)
-    return place.sent is not None and any(state.role == CANDIDATE for state in states)
+    return place.sent is not None and any(
+        state.vote == place.server if state.role in (None, OTHER_ROLE) else state.role == CANDIDATE
+        for state in states
+    )
 
 
 def _own_log_ends(reply: Reply) -> list[tuple[int, int]]:
@@ -124,9 +127,10 @@ def _wrongly_granted(history: History, reply: Reply, other_vote: CastVote | None
             return None  # it has lowered its term for this request, and that is the wrong step
         return WrongStep(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
     # A repeated request may get the same answer, although the voter has entries of that very candidate by now.
-    is_repeat = (before.term, before.vote) == (call.term, call.source)
+    is_repeat = before.term == call.term and before.vote in (None, call.source)
     if not is_repeat and True not in up_to_date_outcomes(history, reply):
-        return WrongStep(Breach.VOTED_FOR_OUTDATED_LOG, f"{did}, but {logs_text(history, reply)}", decision)
+        text = f"{did}, but {logs_text(history, reply)}"
+        return WrongStep(Breach.VOTED_FOR_OUTDATED_LOG, text, decision, rests_on=(Field.LOG,))
     # A first vote from before a restart is a matter for the rules on saving.
     if other_vote and other_vote.place.life is place.life and before.vote is not None:
         return _voted_twice(history, reply, other_vote)
@@ -148,7 +152,7 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
     )
     is_void = first.candidate == place.server and place.server not in history.leaders_of(first.term)
-    gives_up_now = is_void and place.state.role == FOLLOWER
+    gives_up_now = is_void and place.state.role not in (CANDIDATE, LEADER)
     wrong = replace(wrong, may_be_safe=has_given_up or gives_up_now)
     return replace(wrong, only=Harm.VOTES) if has_given_up else wrong
 
@@ -164,12 +168,12 @@ def _forgotten(
     # A voter decides when the request arrives, and a candidate when it raises its term.
     start = place.request or place.life.last_write(Field.TERM, place.position) or place
     writes = [write for write in place.life.writes[Field.VOTE] if start.position < write.position <= until]
-    undoing = _undoing_write(vote, writes)
-    if undoing and (second_candidate is None or undoing.new != second_candidate):
+    undoing = _undoing_write(history, vote, writes)
+    if undoing and (second_candidate is None or history.layout.vote_of(undoing.new) != second_candidate):
         text = f"{vote.text}, and changed {name} {undoing.when}, in the same term"
         return WrongStep(Breach.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
     if _is_never_noted(vote):
-        text = f"{vote.text}, but did not set {name} to {vote.candidate + place.life.first_id}"
+        text = f"{vote.text}, but did not set {name} to {history.layout.vote_text(vote.candidate, place.life.first_id)}"
         return WrongStep(Breach.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
     return None
 
@@ -180,10 +184,13 @@ def _is_never_noted(vote: CastVote) -> bool:
     return bool(noted) and noted.isdisjoint({None, vote.candidate})
 
 
-def _undoing_write(vote: CastVote, writes: list[Write]) -> Write | None:
+def _undoing_write(history: History, vote: CastVote, writes: list[Write]) -> Write | None:
     """Return the one among these writes of ``votedFor`` that has replaced a vote within its term."""
+    vote_of = history.layout.vote_of
     replacing = (
-        write for write in writes if write.old == vote.candidate and (write.state.term or 0) >= vote.term
+        write
+        for write in writes
+        if vote_of(write.old) == vote.candidate and (write.state.term or 0) >= vote.term
     )
     undoing = next(replacing, None)
     if undoing is None or _term_meant(undoing) != vote.term:
@@ -192,7 +199,9 @@ def _undoing_write(vote: CastVote, writes: list[Write]) -> Write | None:
         return undoing
     # Before the reply, it counts only if one handler has set the vote and cleared it again:
     # ``votedFor = candidate`` and then ``becomeFollower()``.
-    was_set = any(write.new == vote.candidate and write.position < vote.place.position for write in writes)
+    was_set = any(
+        vote_of(write.new) == vote.candidate and write.position < vote.place.position for write in writes
+    )
     return undoing if was_set and _is_never_noted(vote) else None
 
 

@@ -46,6 +46,7 @@ class GoTestRun:
         histories: The pages that the tester has drawn, each with its name in a run's folder.
         check: What the oracles say, if they were asked.
         unpaused_ns: As in ``Result``.
+        repeat: Makes it again, with some attributes of its program changed.
     """
 
     ended: ProcessResult
@@ -56,6 +57,7 @@ class GoTestRun:
     has_fields: bool = False
     check: "RuleCheck | None" = None
     unpaused_ns: int = 0
+    repeat: Callable[..., ProcessResult] | None = None
 
     @property
     def failure(self) -> Failure | None:
@@ -91,7 +93,8 @@ class SeedRunner:
                 folder = TemporaryDirectory(
                     prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
                 )
-                return self._run(program, test, seed, Path(folders.enter_context(folder)))
+                run = self._run(program, test, seed, Path(folders.enter_context(folder)))
+                return replace(run, repeat=lambda **changes: start(replace(program, **changes)).ended)
 
             yield start
 
@@ -143,7 +146,9 @@ class SeedRunner:
         from raftkit.runner.gotest.tracing.rule_check import check_rules  # slow to import
 
         sources = self.program.sources if tapped.has_fields else None
-        return check_rules(self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources)
+        return check_rules(
+            self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources, repeat=tapped.repeat
+        )
 
     def find_side_failure(self) -> SideFailure | None:
         """Return the safety rule that was broken while the names for the checks were learned."""

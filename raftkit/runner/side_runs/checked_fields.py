@@ -16,13 +16,13 @@ from raftkit.runner.side_runs.recording_parts import InvalidRecording
 def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
     """Return the wrong steps of a run. They have no lines yet, since no statements are recorded."""
     try:
-        recording, events = record_passed(
+        recording, collector = record_passed(
             replace(request, fields_only=True, first_trace_file=passed.trace_file), passed
         )
     except InvalidRecording:
         return FieldsChecked(blind_spot="the recording of the fields cannot be read")
     with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
-        check = check_fields(recording, events)
+        check = check_fields(recording, collector.events, collector.start_copy)
     return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out, len(check.rules))
 
 

@@ -10,6 +10,7 @@ from msgspec import structs
 from raftkit import trace as events
 from raftkit.cluster import Simulation
 from raftkit.errors import RunFailed
+from raftkit.field_rules.copies import StartCopy
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import RecordedPart, RecordingParts
 from raftkit.trace import Event, Trace
@@ -31,6 +32,7 @@ class RecordCollector:
         self.events: list[Event] = []
         self.parts = RecordingParts()
         self.digest = DigestWithoutPrints()
+        self.start_copy: StartCopy | None = None
         self._world: _InstrumentedWorld | None = None
 
     def attach(self, simulation: Simulation, trace: Trace, request: RunRequest) -> None:

@@ -24,8 +24,8 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
         if (
             result.failure.kind == WRONG_STEP
         ):  # the explainer must see the same stretch of the run as the check did
-            recording, events = record_passed(replace(request, first_trace_file=result.trace_file), result)
-            return explained(result, request, recording=recording, events=events)
+            recording, collector = record_passed(replace(request, first_trace_file=result.trace_file), result)
+            return explained(result, request, recording=recording, events=collector.events)
         again, recording = record(
             replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False), collector
         )

@@ -11,7 +11,6 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.collector import RecordCollector
 from raftkit.support.explaining_limits import MOST_FIELD_EVENTS
-from raftkit.trace import Event
 
 
 def record(request: RunRequest, collector: RecordCollector | None = None) -> tuple[Result, Recording]:
@@ -28,7 +27,7 @@ def record(request: RunRequest, collector: RecordCollector | None = None) -> tup
         return result, collector.parts.assemble(location, result.servers, request.mode.clock_factor)
 
 
-def record_passed(request: RunRequest, passed: Result) -> tuple[Recording, list[Event]]:
+def record_passed(request: RunRequest, passed: Result) -> tuple[Recording, RecordCollector]:
     """Repeat a run that has passed, and return what the rules on fields read.
 
     A long run is given up after the request's ``most_events``, or else after ``MOST_FIELD_EVENTS``.
@@ -45,4 +44,4 @@ def record_passed(request: RunRequest, passed: Result) -> tuple[Recording, list[
     )
     collector = RecordCollector(keeps_events=True)
     _, recording = record(request, collector)
-    return recording, collector.events
+    return recording, collector

@@ -6,6 +6,8 @@ from typing import Any
 import pytest
 from watching import REFERENCE, accusations, watch
 
+from raftkit.field_rules.check import check_fields
+from raftkit.field_rules.recording.doubts import find_doubts
 from raftkit.field_rules.recording.variables import Field
 from raftkit.model import Verdict
 from raftkit.support.paths import impls_dir
@@ -28,7 +30,11 @@ def test_nothing_is_blamed_in_a_storm(implementation: Path, tmp_path: Path) -> N
     assert run.result.verdict is Verdict.PASSED
     # A rule is silent anyway if its field is not found. The asyncio reference has no last_applied.
     assert set(Field) - set(history.layout.paths) <= {Field.APPLIED}
-    assert accusations(history) == []
+    if implementation.stem == "reuses_its_slots":  # its list is not its log, and the run must show that
+        assert find_doubts(history).keys() == {Field.LOG}
+        assert check_fields(run.recording, run.events).steps == ()
+    else:
+        assert (accusations(history), find_doubts(history)) == ([], {})
 
 
 @pytest.mark.parametrize("test", ["TestReadAtFollower", "TestReadAtSingleServer"])

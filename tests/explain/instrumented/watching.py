@@ -99,7 +99,7 @@ def accusations(history: History) -> list[str]:
     """Return what could be blamed for some failure: forbidden steps, and delays that add up to a standstill."""
     texts = []
     for rule in RULES:
-        findings, delays = list(rule(history)), Counter[Breach]()
+        findings, delays = [each for each in rule(history) if not each.needs_copy], Counter[Breach]()
         for each in findings:
             delays[each.breach] += each.delay_ns or 0
         texts += [

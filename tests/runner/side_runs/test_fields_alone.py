@@ -57,10 +57,12 @@ def test_the_rules_see_the_same_beginning_of_the_same_run(tmp_path, implementati
     )
     passed = run_test(request)
     request = replace(request, most_events=EVENTS)
-    recording, events = record_passed(replace(request, fields_only=True), passed)
+    recording, collector = record_passed(replace(request, fields_only=True), passed)
+    events = collector.events
 
     assert events[:-1] == list(read_trace(passed.trace_file))[:-1][: EVENTS + 1]
     assert Ran not in map(type, recording.records)
     seen = as_rules_see(recording, events)
     assert all(seen.values())
-    assert seen == as_rules_see(*record_passed(request, passed))
+    whole, collector = record_passed(request, passed)
+    assert seen == as_rules_see(whole, collector.events)

@@ -4,15 +4,21 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from raftkit.explain.wrong_steps import failure_of_step
-from raftkit.field_rules.check import check_fields
+from raftkit.field_rules.check import check_fields, find_reported_step
+from raftkit.field_rules.copies import StartCopy
+from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Failure
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.trace import Event, TestEnded
+from raftkit.trace.run_history import RunHistory
 
 
 def find_wrong_steps(
-    written: WrittenTrace, events: Sequence[Event], recording_until: Callable[[int], Recording | None]
+    written: WrittenTrace,
+    events: Sequence[Event],
+    recording_until: Callable[[int], Recording | None],
+    start_copy: StartCopy | None,
 ) -> tuple[list[Failure], str, int]:
     """Return the first wrong step of each kind, why some rules were left out, and how many were not."""
     recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
@@ -22,7 +28,7 @@ def find_wrong_steps(
             "" if written.checked_lines < written.lines - 1 else "the run left no recording of Raft's fields",
             0,
         )
-    check = check_fields(recording, seen)
+    check = check_fields(recording, seen, start_copy)
     steps = [
         replace(each, evidence=replace(each.any_evidence, checked_until_ns=seen[-1].at_ns))
         for each in map(failure_of_step, check.steps)
@@ -37,10 +43,8 @@ def has_step(
     recording_until: Callable[[int], Recording | None],
 ) -> bool:
     """Whether it is this group that has taken a wrong step."""
-    found, *_ = find_wrong_steps(written, events, recording_until)
-    return (step.variant, step.any_evidence.rule_broken_ns) in [
-        (each.variant, each.any_evidence.rule_broken_ns) for each in found
-    ]
+    recording, trace = recording_until(written.checked_lines), RunHistory(_checked_events(written, events))
+    return recording is not None and find_reported_step(History(recording, trace), step) is not None
 
 
 def _checked_events(written: WrittenTrace, events: Sequence[Event]) -> list[Event]:

@@ -4,8 +4,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from raftkit.model import Failure, Result, Verdict
+from raftkit.errors import MachineFault
+from raftkit.model import Failure
+from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.tracing.copies import RepeatTapped, TappedCopies
 from raftkit.runner.gotest.tracing.field_check import find_wrong_steps
 from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
@@ -16,9 +19,6 @@ from raftkit.support.explaining_limits import EXPLAINING_LIMITS, PastLimits, lim
 from raftkit.trace import Event
 from raftkit.trace.collected import as_stored
 from raftkit.worlds.messages import SourceLoaded
-
-_NO_RESULT = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=0)
-"""Only the first and the last event name the result, and no oracle reads it there."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,26 +53,33 @@ def check_rules(
     *,
     seeks_stall: bool,
     sources: Sequence[SourceLoaded] | None = None,
+    repeat: RepeatTapped | None = None,
 ) -> RuleCheck:
     """Check a run whose folder still exists. It has recorded fields if there are ``sources``."""
     try:
-        return within_limits(partial(_check, reader, ended, seeks_stall, sources), EXPLAINING_LIMITS)
+        return within_limits(partial(_check, reader, ended, seeks_stall, sources, repeat), EXPLAINING_LIMITS)
     except PastLimits:
         return RuleCheck(blind_spot=f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
     except NoTrace as error:
         return RuleCheck(blind_spot=str(error))
+    except (RunCancelled, MachineFault):
+        raise
     except Exception as error:  # the lab may have forged the taps
         return RuleCheck(blind_spot=f"raftkit could not read the run ({type(error).__name__})")
 
 
 def _check(
-    reader: TapReader, ended: ProcessResult, seeks_stall: bool, sources: Sequence[SourceLoaded] | None
+    reader: TapReader,
+    ended: ProcessResult,
+    seeks_stall: bool,
+    sources: Sequence[SourceLoaded] | None,
+    repeat: RepeatTapped | None,
 ) -> RuleCheck:
-    run = reader.read(ended, _NO_RESULT, lambda file, line: "")
+    run = reader.read_checked(ended)
     if not run.layout.groups:
         raise NoTrace("the test starts no Raft")
     judged, check = (
-        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
+        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources, repeat)
     )
     check = replace(check, has_messages=judged.has_read_messages or bool(judged.objection))
     if objection := judged.objection:
@@ -88,7 +95,7 @@ def _check(
 
 
 def _with_fields(
-    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded]
+    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded], repeat: RepeatTapped | None
 ) -> tuple[WrittenTrace, RuleCheck]:
     """Judge each group; return the worst by its messages, and what the fields of all show."""
     if run.unseen.reason:
@@ -101,7 +108,10 @@ def _with_fields(
         events: list[Event] = []
         written = run.judge_group(group, events)
         found, left_out, rules = find_wrong_steps(
-            written, as_stored(events), partial(recording_of, reader.raft, sources, written)
+            written,
+            as_stored(events),
+            partial(recording_of, reader.raft, sources, written),
+            TappedCopies(reader, sources, written, repeat).start if repeat else None,
         )
         judged.append(written)
         steps += found

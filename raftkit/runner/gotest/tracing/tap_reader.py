@@ -5,7 +5,7 @@ from functools import cached_property
 
 from raftkit.contract import Location, has_make
 from raftkit.errors import RaftkitError
-from raftkit.model import Limits, Result, RunMode
+from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, raft_beside
 from raftkit.runner.gotest.notes import SHARED_FILE
@@ -50,6 +50,11 @@ class TapReader:
         return LabNames(
             RunRequest(suite="", test="", implementation=raft, seed=0, limits=self._limits, mode=mode)
         )
+
+    def read_checked(self, ended: ProcessResult) -> TappedRun:
+        """Read a run that gets no report. Only its first and last event name the result, where no oracle reads it."""
+        result = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=0)
+        return self.read(ended, result, lambda file, line: "")
 
     def read(self, ended: ProcessResult, result: Result, statement: Callable[[str, int], str]) -> TappedRun:
         """Read a run whose folder still exists. ``statement`` returns the text at a place in the test's source.

@@ -69,6 +69,13 @@ class SaveReturned(OfServer):
     has_snapshot: bool
 
 
+class SavedDisk(Tap):
+    """What a persister holds, in a run that is made only to get that."""
+
+    state: bytes
+    snapshot: bytes
+
+
 class StartReturned(OfServer):
     """Start has returned, perhaps in a handler that works on a clerk's operation."""
 
@@ -231,7 +238,7 @@ class Ended(Tap):
 _Any = (
     Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
     | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
-    | Answered | Records | FinalStack | Paused | TookAfterStop | Unseen | Ended
+    | Answered | Records | FinalStack | Paused | TookAfterStop | Unseen | SavedDisk | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

@@ -71,6 +71,7 @@ func (f *part) look(t *Thread, v reflect.Value) {
 		f.lookAtTimer(t, v)
 		return
 	}
+	isInterface := v.Kind() == reflect.Interface
 	if v.IsValid() && v.Type() != f.typ { // most fields are no pointers, and so have the type that was learned
 		if v = content(v); v.IsValid() && v.Type() != f.typ {
 			f.learn(v.Type())
@@ -78,6 +79,9 @@ func (f *part) look(t *Thread, v reflect.Value) {
 	}
 	switch {
 	case f.shape == isStruct:
+		if isInterface && v.IsValid() { // a lab may have a type for each role
+			f.noteScalar(t, value{kind: reflect.String, text: f.typ.Name()})
+		}
 		for i := range f.parts {
 			f.parts[i].look(t, fieldOf(v, f.parts[i].position))
 		}

@@ -22,6 +22,7 @@ type server struct {
 	services   []uintptr // whose methods handle requests
 	lastState  []byte    // as the last tapped save has left it
 	openSaves  int
+	saves      int
 }
 
 // A stoppedServer has the address of its channel at hand: each receive of a test looks at hundreds of them.
@@ -93,6 +94,8 @@ func Make(_ string, given ...interface{}) ending {
 		return nothing
 	}
 	servers, running = append(servers, s), append(running, s)
+	s.insertDisk()
+	s.reportDisk()
 	s.checkArguments(given)
 	state, snapshot := s.saved()
 	write("Making", s.number, s.me, s.peers, len(state), len(snapshot), checksum(snapshot))
@@ -179,6 +182,8 @@ func Persister(method string, given ...interface{}) ending {
 		if state, snapshot := s.saved(); strings.HasPrefix(method, "Save") {
 			recorder.Emits()
 			write("SaveReturned", s.number, len(state), len(snapshot), len(given) > 2 || strings.Contains(method, "Snap"))
+			s.saves++
+			s.reportDisk()
 		} else if !here().isInRaft {
 			s.stop()
 		}

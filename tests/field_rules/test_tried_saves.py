@@ -1,0 +1,48 @@
+"""What was saved is tried with a copy. Without one, only a plain fact makes a finding."""
+
+import pytest
+from field_runs import raft_of, run_with_fields
+
+from raftkit.field_rules.check import check_fields
+from raftkit.model import OracleSet
+from raftkit.runner.side_runs import saved_disks
+from raftkit.support.paths import impls_dir
+
+pytestmark = pytest.mark.slow
+
+STORES = "self.log.append(entries[index - prev - 1 :])"
+SAVES_TOO_EARLY = {f"{STORES}\n                self._save()": f"self._save(); {STORES}"}
+NEVER_SAVES = {f"{STORES}\n                self._save()": STORES}
+RESTORES_IN_A_THREAD = {
+    "        self._restore()\n": "        threading.Timer(0.001, self._restore).start()\n"
+}
+
+
+@pytest.mark.parametrize(
+    ("edits", "room", "mistakes"),
+    [
+        pytest.param(SAVES_TOO_EARLY, 10_000, ["not_saved"], id="tried"),
+        pytest.param(SAVES_TOO_EARLY | RESTORES_IN_A_THREAD, 10_000, ["not_saved"], id="restored late"),
+        pytest.param(SAVES_TOO_EARLY, 0, [], id="a save that cannot be tried"),
+        pytest.param(NEVER_SAVES, 0, ["not_saved"], id="no save since the request"),
+    ],
+)
+def test_a_finding_needs_a_copy_or_a_plain_fact(edits, room, mistakes, tmp_path, monkeypatch):
+    monkeypatch.setattr(saved_disks, "MOST_BYTES", room)
+    run = run_with_fields(raft_of(edits, tmp_path), "TestBasicAgree2B", oracles=OracleSet.LAB)
+    assert run.mistakes() == mistakes
+
+
+@pytest.mark.parametrize(
+    ("design", "copies"),
+    [("reference", 0), ("sound/keeps_unstable_entries.py", 1), ("sound/abstains_after_a_restart.py", 1)],
+)
+def test_one_copy_clears_all_steps_of_the_same_code(design, copies):
+    run, started = run_with_fields(impls_dir() / design, "TestBasicAgree2B"), []
+
+    def start_copy(disk):
+        started.append(run.start_copy(disk))
+        return started[-1]
+
+    assert check_fields(run.recording, run.events, start_copy).steps == ()
+    assert (len(started), all(started)) == (copies, True)
