@@ -32,7 +32,7 @@ def look(seconds: float, cpu: float, state: str) -> LimitHit | None:
         pytest.param(20.0, 5.0, "R", LimitHit.IDLE, id="burns-slowly"),
         pytest.param(20.0, 4.9, "R", None, id="within-the-limit-under-load"),
         pytest.param(100.0, 4.9, "R", None, id="within-the-limit-under-heavy-load"),
-        pytest.param(2.6, 5.0, "R", LimitHit.IDLE, id="burns-on-two-cores"),
+        pytest.param(2.6, 5.0, "R", None, id="burns-on-two-cores"),
         pytest.param(5.1, 0.0, "T", None, id="is-stopped"),
         pytest.param(5.1, 0.0, "D", None, id="waits-for-the-disk"),
         pytest.param(61.0, 0.3, "R", LimitHit.STARVED, id="is-given-no-time-for-a-minute"),
@@ -72,8 +72,9 @@ def test_while_we_were_away_nothing_counts() -> None:
 def test_a_starved_parent_does_not_forget_the_processor_time() -> None:
     dog = Watchdog(LIMITS, now=0.0, sample=ProcessSample(0.0, "R"))
 
-    assert dog.look(30.0, ProcessSample(5.0, "R")) is None
-    assert dog.look(30.1, ProcessSample(5.0, "R")) is LimitHit.IDLE
+    for second in range(30, 36):
+        assert dog.look(second, ProcessSample(5.0, "R")) is None
+    assert dog.look(35.1, ProcessSample(5.0, "R")) is LimitHit.IDLE
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, ps looks at the threads")

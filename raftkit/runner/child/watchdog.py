@@ -98,8 +98,10 @@ class Watchdog:
         idle, limit = self.idle_seconds(now), self._limits.idle_seconds
         is_asleep = idle > limit - ASKING_SECONDS and (sample is None or sample.is_asleep())
         self._asleep = self._asleep + 1 if is_asleep else 0
+        if idle <= limit:  # the protocol promises that much, also to a program that computes on several cores
+            return None
         burned = _cpu(sample) - self._cpu_at_move
-        if burned >= limit or (idle > limit and self._asleep >= ASLEEP_LOOKS):
+        if burned >= limit or self._asleep >= ASLEEP_LOOKS:
             return LimitHit.IDLE
         is_starved = idle > limit * STARVED_FACTOR and burned < idle * STARVED_SHARE
         return LimitHit.STARVED if is_starved else None
