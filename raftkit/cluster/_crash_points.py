@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from enum import StrEnum
 
+from raftkit.model.evidence import SaveCrash
+
 
 class CrashPoint(StrEnum):
     """Where a server stands; the harness comes to know of it at that very moment."""
@@ -27,11 +29,15 @@ class CrashPointWatchers:
     Attributes:
         watchers: Empty in most runs.
         output: The message of the world that has led to the latest point.
+        crashes: Those after each kind of save so far.
+        only_sites: Such crashes come only after the saves at these sites; None for all.
     """
 
     def __init__(self) -> None:
         self.watchers: list[Watcher] = []
         self.output: object = None
+        self.crashes: list[SaveCrash] = []
+        self.only_sites: tuple[str, ...] | None = None
 
     def watch(self, watcher: Watcher) -> Callable[[], None]:
         """Call ``watcher`` at each crash point, until the returned function is called."""

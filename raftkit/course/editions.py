@@ -78,6 +78,11 @@ class Edition:
         return self.year >= 2020
 
     @property
+    def has_atomic_save(self) -> bool:
+        """Whether its Persister can save the state and the snapshot in one call."""
+        return self.year >= 2018
+
+    @property
     def allows_term_zero(self) -> bool:
         """Whether its tests accept a first leader in term 0."""
         return self.year < 2020 or self.is_app

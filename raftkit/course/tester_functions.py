@@ -15,9 +15,11 @@ CALLS_HANDLER = r"Service\.dispatch"
 CHANGES_LINKS = r"Network\.(Enable|AddServer|Serve)"
 REMOVES_SERVER = r"Network\.DeleteServer"
 SAVES = r"Persister\.Save\w*"
+AGREES = r"\w+\.(one|agree)"
 
 # The labrpc of impls/go and of `raftkit new --go` is built in another way than the course's.
 CARRIES_INCLUDED_REQUEST = r"server\.dispatch"
+SENDS_INCLUDED_REQUEST = r"Network\.count"
 AWAITS_INCLUDED_REPLY = r"ClientEnd\.await"
 
 _WITHOUT_CLERK = r"RSM\.Submit|ShardCtrler\.(InitConfig|InitController|ChangeConfigTo)"

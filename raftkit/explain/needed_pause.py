@@ -17,7 +17,7 @@ from raftkit.model import MS, CodeBasis, CodeMoment, Failure, Result, machine_na
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.slow_places import LastPause, NeededPause, PlaceKind
 from raftkit.support.text import pluralize, sanitize_line, shorten
-from raftkit.trace import Applied, Event, Held, Persisted, RpcReplied, read_trace
+from raftkit.trace import Applied, Event, Held, Persisted, RpcReplied, ServerCrashed, read_trace
 from raftkit.trace.run_history import RunHistory
 
 MOST_REPEATS = 40
@@ -100,7 +100,8 @@ class _Search:
         if not has_trait(self._failure.kind, Trait.SAFETY) or self._ends_with_failure(pause):
             return True
         return any(
-            type(event) in (Persisted, RpcReplied, Applied) for event in _meanwhile(pause, self._history)
+            type(event) in (Persisted, RpcReplied, Applied, ServerCrashed)
+            for event in _meanwhile(pause, self._history)
         )
 
     def _ends_with_failure(self, pause: Held) -> bool:
@@ -115,7 +116,7 @@ class _Search:
         signs = (
             pause.is_in_gap and pause.operation != PlaceKind.START,
             pause.is_in_gap,
-            any(type(event) is Persisted for event in _meanwhile(pause, self._history)),
+            any(type(event) in (Persisted, ServerCrashed) for event in _meanwhile(pause, self._history)),
             pause.server in self._failure.servers,
             pause.until_ns <= self._history.end_ns + AT_ONCE_NS,
             self._ends_with_failure(pause),
@@ -166,16 +167,24 @@ def _meanwhile(pause: Held, history: RunHistory) -> Iterator[Event]:
 # -- The words
 
 
+def site_text(site: str) -> str:
+    """Return `` at raft.go:31 (called at raft.go:88)``."""
+    forms = " at {}", " (called at {})"
+    return "".join(form.format(line) for form, line in zip(forms, _lines_of(site), strict=False))
+
+
+def _lines_of(site: str) -> tuple[str, ...]:
+    return tuple(shorten(sanitize_line(each), LONGEST_SITE) for each in site.split("/") if each)
+
+
 def _described(pause: Held, site: str, history: RunHistory, states: Sequence[ServerState]) -> NeededPause:
-    lines = tuple(shorten(sanitize_line(each), LONGEST_SITE) for each in site.split("/") if each)
-    where = "".join(
-        form.format(line) for form, line in zip((" at {}", " (called at {})"), lines, strict=False)
-    )
     who = machine_name(pause.server, history.size)
-    text = f"At t={seconds(pause.at_ns)}, {who} was held {held_text(pause)}{where}"
-    if change := _changed_field(pause, history, states) or _handled_requests(pause, history):
+    text = f"At t={seconds(pause.at_ns)}, {who} was held {held_text(pause)}{site_text(site)}"
+    if any(type(event) is ServerCrashed for event in _meanwhile(pause, history)):
+        text += ". Meanwhile it was killed"
+    elif change := _changed_field(pause, history, states) or _handled_requests(pause, history):
         text += f". Meanwhile {change}"
-    return NeededPause(text=text, lines=lines, trace_line=history.line(pause))
+    return NeededPause(text=text, lines=_lines_of(site), trace_line=history.line(pause))
 
 
 _FIELDS = {

@@ -54,6 +54,7 @@ class Failure:
         fields: The last changes of the fields that bear on it, if it has been examined.
         blame: Raft or the service, if the implementation is a key/value service.
         pause: The pause at a slow place that it needs, if repeats have shown one.
+        crash: The same for a crash after a save, as a sentence.
     """
 
     kind: str
@@ -77,6 +78,7 @@ class Failure:
     watch_note: str = ""
     fields: tuple[FieldFact, ...] = ()
     pause: NeededPause | None = None
+    crash: str = ""
 
     @property
     def title(self) -> str:

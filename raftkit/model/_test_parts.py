@@ -18,12 +18,14 @@ READS, MEMBERS = "reads", "members"
 """The parts that test what a Raft offers beyond the lab; a test needs these by the same names."""
 DISK = "disk"
 """The part that tests a Raft's own files."""
+SAVES = "saves"
+"""The part that crashes a server after each kind of save."""
 
 
 def comes_last(part: str, test: str) -> bool:
     """Whether a default run makes a test wait until those of the lab have passed."""
     return (
-        part in (SWARM, CHAOS, READS, MEMBERS, DISK)
+        part in (SWARM, CHAOS, READS, MEMBERS, DISK, SAVES)
         or is_storm(part, test)
         or test.startswith((SWARM_TEST, AIMED_TEST))
     )

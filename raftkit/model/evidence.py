@@ -104,6 +104,21 @@ class Flood:
     rpcs: int
 
 
+@dataclass(frozen=True, slots=True)
+class SaveCrash:
+    """A crash right after a save.
+
+    Attributes:
+        site: The lines of the save, as in ``raft.go:31/raft.go:88``; empty if they are unknown.
+        has_old_request: Whether the restarted server got its last InstallSnapshot again.
+    """
+
+    server: int
+    at_ns: int
+    site: str
+    has_old_request: bool
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
     """What a failure rests on; most failures have only one of these fields.
@@ -123,6 +138,7 @@ class Evidence:
         difference: Where the two values in a tester's complaint differ, if its summary has only their ends.
         traced_as: The kind and summary with which the trace ends, if they differ: a seed's trace never changes.
         pause_site: In a repeat with a ``LastPause``, the lines of that pause: ``raft.go:31/raft.go:88``.
+        crashes: Those that ``crash_at_each_operation`` has made after saves.
         checked_until_ns: For a wrong step in a test of the lab, up to when the rules on fields have read the run.
         rule_broken_ns: When an oracle objected, if that has failed a test of the course. The test went on.
     """
@@ -150,6 +166,7 @@ class Evidence:
     difference: str = ""
     traced_as: str = ""
     pause_site: str = ""
+    crashes: tuple[SaveCrash, ...] = ()
     rule_broken_ns: int | None = None
     checked_until_ns: int | None = None
 

@@ -147,3 +147,8 @@ OTHER_SIZES = ScheduleChange(6)
 """An app with a fixed number of servers gets the tests that ``other_sizes`` of their suite lists."""
 
 # Schedule 7, release 1.5.0
+
+BUSY_KILLS = ScheduleChange(7)
+"""With slow places, ``gotest`` holds goroutines over the tester's ``Kill``, and requests until a restart."""
+HUNTS_CRASH_AFTER_SAVES = ScheduleChange(7)
+"""A hunt crashes servers after each kind of save. With ``--fail-on-remarks``, its finding fails the command."""

@@ -10,6 +10,8 @@ DEFAULT_STORMS = (
 """The other tests of ``storm`` are left out: with three seeds, they convict no further mutant of the zoo."""
 
 DEFAULT_SCENARIOS = (
+    "saves::TestCrashAfterEachSave",
+    "saves::TestCrashAfterEachSnapshot",
     "chaos/terms::TestOldRepliesChaos",
     "chaos/terms::TestOldVotesChaos",
     "chaos/terms::TestVoteKeptWithPreVoteChaos",

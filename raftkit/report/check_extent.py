@@ -23,6 +23,8 @@ class CheckExtent:
         fewest_rules: How many of them have judged each of the runs ``with_fields`` at least.
         most_rules: How many at most.
         reason: Why something was left out; mostly empty.
+        with_crashes: The further runs of a hunt in which a server crashed after each kind of save.
+        why_no_crashes: Why such a run could not be made, or says nothing; mostly empty.
     """
 
     runs: int = 0
@@ -35,13 +37,15 @@ class CheckExtent:
     fewest_rules: int = 0
     most_rules: int = 0
     reason: str = ""
+    with_crashes: int = 0
+    why_no_crashes: str = ""
 
     def lines(self, *, is_clean: bool = False) -> list[str]:
         """Return the one line that says it, or none for a command that was not to check anything.
 
         ``is_clean`` says that the command has neither a finding nor a failure.
         """
-        if not (self.runs or self.only_tester or self.reason):
+        if not (self.runs or self.only_tester or self.reason or self.with_crashes or self.why_no_crashes):
             return []
         clauses = ["no finding"] if is_clean and self.with_fields else []
         earlier = self.runs - self.with_fields - self.only_messages
@@ -53,6 +57,12 @@ class CheckExtent:
             clauses.append(f"{format_count(self.with_slow_places)} had slow places")
         if self.only_tester:
             clauses.append(f"only the tester judged {pluralize(self.only_tester, 'run')} with slow places")
+        if self.with_crashes:
+            clauses.append(
+                f"{pluralize(self.with_crashes, 'further run')} had a crash after each kind of save"
+            )
+        if self.why_no_crashes:
+            clauses.append(f"not every save was tried with a crash: {sanitize_line(self.why_no_crashes)}")
         if self.reason:
             clauses += [sanitize_line(self.reason), HELP]
         return ["; ".join(clauses)]

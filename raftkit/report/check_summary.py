@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 
+from raftkit.model import SAVES
 from raftkit.report.check_extent import CheckExtent
 from raftkit.report.reported_result import ReportedResult
 
@@ -19,6 +20,11 @@ class ReportedFinding:
     count: int
     is_gotest: bool = True
     among: int = 0
+
+    @property
+    def needs_crash(self) -> bool:
+        """Whether a hunt has found it by a crash after a save."""
+        return self.is_gotest and self.record.result.part == SAVES
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -92,6 +92,7 @@ def cause_rows(record: ReportedResult) -> list[tuple[str, str]]:
         *call_rows(failure),
         ("blame", blame_text(record)),
         ("seen" if is_bare or is_symptom(failure) else "cause", cause),
+        ("crash", failure.crash),
         ("pause", failure.pause.text if failure.pause else ""),
     )
     return [(label, text) for label, text in rows if text]

@@ -27,7 +27,7 @@ def finding_reason(finding: ReportedFinding) -> str:
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     # After Ctrl-C, a finding may have only its kind and its summary.
     is_broken_rule = failure.kind == WRONG_STEP or failure.any_evidence.rule_broken_ns is not None
-    if not is_broken_rule and not (failure.code and failure.code.headline):
+    if not (is_broken_rule or finding.needs_crash) and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
         is_stuck = finding.has_pauses and failure.kind == "TestLimitExceeded"
         what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
@@ -38,6 +38,7 @@ def finding_reason(finding: ReportedFinding) -> str:
 def finding_sentence(finding: ReportedFinding) -> str:
     """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
     when = "with slow places, " if finding.has_pauses else ""
+    when = "with a crash after a save, " if finding.needs_crash else when
     test = "The course's test" if finding.is_gotest else sanitize_line(finding.record.result.id)
     return f"{test} passed, but {when}{finding_reason(finding)}."
 
@@ -50,7 +51,11 @@ def finding_rate(count: int, among: int, checked_runs: int) -> str:
 
 def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) -> list[str]:
     """Return the sentence. Once the number of checked ``runs`` is final, also say how often it has happened."""
-    rate = "" if runs is None else f"This happened {finding_rate(finding.count, finding.among, runs)}."
+    rate = (
+        ""
+        if runs is None
+        else f"This happened {finding_rate(finding.count, finding.among, 0 if finding.needs_crash else runs)}."
+    )
     return wrap_words(
         f"{finding_sentence(finding)} {rate}".rstrip(), width, initial_indent=LABEL, subsequent_indent="  "
     )

@@ -160,6 +160,7 @@ def rows_below_title(record: ReportedResult, width: int | None, detail: Detail =
         ),
         *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
         *_row(*cause_of(failure), room, detail.cause),
+        *_row("crash", failure.crash, room, detail.prose),
         *_row("pause", _pause_text(failure), room, detail.prose),
         *_place(record, width, detail),
         *_output_rows(record, room, detail),
@@ -298,6 +299,7 @@ def cause_and_code(
     rows = [
         *((label, text, detail.prose) for label, text in _call_rows(failure, detail)),
         (*cause_of(failure), detail.cause),
+        ("crash", failure.crash, detail.prose),
         ("pause", _pause_text(failure), detail.prose),
         ("blame", failure.blame.text if failure.blame and has_telling_blame(failure) else "", detail.prose),
         ("note", note, detail.prose),

@@ -9,6 +9,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import (
     CHAOS,
     INFERRED,
+    SAVES,
     SECOND,
     STORM,
     SWARM,
@@ -129,7 +130,7 @@ class Diagnosis:
             failure = replace(failure, where=self.where())
         if fact := self._oracle_runner.excuse(error.unless):
             return Verdict.NOT_APPLICABLE, ruled_out(failure, fact)
-        if self._test.part in (STORM, SWARM, CHAOS) and failure.any_evidence.lacks_snapshots:
+        if self._test.part in (STORM, SWARM, CHAOS, SAVES) and failure.any_evidence.lacks_snapshots:
             return Verdict.NOT_APPLICABLE, no_snapshots(failure)
         if failure.kind == MemoryError.__name__:  # Python gives it no message
             limit = size_text(ADDRESS_FACTOR * self._request.limits.memory_bytes, gap=" ")

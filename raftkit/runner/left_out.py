@@ -12,6 +12,7 @@ from raftkit.model import (
     NO_SNAPSHOTS,
     NOT_OFFERED,
     OTHER_SIZE,
+    SAVES,
     SCHEDULE,
     Clock,
     OptionalParts,
@@ -39,6 +40,8 @@ def lacking(edition: Edition, test: Test) -> str:
         return "no persister"
     if not edition.has_snapshots and test.takes_snapshots:
         return "no snapshots"
+    if not edition.has_atomic_save and test.takes_snapshots and test.part == SAVES:
+        return "no atomic save of state and snapshot"
     if not edition.counts_bytes and test.id == "TestRPCBytes2B":
         return "no limit on the bytes in RPCs"
     if not edition.has_lab_demands and not _is_for_libraries(test.id):

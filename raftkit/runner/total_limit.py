@@ -13,6 +13,7 @@ from raftkit.model import (
     KV,
     MEMBERS,
     READS,
+    SAVES,
     SECOND,
     STORM,
     SWARM,
@@ -28,7 +29,7 @@ CHAOS_SHARE = 2
 
 def account_of(part: str, seed: int) -> str:
     """The account on which a test's virtual seconds are summed."""
-    return f"{part}-{seed}" if part in (STORM, SWARM, CHAOS, KV, READS, MEMBERS, DISK) else str(seed)
+    return f"{part}-{seed}" if part in (STORM, SWARM, CHAOS, KV, READS, MEMBERS, DISK, SAVES) else str(seed)
 
 
 class TotalLimit:

@@ -426,12 +426,16 @@ class SnapshotSeen(_Message, frozen=True, tag="SnapshotSeen", gc=False):
 
 
 class SaveDone(_Message, frozen=True, tag="Persisted", gc=False):
-    """A server has saved its state; ``snapshot`` is None when the saved snapshot stays as it is."""
+    """A server has saved its state; ``snapshot`` is None when the saved snapshot stays as it is.
+
+    ``site`` has the lines that have led to the save, the innermost first, as in ``raft.go:31/raft.go:88``.
+    """
 
     server: int
     incarnation: int
     state: bytes
     snapshot: bytes | None
+    site: str = ""
 
 
 class FolderChanged(_Message, frozen=True, tag="FolderChanged", gc=False):

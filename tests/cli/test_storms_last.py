@@ -31,7 +31,8 @@ SEEDS = 2
 SCENARIOS = sorted(name.partition("::")[2] for name in DEFAULT_SCENARIOS)
 AS_THEIR_PART = (
     "part = {'part': 'swarm' if request.test[-1].isdigit() else request.test[-5:].lower(), 'title': request.test} "
-    "if request.test.endswith(('Storm', 'Chaos', *'12345678')) else {}"
+    "if request.test.endswith(('Storm', 'Chaos', *'12345678')) "
+    "else {'part': 'saves', 'title': request.test} if 'AfterEach' in request.test else {}"
 )
 PASS = (AS_THEIR_PART, "return part")
 ONE_FAILS = (AS_THEIR_PART, "return part | ({'verdict': Verdict.FAILED} if request.test == %r else {})")

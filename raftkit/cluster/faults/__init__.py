@@ -8,7 +8,7 @@ and nothing of suites and verdicts.
 places of the step ``crash_at_each_operation``.
 """
 
-from raftkit.cluster.faults._each_operation import CrashAtEachOperation
+from raftkit.cluster.faults._each_operation import CrashAfterEachSave, CrashAtEachOperation
 from raftkit.cluster.faults._fault import Fault, OnEffect
 from raftkit.cluster.faults._injector import FaultInjector
 from raftkit.cluster.faults._network_faults import RPCS, CutLinks, Delay, Drop, Duplicate, MessageFilter
@@ -36,6 +36,7 @@ __all__ = [
     "RPCS",
     "SHAPES",
     "WHENS",
+    "CrashAfterEachSave",
     "CrashAtEachOperation",
     "CrashAtPoint",
     "CrashServers",

@@ -1,4 +1,4 @@
-"""Crashes a server before every save that differs in kind, once for each sort of loss.
+"""Crashes a server at every save that differs in kind, once for each sort of loss.
 
 ALICE (Pillai and others, OSDI 2014) and CrashMonkey (Mohan and others, OSDI 2018) cut a short workload at every place.
 Most places of a Raft's workload repeat each other, so here a place is a pair: an operation, and the one before it.
@@ -19,10 +19,18 @@ from raftkit.cluster import Cluster, ClusterTask, CrashPoint
 from raftkit.cluster.faults._fault import End, Fault, OnEffect
 from raftkit.cluster.faults._rare_events import Kind, kind_of_save
 from raftkit.cluster.faults._server_faults import restart_and_connect
+from raftkit.cluster.network import RpcCall
 from raftkit.model import MS
+from raftkit.model.evidence import SaveCrash
+from raftkit.trace.messages import MessageKind, kind_of
+from raftkit.worlds import SaveDone
 
 DOWN_NS = 1 * MS
 """Short, so that the leader asks the server for what it has promised before a snapshot replaces that."""
+ALONE_NS = 1000 * MS
+"""Longer than most election timeouts."""
+VARYING_BYTES = 8
+"""A state can shrink by so much without losing an entry, as when a vote for "nobody" becomes a number."""
 SPARED_SAVES = 40
 """Enough for two snapshots of a test that takes one every few entries. Some saves never happen again."""
 
@@ -102,3 +110,96 @@ class CrashAtEachOperation(Fault):
 
         remove = cluster.points.watch(watch)
         return end
+
+
+@dataclass(frozen=True, kw_only=True)
+class CrashAfterEachSave(CrashAtEachOperation):
+    """Crash servers right after each new kind of save, and restart them.
+
+    A restarted server first gets the last InstallSnapshot again that it has had since the last election, as if the
+    leader's retry were late. It may have a newer snapshot by then, but not yet the commit index that tells it so.
+
+    A save that shortens the log or brings a snapshot gets a second crash, after which the server is alone for a while.
+    It then stands for election with what it has restored, before a leader can repair that.
+    """
+
+    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
+        """Watch all saves."""
+        watcher = _SaveWatcher(self, cluster, bite)
+        remove, cluster.network.on_arrival = cluster.points.watch(watcher), watcher.on_arrival
+
+        def end() -> None:
+            remove()
+            for restart in watcher.restarts:
+                restart.join()
+            cluster.network.on_arrival = None
+
+        return end
+
+
+class _SaveWatcher:
+    def __init__(self, fault: CrashAfterEachSave, cluster: Cluster, bite: OnEffect) -> None:
+        self._fault, self._cluster, self._bite = fault, cluster, bite
+        self._saves: dict[
+            int, tuple[Kind, bool]
+        ] = {}  # by server: its latest, and whether that has cut the log
+        self._old_requests: dict[int, RpcCall] = {}
+        self._alone: set[int] = set()
+        self.restarts: list[ClusterTask] = []
+
+    def on_arrival(self, call: RpcCall) -> None:
+        if kind_of(call.title) is MessageKind.INSTALL_SNAPSHOT:
+            self._old_requests[call.target] = call
+        elif kind_of(call.title) is MessageKind.REQUEST_VOTE:
+            self._old_requests.clear()
+
+    def __call__(self, server: int, point: CrashPoint) -> None:
+        cluster, save = self._cluster, self._cluster.points.output
+        is_running = cluster.is_alive(server) or cluster.is_starting(server)
+        if not is_running or server in self._alone or server not in (self._fault.servers or (server,)):
+            return
+        if point is CrashPoint.SAVING:
+            state, snapshot = cluster.disk(server)
+            cuts_log = type(save) is SaveDone and (
+                len(save.state) < len(state) - VARYING_BYTES or save.snapshot not in (None, snapshot)
+            )
+            self._saves[server] = kind_of_save(cluster, server), cuts_log
+        elif point is CrashPoint.SAVED:
+            self._crash_if_new(server, save.site if type(save) is SaveDone else "")
+
+    def _crash_if_new(self, server: int, site: str) -> None:
+        cluster, points, crashes = self._cluster, self._cluster.points, self._fault.crashes
+        (kind, cuts_log), old_request = self._saves[server], self._old_requests.get(server)
+        place = site, kind, bool(cluster.disk(server)[1]), cuts_log and old_request is not None
+        if crashes[place] >= (2 if cuts_log else 1):
+            return
+        crashes[place] += 1
+        if crashes[place] == 2:
+            self._alone.add(server)
+            old_request = None
+        # A server that is spared is treated alike otherwise: the old request alone may be what a failure needs.
+        self.restarts.append(
+            cluster.spawn(
+                self._come_back, server, cluster.is_connected(server), old_request, name="a restart"
+            )
+        )
+        if points.only_sites is None or site in points.only_sites:
+            self._bite(
+                f"S{server} crashes just after a save"
+            )  # with its line, each edit would change the trace
+            points.crashes.append(SaveCrash(server, cluster.now_ns, site, old_request is not None))
+            cluster.crash(server)
+        else:
+            cluster.disconnect(server)
+
+    def _come_back(self, server: int, was_connected: bool, old_request: RpcCall | None) -> None:
+        cluster = self._cluster
+        cluster.sleep(DOWN_NS)
+        restart_and_connect(cluster, [(server, False)])
+        if server in self._alone:
+            cluster.sleep(ALONE_NS)
+            self._alone.discard(server)
+        if was_connected:
+            cluster.connect(server)
+        if old_request:
+            cluster.network.repeat(old_request)

@@ -127,7 +127,7 @@ def dry_run_of_gotest(
         root=package.root,
         sites=sites,
         plan=plan,
-        settings=program.virtual_settings,
+        settings=program.virtual_settings(seed),
         difference=difference,
     )
 

@@ -232,6 +232,7 @@ _OPERATIONS: dict[str, str] = {
     PlaceKind.QUEUE: "before using a queue",
     PlaceKind.START: "at the start of a thread that it made",
     PlaceKind.AWAIT: "in an await",
+    PlaceKind.CALL: "at the beginning of Start",
 }
 
 

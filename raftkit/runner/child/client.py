@@ -231,7 +231,7 @@ class RunnerClient:
         If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that this is
         deferred. If it fails in any other way, the failure says why it has no line. For a key/value service, further
         runs first decide whether its Raft is to blame, and so which is recorded. Last come the repeats that look for
-        the pause at a slow place which the failure needs.
+        the crash, or the pause at a slow place, which the failure needs.
         """
         about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
         if has_open_blame(result.failure):
@@ -242,6 +242,11 @@ class RunnerClient:
                     request, result, lambda side_run: self.run(side_run, about), seconds
                 )
         result = self._examined(request, result, about, seconds)
+        if result.verdict.is_failure and result.failure and result.failure.any_evidence.crashes:
+            from raftkit.runner.side_runs.fewer_crashes import with_crash  # slow to import
+
+            with suppress(RunCancelled):
+                result = with_crash(request, result, lambda side_run: self.run(side_run, about))
         # For a finding, each of those repeats would need a check of its own.
         if result.verdict.is_failure and result.slow_ns and not request.mode.sought_step:
             from raftkit.runner.side_runs.fewer_pauses import with_pause  # slow to import

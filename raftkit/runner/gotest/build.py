@@ -6,6 +6,7 @@ from pathlib import Path
 from shutil import copy, copyfile
 from tempfile import mkdtemp
 
+from raftkit.contract import go_labs
 from raftkit.course.editions import EDITIONS
 from raftkit.course.go.course_files import DAEMONS, with_imported
 from raftkit.course.go.reader import GoReader
@@ -239,7 +240,15 @@ def _put_in_virtual_time(
         for module in survey.modules:
             if module.path.endswith("/porcupine"):
                 files += reader.package(module.folder)
-        add_timing(seen, package.root, package.module, files, has_daemons=bool(daemons), mode=mode)
+        add_timing(
+            seen,
+            package.root,
+            package.module,
+            files,
+            has_daemons=bool(daemons),
+            tests_service=not go_labs(package.folder),
+            mode=mode,
+        )
     if daemons:
         put_in_one_process(seen, reader, package.root, package.module, package.folder, daemons)
     if race:

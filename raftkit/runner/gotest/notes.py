@@ -34,6 +34,9 @@ class Note(StrEnum):
     POLLING = "polling"  # the place of a loop in the student's code whose spins add up to a long time
     LAST_PAUSE = "last pause"  # the site of the pause that a repeat of a harsh run ends with
     FLOOD = "flood"  # once a second, while the servers of a test without clerks send RPCs without pause
+    RESTART = "restart"  # a Raft was made after others had saved and talked
+    SNAPSHOT = "snapshot"  # a service has called Snapshot
+    AGREEMENT = "agreement"  # the nanoseconds of the slowest one() so far, and the seconds that it may take
     CALLS = "calls"  # at the time limit: how far the tester's calls of clerks have got
     RETRYING = "retrying"  # at the time limit: the place of a clerk's loop that goes on, and what it has done
 

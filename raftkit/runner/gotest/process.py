@@ -12,7 +12,7 @@ from pathlib import Path
 from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA
 from raftkit.model import SECOND, Clock, Limits, Remark
-from raftkit.model.slow_places import LastPause
+from raftkit.model.slow_places import ONLY_AT_CRASHES, LastPause
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
 from raftkit.runner.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
@@ -92,12 +92,12 @@ class GoTestProgram:
     sources: tuple[SourceLoaded, ...] = ()
     why_untapped: str = ""
 
-    @property
-    def virtual_settings(self) -> dict[str, str]:
+    def virtual_settings(self, seed: int) -> dict[str, str]:
         """The environment variables of a run in virtual time."""
+        pauses = "at crashes" if seed in ONLY_AT_CRASHES else "on"
         return runtime_settings(Clock.VIRTUAL, self.limits) | {
             "TZ": "UTC",
-            "RAFTKIT_PAUSES": "on" if self.has_pauses else "",
+            "RAFTKIT_PAUSES": pauses if self.has_pauses else "",
             "RAFTKIT_LAST_PAUSE": " ".join(map(str, self.last_pause or ())),
         }
 
@@ -105,7 +105,7 @@ class GoTestProgram:
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
     ) -> ProcessResult:
         """Run one test; see :meth:`run`."""
-        return self.run(self.arguments_for(test), f"{seed}/{test}", folder, should_stop)
+        return self.run(self.arguments_for(test), f"{seed}/{test}", folder, should_stop, seed)
 
     def arguments_for(self, test: str) -> list[str]:
         """Return the arguments that make the program run one test."""
@@ -117,7 +117,12 @@ class GoTestProgram:
         ]
 
     def run(
-        self, arguments: list[str], chance: str, folder: Path, should_stop: Callable[[], bool] = never_cancel
+        self,
+        arguments: list[str],
+        chance: str,
+        folder: Path,
+        should_stop: Callable[[], bool] = never_cancel,
+        seed: int = 0,
     ) -> ProcessResult:
         """Run the program until it ends, or exceeds a limit.
 
@@ -132,7 +137,7 @@ class GoTestProgram:
         output, is_virtual = folder / "output", self.clock is Clock.VIRTUAL
         with open(folder / SHARED_FILE, "w+b", 0) as shared, open(output, "a+b") as printed:
             shared.write(bytes(TAPS_AT))  # a hole would end the process on a full disk
-            virtual = self.virtual_settings
+            virtual = self.virtual_settings(seed)
             if self.recorded_servers is not None:
                 shared.truncate(TAPS_AT + TAP_BYTES)
                 virtual[RECORDED_SERVERS] = self.recorded_servers

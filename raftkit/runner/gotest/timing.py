@@ -23,6 +23,7 @@ the goroutines that are late, because it would blame a new server for what its p
 """
 
 import json
+import re
 from collections.abc import Iterable, Iterator
 from itertools import chain
 from pathlib import Path
@@ -47,33 +48,48 @@ from raftkit.worlds.go.loop_turns import (
 
 _WRAPPED = ("time.Sleep", "time.Since", "runtime.ReadMemStats")
 """How a tester waits and measures."""
+_DEADLINE = re.compile(
+    r"for time\.Since\(\w+\)(?:\.Seconds\(\) < ([1-9]\d{0,3}) [{&]| < ([1-9]\d{0,3}) ?\* ?time\.Second)"
+)
+"""``for time.Since(t0).Seconds() < 10 {``. Some students give themselves more time."""
 
 
 def add_timing(
-    seen: Replacements, root: Path, module: str, files: Iterable[GoFile], *, has_daemons: bool, mode: RunMode
+    seen: Replacements,
+    root: Path,
+    module: str,
+    files: Iterable[GoFile],
+    *,
+    has_daemons: bool,
+    tests_service: bool,
+    mode: RunMode,
 ) -> None:
     """Let the build see ``source/timing``, and calls of it in the files.
 
     Args:
         files: Those of the module that the test program is made of, and Porcupine's.
         has_daemons: Whether the tester means to start its servers as processes.
+        tests_service: Whether the tests are those of a lab above Raft.
     """
     own_files, has_real_machine = [], schedules.REAL_MACHINE.is_in(mode.schedule)
     has_places = mode.harsh or schedules.HUNTS.is_in(mode.schedule)
+    has_busy_kills = schedules.BUSY_KILLS.is_in(mode.schedule)
     for file in files:
         folder = file.path.parent
         if folder.name.partition("@")[0] == "porcupine" or not file.path.is_relative_to(root):
             insertions = _in_search(file) if file.path.name == "checker.go" else iter(())
         elif is_package(folder, "labrpc", "labgob", "models", "sockrpc", "demux"):
             insertions = chain(
-                _in_network(file, has_daemons), _as_on_real_machine(file) if has_real_machine else ()
+                _before_lookup(file) if has_busy_kills else (),
+                _in_network(file, has_daemons),
+                _as_on_real_machine(file) if has_real_machine else (),
             )
         elif is_package(folder, "tester", "kvtest") or "testing" in file.imported_paths:
             insertions = _in_tester(file, root)
         else:
             insertions = chain(_in_clerk(file), in_own_file(file, root), _in_raft(file) if has_places else ())
             own_files.append(file.path)
-        if found := [*insertions, *_in_persister(file)]:
+        if found := [*insertions, *_in_persister(file), *_in_agreement(file)]:
             seen.put(file.path, with_calls(file, module, found))
     for source in (LOOPS, *(SOURCE / "timing").glob("*.go")):
         seen.put(root / TIMING / source.name, source.read_text("utf-8"))
@@ -82,10 +98,12 @@ def add_timing(
     facts = f"{own_files_variable(own_files, root)}\n\n{flags}"
     if has_places:
         put_slow_places(seen, root / TIMING, TIMING)
-        seen.put(root / TIMING / "harsh.go", (SOURCE / "harsh" / "harsh.go").read_text("utf-8"))
+        for source in (SOURCE / "harsh").glob("*.go"):
+            seen.put(root / TIMING / source.name, source.read_text("utf-8"))
         slow_files = [file for file in own_files if not is_course_file(file.relative_to(root).as_posix())]
         facts += f"\n\n{own_files_variable(slow_files, root, 'slowFiles')}"
         facts += f"\n\nconst slowsEveryTest = {json.dumps(schedules.HUNTS.is_in(mode.schedule))}"
+        facts += f"\n\nconst hasBusyKills, testsService = {json.dumps([has_busy_kills, tests_service])[1:-1]}"
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 
@@ -108,6 +126,12 @@ def _in_tester(file: GoFile, root: Path) -> Iterator[Insertion]:
             yield call.end, ")"
 
 
+def _in_agreement(file: GoFile) -> Iterator[Insertion]:
+    for method in _methods(file, tester_functions.AGREES):
+        if deadline := _DEADLINE.match(file.code, file.code.find("for time.Since(", method.body, method.end)):
+            yield method.body, f"defer {TIMING}.Agreement({deadline[1] or deadline[2]})();"
+
+
 def _in_clerk(file: GoFile) -> Iterator[Insertion]:
     for method in _methods(file, tester_functions.CALLS_SERVICE):
         yield method.body, f"defer {TIMING}.CallEnds({TIMING}.CallBegins());"
@@ -117,6 +141,15 @@ def _in_raft(file: GoFile) -> Iterator[Insertion]:
     for name, end in (("Make", "Made"), ("Raft.Kill", "Killed")):
         if (function := file.declared.get(name)) and function.body:
             yield function.body, f"{TIMING}.Undisturbed(); defer {TIMING}.{end}();"
+    for name, call in (("Make", "Making"), ("Raft.Start", "Starting"), ("Raft.Snapshot", "Snapshotting")):
+        if (function := file.declared.get(name)) and function.body:
+            yield function.body, f"{TIMING}.{call}();"
+
+
+def _before_lookup(file: GoFile) -> Iterator[Insertion]:
+    for pattern in (tester_functions.CARRIES_REQUEST, tester_functions.SENDS_INCLUDED_REQUEST):
+        for method in _methods(file, pattern):
+            yield method.body, f"{TIMING}.Departs();"
 
 
 def _in_network(file: GoFile, has_daemons: bool) -> Iterator[Insertion]:

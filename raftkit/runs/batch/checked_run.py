@@ -16,6 +16,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         rules: How many rules on fields have judged it. Journals up to release 1.4.0 do not say.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
+        crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
     """
 
     seed: int | None = None
@@ -26,6 +27,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     rules: int | None = None
     has_messages: bool = False
     blind_spot: str = ""
+    crash_test: str = ""
     wall_seconds: float = 0.0
 
     @property

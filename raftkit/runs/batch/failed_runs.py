@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from raftkit.report.reported_result import A_WHILE
+from raftkit.runs.batch.crash_tests import crash_mode
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.reporters import BatchReporter
@@ -54,7 +55,10 @@ class FailedRunsReporter(BatchReporter):
                 fail_on_remarks=spec.mode.fail_on_remarks and not spec.is_gotest,
             )
             result = finding.record.result
-            self._outcomes.add_finding(self._names[result.id], result.seed, mode)
+            if finding.needs_crash:
+                self._outcomes.add_finding(result.id, result.seed, crash_mode(spec.mode))
+            else:
+                self._outcomes.add_finding(self._names[result.id], result.seed, mode)
         if (side := progress.side_failure) and not spec.is_gotest:
             self._outcomes.add_side_failure(lasting_name(side.suite, side.test), ANY_SEED)
         self._outcomes.lacks_checks = progress.was_interrupted

@@ -13,6 +13,11 @@ from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.crash_tests import (
+    CRASH_TESTS,
+    planned_crash_test,
+    spec_of_run,
+)
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, for_screen, reported_run
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import case_folder
@@ -59,7 +64,7 @@ class Findings:
         """Count the checked runs of a seed."""
         for number, check in enumerate(entry.checks):
             self._count(check)
-            self.has_oracles |= check.has_oracles
+            self.has_oracles |= check.has_oracles and not check.crash_test
             found = [*filter(None, [check.broke]), *check.wrong_steps]
             self._counts[frozenset(broke.key for broke in found)] += 1
             for rank, broke in enumerate(found):
@@ -70,6 +75,13 @@ class Findings:
 
     def _count(self, check: CheckedRun) -> None:
         old, rules = self._extent, check.rules or 0
+        if check.crash_test:
+            self._extent = replace(
+                old,
+                with_crashes=old.with_crashes + (not check.blind_spot),
+                why_no_crashes=max(old.why_no_crashes, check.blind_spot),
+            )
+            return
         if check.blind_spot:
             reason = rules, check.blind_spot
             self._reason = min(self._reason, reason) if self._reason[1] else reason
@@ -139,6 +151,8 @@ class Findings:
 
     def _runs_able_to_show(self, entries: list[Entry]) -> int:
         extent = self._extent
+        if self._spec.is_gotest and all(entry.test in CRASH_TESTS for entry in entries):
+            return extent.with_crashes
         needs_fields = all(entry.broke and entry.broke.kind == WRONG_STEP for entry in entries)
         return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.only_tester
 
@@ -146,6 +160,12 @@ class Findings:
         self, entry: Entry, check: CheckedRun, broke: FailureSignature, place_in_seed: tuple[int, int]
     ) -> FindingRun:
         spec, seed = self._spec, entry.seed if check.seed is None else check.seed
+        place = spec.seeds.index_of(entry.seed), spec.tests.index(spec.test(entry.test)), *place_in_seed
+        if test := check.crash_test:
+            failed = Entry(
+                test=test, seed=seed, verdict=Verdict.FAILED, broke=broke, folder=case_folder(test, seed)
+            )
+            return FindingRun(spec_of_run(spec, planned_crash_test(test)), failed, place)
         step = broke.shape if broke.kind == WRONG_STEP else ""
         mode = replace(
             spec.mode,
@@ -167,5 +187,4 @@ class Findings:
             broke=broke,
             folder="+".join(filter(None, names)),
         )
-        place = spec.seeds.index_of(entry.seed), spec.tests.index(spec.test(entry.test)), *place_in_seed
         return FindingRun(msgspec.structs.replace(spec, mode=mode), failed, place)

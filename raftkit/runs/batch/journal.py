@@ -14,6 +14,7 @@ import msgspec
 from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, SideFailure, Verdict
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.slowest_agreement import SlowAgreement
 from raftkit.runs.batch.spec import BatchSpec
 
 JOURNAL_FILE = "journal.jsonl"
@@ -60,6 +61,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     app_variables: str = ""
     warnings: tuple[str, ...] = ()
     checks: tuple[CheckedRun, ...] = ()
+    slow_agreement: SlowAgreement | None = None
     result: Result | None = None
 
     @property

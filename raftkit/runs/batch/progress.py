@@ -51,6 +51,8 @@ class RunProgress:
         self._has_checks = len(spec.versions) == 1 and CheckPlan.of(spec) is not None
         self.excused_complaints: dict[str, str] = {}
         """By test, the first complaint that ``--harsh`` has excused."""
+        self.nearest_miss: Entry | None = None
+        """The passing run with the slowest agreement, if that came near the tester's deadline."""
         self.began = time.monotonic()
         self.was_interrupted = False
         self.troubles: list[str] = []
@@ -187,6 +189,12 @@ class RunProgress:
         self.side_failure = self.side_failure or entry.side_failure
         self._excused_parts.add(self.spec.test(entry.test).part, entry.verdict, entry.inference)
         self.findings.add(entry)
+        if entry.slow_agreement:
+            self.nearest_miss = max(
+                entry,
+                self.nearest_miss or entry,
+                key=lambda each: (each.slow_agreement, each.test, each.seed),
+            )
         has_passed = entry.verdict is Verdict.PASSED
         self.findings.expects_checks |= self.spec.mode.checks_rules or (self._has_checks and has_passed)
         self._plain_seconds += entry.wall_seconds

@@ -10,6 +10,9 @@ import msgspec
 from raftkit.model import Failure, Result, Verdict
 from raftkit.runner.failure_signature import failure_signature
 from raftkit.runner.recipe import recipe
+from raftkit.runs.batch.crash_tests import (
+    spec_of_run,
+)
 from raftkit.runs.batch.journal import CAUSES_FILE, Entry, Journal
 from raftkit.runs.batch.run_folder import remove_run_folder, repeat_run, suite_of, write_run_folder
 from raftkit.runs.batch.spec import BatchSpec
@@ -68,6 +71,7 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         app_variables=result.app_variables,
         warnings=() if spec.is_gotest else result.warnings,
         checks=outcome.checks,
+        slow_agreement=outcome.slow_agreement,
         result=result if spec.is_gotest else None,
     )
     if has_folder:
@@ -99,6 +103,7 @@ def complete_folder(folder: Path, spec: BatchSpec, entry: Entry, result: Result)
     if entry.verdict is Verdict.PASSED or entry.lacks_cause:
         # A run that may still be traced names its trace already. If its folder is moved, that shows, and it is not run.
         result = replace(result, trace_file=str(folder.absolute() / TRACE_FILE))
+    spec = spec_of_run(spec, spec.test(entry.test))
     test, version = spec.test(entry.test), spec.versions[entry.version]
     if spec.mode.harsh and not (result.slow_ns or result.is_over_total_limit):
         # It is the run without pauses that has failed.

@@ -11,6 +11,9 @@ from raftkit.model import SECOND, Clock, Limits, Result, RunMode
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.runner.recipe import SUITE_COPY, Recipe
 from raftkit.runner.tested_source import Implementation
+from raftkit.runs.batch.crash_tests import (
+    spec_of_run,
+)
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.chaos import draw_suite
@@ -70,6 +73,7 @@ def repeat_run(spec: BatchSpec, entry: Entry) -> str:
 
 
 def _repeat_alone(spec: BatchSpec, entry: Entry) -> str:
+    spec = spec_of_run(spec, spec.test(entry.test))
     test, implementation, seed = spec.test(entry.test), spec.versions[entry.version], entry.seed
     if spec.is_gotest:
         return repeat_gotest(test.id, implementation.named, seed, spec.limits, spec.mode)

@@ -31,15 +31,13 @@ from raftkit.runs.batch.counts import Line, RunCount, counts_table, has_rates, r
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.run_folder import repeat_run
+from raftkit.runs.batch.run_folder import case_folder, repeat_run
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, drawn_in, explanation_lines
 from raftkit.support.paths import relative_path
 from raftkit.support.processes.stats import command_seconds
-from raftkit.support.run_names import (
-    run_argument,
-)
+from raftkit.support.run_names import run_argument
 from raftkit.support.text import (
     format_count,
     format_duration,
@@ -199,6 +197,10 @@ def note_lines(progress: RunProgress) -> Iterator[Line]:
     for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
     yield from ((text, "yellow") for text in progress.ending.reasons)
+    if near := progress.nearest_miss:
+        run = f"{run_argument(progress.folder)}/{case_folder(near.test, near.seed)}"
+        command = f"raftkit timeline {run}" if progress.is_kept else repeat_run(progress.spec, near)
+        yield sanitize_line(f"{near.slow_agreement}: {command}"), "yellow"
     if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
         yield f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""
 

@@ -8,6 +8,7 @@ from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.slowest_agreement import SlowAgreement
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 
 KEPT_OF_A_GROUP = 3
@@ -86,6 +87,7 @@ class OutcomeNotes(msgspec.Struct, frozen=True, kw_only=True):
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
         is_claim: Whether the implementation could have forged the result; see ``raftkit.runner.claims``.
+        slow_agreement: Of a lab's own test that has passed, if it came near the deadline.
     """
 
     refused: str = ""
@@ -95,6 +97,7 @@ class OutcomeNotes(msgspec.Struct, frozen=True, kw_only=True):
     tries: int = 1
     memory_mb: int = 0
     is_claim: bool = False
+    slow_agreement: SlowAgreement | None = None
 
     def notes(self) -> dict[str, Any]:
         """Return the fields above by name."""

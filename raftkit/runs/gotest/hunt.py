@@ -43,6 +43,21 @@ def check_seed(runner: SeedRunner, plan: CheckPlan, passed: Result) -> Iterator[
         )
 
 
+def kill_while_busy(runner: SeedRunner, test: str, seed: int) -> CheckedRun:
+    """Make a run with pauses only around crashes. What these bring out is a panic or a hang, so it has no taps."""
+    began = time.monotonic()
+    with runner.starting(test, seed) as start:
+        run = runner.decide(start, replace(runner.built_for, harsh=True), has_passed=True)
+    return CheckedRun(
+        seed=seed,
+        has_pauses=True,
+        has_oracles=False,
+        rules=0,
+        broke=other_finding(run),
+        wall_seconds=round(time.monotonic() - began, 6),
+    )
+
+
 def checks_of(run: GoTestRun, program: GoTestProgram) -> CheckedRun:
     """Return how much of a run was checked, without what was found."""
     check = run.check

@@ -2,7 +2,7 @@
 
 import contextlib
 import shutil
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -15,15 +15,24 @@ from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
 from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.history_pages import with_kept_names
+from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.remarks import remarks_on
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.runner.machine_check import as_error, checked_run
+from raftkit.runner.tested_source import Implementation
+from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.crash_tests import (
+    WITH_SNAPSHOTS,
+    WITHOUT_SNAPSHOTS,
+)
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.second_runs import CheckPlan
+from raftkit.runs.batch.slowest_agreement import SlowAgreement
 from raftkit.runs.batch.task import BatchTask, TaskOutcome
-from raftkit.runs.gotest.hunt import check_seed, checks_of
+from raftkit.runs.gotest.hunt import check_seed, checks_of, kill_while_busy
+from raftkit.runs.gotest.save_crashes import SaveCrashes
 from raftkit.support.machine_faults import full_disk
 from raftkit.support.paths import OUTPUT_FILE
 
@@ -42,6 +51,7 @@ class GoTestWorker:
         on_begin: Called with the name of each test as it begins.
         built_in: The module's folder on the machine that has built the program, if that is another one.
         check_plan: That of a hunt, which checks some of the seeds that pass.
+        source: What the program was built from, if the user can edit that meanwhile.
         counts_checks: Whether a summary will say how much was checked. If not, each run warns of its own gaps.
     """
 
@@ -54,16 +64,22 @@ class GoTestWorker:
     built_in: Path | None = None
     check_plan: CheckPlan | None = None
     counts_checks: bool = False
+    source: Implementation | None = None
+    _crashes: list[SaveCrashes] = field(default_factory=list, init=False, compare=False)
     _runners: dict[RunMode, SeedRunner] = field(default_factory=dict, init=False, compare=False)
 
     def close(self) -> None:
-        """Do nothing: no process outlives its run."""
+        """End the runner child, if a hunt has started one. No test program outlives its run."""
+        while self._crashes:
+            self._crashes.pop().close()
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make one run. Its folder is made if it failed, if all are kept, or if the tester has drawn a history."""
         assert task.test is not None
         if self.on_begin:
             self.on_begin(task.test.name)
+        if task.test.suite:
+            return self._save_crashes().make(task)
         outcomes: list[TaskOutcome[BatchTask]] = []
 
         def run() -> Result:
@@ -78,10 +94,30 @@ class GoTestWorker:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
         if self.check_plan and result.verdict is Verdict.PASSED:
             checks = tuple(check_seed(self._runner(task.mode), self.check_plan, result))
-            outcome = msgspec.structs.replace(outcome, checks=checks)
+            outcome = msgspec.structs.replace(outcome, checks=(*checks, *outcome.checks))
         if side := self._runner(task.mode).find_side_failure():
             return msgspec.structs.replace(outcome, result=replace(result, side_failure=side))
         return outcome
+
+    def _save_crashes(self) -> SaveCrashes:
+        if not self._crashes:
+            self._crashes.append(SaveCrashes(self.package, self.should_stop))
+        return self._crashes[0]
+
+    def _crash_checks(self, task: BatchTask, test: str, run: GoTestRun) -> Iterator[CheckedRun]:
+        """The run that has passed shows what the lab may be asked for: restarts, and perhaps snapshots."""
+        if not self.check_plan or Note.RESTART not in run.ended.notes:
+            return
+        for seed in self.check_plan.busy_kill_seeds(task.seed):
+            yield kill_while_busy(self._runner(task.mode), test, seed)
+        crash_test = WITH_SNAPSHOTS if Note.SNAPSHOT in run.ended.notes else WITHOUT_SNAPSHOTS
+        for seed in self.check_plan.crash_seeds(test, task.seed):
+            if self.source and (changed := self.source.changed_files):
+                yield CheckedRun(
+                    crash_test=crash_test, blind_spot=f"{changed[0]} has changed since the build"
+                )
+            else:
+                yield self._save_crashes().check(crash_test, seed, task.limits, task.mode)
 
     def _runner(self, mode: RunMode) -> SeedRunner:
         """It remembers what it has read of the lab, so it serves all runs."""
@@ -140,8 +176,14 @@ class GoTestWorker:
             result = replace(result, failure=replace(result.failure, is_watch_deferred=True))
         broke = ending.signature(ended.lab_ns) if ending else None
         is_counted = self.counts_checks and task.mode.checks_rules and (run.check or not run.failure)
-        checks = (checks_of(run, self.program),) if is_counted else ()
-        return TaskOutcome(task=task, result=result, broke=broke, printed=printed, checks=checks)
+        checks, slow = [checks_of(run, self.program)] if is_counted else [], None
+        if verdict is Verdict.PASSED:
+            checks += self._crash_checks(task, test, run)
+            if not run.has_pauses:
+                slow = SlowAgreement.if_near(ended.notes.get(Note.AGREEMENT, [""])[-1])
+        return TaskOutcome(
+            task=task, result=result, broke=broke, printed=printed, checks=tuple(checks), slow_agreement=slow
+        )
 
 
 def _warnings(test: str, run: GoTestRun, mode: RunMode) -> tuple[str, ...]:

@@ -10,5 +10,6 @@ call of the tester. With asyncio, it is an ``await`` that suspends.
 """
 
 from raftkit.simulator.slow_places._holding import SlowPlaces
+from raftkit.simulator.slow_places._sites import site_of_call
 
-__all__ = ["SlowPlaces"]
+__all__ = ["SlowPlaces", "site_of_call"]

@@ -54,6 +54,17 @@ def site_of_thread(operation: PlaceKind, frame: FrameType | None) -> tuple[Place
     return operation, ()
 
 
+def site_of_call(frame: FrameType) -> str:
+    """Return the line of a frame and those of its callers, as in ``raft.py:31/raft.py:88``; empty for a library's."""
+    return joined(_lines(frame))
+
+
+@cache
+def joined(lines: Lines) -> str:
+    """Return lines as the harness gets them."""
+    return "/".join(f"{os.path.basename(file)}:{line}" for file, line in lines)
+
+
 def lines_of_coroutine(coroutine: Any) -> Lines:
     """Return where a coroutine is suspended; nothing if it has not begun."""
     lines = []

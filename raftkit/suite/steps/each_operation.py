@@ -4,7 +4,7 @@
 
 from dataclasses import dataclass
 
-from raftkit.cluster.faults import CrashAtEachOperation
+from raftkit.cluster.faults import CrashAfterEachSave, CrashAtEachOperation
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
 from raftkit.suite._step import Block, Step, StepTrait, check_steps, step
@@ -38,6 +38,14 @@ class EachOperation(Step):
         "that the first crash left behind, such as a temporary file.",
         default="false",
     )
+    after: Expression = value(
+        TRUTH,
+        "With `true`, a server crashes just after the save, and `again` has no effect. In "
+        "Python and Go, the lines that call the persister are part of a point. The restarted server first gets "
+        "the last InstallSnapshot again that it has had since the last election. A save that cuts the log gets a "
+        "second crash, after which the server is cut off for a second.",
+        default="false",
+    )
     steps: tuple[Step, ...] = steps_field(
         "The steps of each round. They must work even if any server crashes during them. A `heal` of all "
         "faults ends the crashes."
@@ -46,6 +54,7 @@ class EachOperation(Step):
     def check(self, scope: Scope) -> None:
         self.within.check(scope)
         self.again.check(scope)
+        self.after.check(scope)
         if self.servers is not None:
             self.servers.check(scope)
         body = scope.branch()
@@ -58,6 +67,8 @@ class EachOperation(Step):
         fault = CrashAtEachOperation(
             text="a crash before each kind of save", servers=servers, again=context.truth(self.again)
         )
+        if context.truth(self.after):
+            fault = CrashAfterEachSave(text="a crash after each kind of save", servers=servers)
         number = context.nemesis.begin(fault, line=self.place.line)
         until_ns = context.cluster.now_ns + context.duration(self.within)
         before = -1
@@ -72,7 +83,8 @@ class EachOperation(Step):
     def words(self, n: int | None) -> str:
         whose = "" if self.servers is None else f" of {self.servers.words(n)}"
         again = "" if self.again.constant(n) is False else ", and another when that save has happened again"
-        return f"repeat with a crash{whose} before each kind of save{again}, for about {self.within.words(n)} at most"
+        when = "after each kind of save" if self.after.constant(n) else f"before each kind of save{again}"
+        return f"repeat with a crash{whose} {when}, for about {self.within.words(n)} at most"
 
     def blocks(self) -> tuple[Block, ...]:
         return (Block(self.steps),)

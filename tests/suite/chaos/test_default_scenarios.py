@@ -12,7 +12,7 @@ from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir
 
 IMPLS = Path(__file__).parents[3] / "impls"
-TESTS = {test.id: test for test in find_tests(["2B", "2C", "chaos"], suites_dir=suites_dir())}
+TESTS = {test.id: test for test in find_tests(["2B", "2C", "chaos", "saves"], suites_dir=suites_dir())}
 DEFAULT = {test.id: test for test in find_tests(DEFAULT_SCENARIOS, suites_dir=suites_dir())}
 PRE_VOTE = IMPLS / "sound/stands_only_if_it_can_win.py"
 

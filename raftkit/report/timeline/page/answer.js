@@ -52,6 +52,7 @@ function reason({ result }) {
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
+    ...part("crash", failure?.crash && el("p", {}, visible(failure.crash))),
     ...part("pause", failure?.pause && el("p", {}, visible(failure.pause.text))),
     ...part("note", failure?.watch_note && el("p", {}, visible(failure.watch_note))),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),

@@ -11,6 +11,7 @@ from random import Random
 from typing import NamedTuple, Self
 
 from raftkit.model import Clock, OracleSet, Result, RunMode, schedules
+from raftkit.model.slow_places import ONLY_AT_CRASHES
 from raftkit.runs.batch.seeds import DRAWN_BOUND, Seeds
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.support.option_values import SEED_BOUND
@@ -61,6 +62,10 @@ IN_STRESS = CheckShare(every=25, first=4, advance_events=500, most_in_advance=2)
 IN_HUNT = CheckShare(every=100, first=4, advance_events=6_000, most_in_advance=4)
 SLOW_IN_HUNT = CheckShare(every=30, first=9, advance_events=12_000, most_in_advance=40)
 """The course's tests are quick without a trace: checking fields costs about twelve plain runs, and messages four."""
+BUSY_KILLS_EVERY = 50
+"""Only the tester judges such a run, so it costs one plain run."""
+CRASHES_EVERY, FIRST_CRASHES = 200, 2
+"""One run with a crash after each kind of save tries nearly all kinds, so a hunt needs few."""
 
 
 class PlannedCheck(NamedTuple):
@@ -110,6 +115,25 @@ class CheckPlan:
                 for number in range(made, SLOW_IN_HUNT.count_runs(place, events, self.tests))
             ]
         return checks
+
+    def busy_kill_seeds(self, seed: int) -> list[int]:
+        """Return the seeds of the runs with pauses only around crashes that follow a pass with restarts."""
+        place = self.seeds.index_of(seed)
+        is_in_advance = self.tests < FEW_TESTS and place < EARLY_SEEDS // 2
+        is_due = is_in_advance or place % BUSY_KILLS_EVERY == 1
+        may_be_slow = schedules.BUSY_KILLS.is_in(self.mode.schedule) and not self.mode.calm
+        return [ONLY_AT_CRASHES[seed % len(ONLY_AT_CRASHES)]] if is_due and may_be_slow else []
+
+    def crash_seeds(self, test: str, seed: int) -> list[int]:
+        """Return the seeds of the runs with a crash after each kind of save that follow a pass with restarts.
+
+        All tests lead to the same run there, so each draws other seeds for it.
+        """
+        place = self.seeds.index_of(seed)
+        is_in_advance = self.tests < FEW_TESTS and place == FIRST_CRASHES + 1
+        is_due = is_in_advance or place % CRASHES_EVERY == FIRST_CRASHES
+        is_known = schedules.HUNTS_CRASH_AFTER_SAVES.is_in(self.mode.schedule)
+        return [Random(f"{seed}/{test}/crashes").randrange(DRAWN_BOUND)] if is_due and is_known else []
 
 
 def has_checks(mode: RunMode, *, is_gotest: bool = False) -> bool:

@@ -17,6 +17,7 @@ const slowFor = 50 * time.Second
 
 var harsh struct {
 	undisturbed int // calls of Make and Kill under way
+	made        int
 	heldUntil   time.Duration
 }
 
@@ -26,6 +27,9 @@ func init() {
 		return
 	}
 	slow.seed, runtime.RaftkitOnPlace = chance.Uint64(), atPlace
+	if hasBusyKills {
+		aimAtCrashes()
+	}
 	var numbers []int64
 	for _, word := range strings.Fields(os.Getenv("RAFTKIT_LAST_PAUSE")) {
 		number, _ := strconv.ParseInt(word, 10, 64)
@@ -66,15 +70,20 @@ func Undisturbed() {
 // Made is deferred by Make.
 func Made() {
 	defer runtime.RaftkitHide()()
+	harsh.made++
 	harsh.undisturbed--
 }
 
 // Killed is deferred by Kill, and lets the held goroutines finish, for the reason that ServerLeaves gives. They go on
 // only after the kill, because many bugs show in what a goroutine does then.
+//
+// The testers of services share nothing between a server and its successor. They kill one server after another, and
+// without the wait, each of them is still busy.
 func Killed() {
 	defer runtime.RaftkitHide()()
-	if harsh.heldUntil > now() {
+	if harsh.heldUntil > now() && !(hasBusyKills && testsService) {
 		catchUp(harsh.heldUntil)
 	}
+	crashes.areExpected, crashes.lastKill = true, now()
 	harsh.undisturbed--
 }

@@ -44,6 +44,7 @@ func pay(price time.Duration) { load.paidUntil = max(load.paidUntil, now()) + pr
 // Saved is called with the size of each Raft state that a server saves.
 func Saved(bytes int) {
 	defer runtime.RaftkitHide()()
+	hasSavedState = hasSavedState || bytes > 0
 	if load.operations > operationsWithFreeSaves {
 		pay(time.Duration(bytes) * restPerSavedByte)
 	}
@@ -82,10 +83,14 @@ func (l *Loop) rest() {
 	l.sleep(between(0, 2*time.Millisecond)) // the clients begin in another order each time
 }
 
+// onSleep hears of each sleep of the tester.
+var onSleep = func(time.Duration) {}
+
 // Sleep wraps time.Sleep in the tester. The clients work from shortly before the end of a sleep until shortly after it.
 func Sleep(sleep func(time.Duration)) func(time.Duration) {
 	return func(duration time.Duration) {
 		defer runtime.RaftkitHide()()
+		onSleep(duration)
 		if duration >= longSleep {
 			lead := between(3*time.Millisecond, 20*time.Millisecond)
 			sleep(duration - lead)

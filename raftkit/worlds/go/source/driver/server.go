@@ -226,8 +226,11 @@ func (s *server) saved(state []byte, snapshot []byte, both bool) {
 	if both {
 		kept = snapshot
 	}
-	s.emit("Persisted", append(s.from(), field{"state", state}, field{"snapshot", kept})...)
+	s.emit("Persisted", append(s.from(), field{"state", state}, field{"snapshot", kept}, field{"site", siteOfSave()})...)
 }
+
+// siteOfSave returns the lines of the lab that have led to a save. They are known only in virtual time.
+var siteOfSave = func() string { return "" }
 
 // loseDisk lets a save fail. A lab's persister cannot say so: the server goes down, as if the save had panicked.
 func (s *server) loseDisk() {

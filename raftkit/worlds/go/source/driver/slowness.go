@@ -9,6 +9,17 @@ import (
 	"strings"
 )
 
+func init() {
+	siteOfSave = func() (lines string) {
+		runtime.RaftkitKeepChance(func() {
+			if site := siteOf(saving); site != nil {
+				lines = clip(site.lines)
+			}
+		})
+		return lines
+	}
+}
+
 // setSlow does what SetSlowPlaces says.
 func (s *server) setSlow(m map[string]interface{}) {
 	var seed int64

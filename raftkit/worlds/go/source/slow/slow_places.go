@@ -51,10 +51,12 @@ func (p *slowPlace) draw(below int64) int64 {
 type lastPause struct{ at, place, percent, othersUntil int64 }
 
 var slow struct {
-	seed       uint64
-	places     int
-	slowPlaces int64
-	last       *lastPause
+	seed        uint64
+	places      int
+	slowPlaces  int64
+	last        *lastPause
+	aimed       func(*slowSite) int64 // a pause that comes whether or not the place is slow, or 0
+	isOnlyAimed bool
 	// Only one goroutine runs at a time, and the clock moves only if all wait.
 	unlockedBy uint64
 	unlockedAt int64
@@ -65,6 +67,10 @@ func atPlace(operation string) int64 {
 	defer runtime.RaftkitHide()()
 	machine, moment, mayBeHeld := slowCaller()
 	if !mayBeHeld {
+		if slow.aimed != nil {
+			// A goroutine that was held over a Kill releases its lock unseen, and would count as its owner for ever.
+			*runtime.RaftkitLocks() = 0
+		}
 		return 0
 	}
 	site := siteOf(operation)
@@ -76,12 +82,18 @@ func atPlace(operation string) int64 {
 		site.places[situation] = newSlowPlace(situation)
 	}
 	place := site.places[situation]
-	restsUntil := &place.restsUntil[machine%slowMachines]
-	if place.longest == 0 || moment < *restsUntil || place.draw(2) == 0 {
-		return 0
+	var pause int64
+	if slow.aimed != nil && situation != locked {
+		pause = slow.aimed(site)
 	}
-	pause := 1 + place.draw(place.longest)
-	*restsUntil = moment + pause + place.draw(pause*(slowRules[situation].mostRest+max(slow.slowPlaces-fewSlowPlaces, 0)))
+	if pause == 0 {
+		restsUntil := &place.restsUntil[machine%slowMachines]
+		if slow.isOnlyAimed || place.longest == 0 || moment < *restsUntil || place.draw(2) == 0 {
+			return 0
+		}
+		pause = 1 + place.draw(place.longest)
+		*restsUntil = moment + pause + place.draw(pause*(slowRules[situation].mostRest+max(slow.slowPlaces-fewSlowPlaces, 0)))
+	}
 	if last := slow.last; last != nil {
 		isItsPlace := int64(place.number) == last.place
 		if moment > last.othersUntil || isItsPlace && moment > last.at {
@@ -89,6 +101,9 @@ func atPlace(operation string) int64 {
 		}
 		if isItsPlace && moment > last.at-slowMillisecond/1000 {
 			pause = pause * last.percent / 100
+			if slow.aimed != nil {
+				pause = max(pause, 1) // or its goroutine would be held at its next place, in the same moment
+			}
 		}
 	}
 	onHeld(place.number, site.operation, pause, situation == inGap, site.lines)

@@ -16,10 +16,14 @@ import (
 // of rf.term().
 const siteDepth = 3
 
+// The operations that raftkit's own code reports, and not the runtime. A save has a site, but no slow place.
+const saving, calling = "save", "call"
+
 // A slowSite is an operation and the lines that lead to it. Unlike addresses, lines are the same in every build.
 type slowSite struct {
 	operation string
 	lines     string // as in "raft.go:31/raft.go:88", the innermost first
+	isInStart bool
 	places    [situations]*slowPlace
 }
 
@@ -47,7 +51,7 @@ func lookUpSite(operation string) *slowSite {
 	const below = 4 // Callers, this function, siteOf, and atPlace
 	frames := runtime.CallersFrames(calls[:runtime.Callers(below, calls[:])])
 	frame, _ := frames.Next()
-	for isInOperation(frame.Function) {
+	for isInOperation(frame.Function) || (operation == saving || operation == calling) && frame.PC != 0 && !hasPlaces(frame) {
 		frame, _ = frames.Next()
 	}
 	// Only one method is skipped. So the Mutex inside an RWMutex, a Once or a Pool has no site.
@@ -59,13 +63,15 @@ func lookUpSite(operation string) *slowSite {
 		frame, _ = frames.Next()
 	}
 	var lines []string
+	isInStart := false
 	for ; len(lines) < siteDepth && hasPlaces(frame); frame, _ = frames.Next() {
 		lines = append(lines, frame.File[strings.LastIndex(frame.File, "/")+1:]+":"+strconv.Itoa(frame.Line))
+		isInStart = isInStart || strings.HasSuffix(frame.Function, ").Start")
 	}
 	if len(lines) == 0 {
 		return nil
 	}
-	site := &slowSite{operation: operation, lines: strings.Join(lines, "/")}
+	site := &slowSite{operation: operation, lines: strings.Join(lines, "/"), isInStart: isInStart}
 	isSame := func(each *slowSite) bool { return each.operation == site.operation && each.lines == site.lines }
 	if i := slices.IndexFunc(slowSites, isSame); i >= 0 {
 		return slowSites[i]

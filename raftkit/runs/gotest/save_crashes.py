@@ -1,0 +1,89 @@
+"""A hunt's runs with a crash after each kind of save.
+
+The course's tester cannot crash a server there, so raftkit's own tester runs the lab's Raft. That tester is stricter in
+other ways, too. So a failure is a finding only if it needs the crashes.
+"""
+
+import os
+import time
+from collections.abc import Callable
+from dataclasses import replace
+
+from raftkit.errors import ContractError
+from raftkit.model import Limits, Result, RunMode
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.failure_signature import failure_signature
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.labs import raft_beside
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runs.batch.crash_tests import crash_limits, crash_mode, planned_crash_test
+from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.second_runs import LONGEST_SECONDS
+from raftkit.runs.batch.task import BatchTask, TaskOutcome
+from raftkit.support.paths import TRACE_FILE
+
+
+class SaveCrashes:
+    """Makes these runs for one worker, in a runner child that starts with the first of them."""
+
+    def __init__(self, package: Package, should_stop: Callable[[], bool]) -> None:
+        self._package = package
+        self._child = RunnerClient(should_stop)
+        self._raft = ""
+        self.close = self._child.close
+
+    def check(self, test: str, seed: int, limits: Limits, mode: RunMode) -> CheckedRun:
+        """Make a run, and return its finding, or why it says nothing."""
+        from raftkit.runner.side_runs.fewer_crashes import CrashTrials  # slow to import
+
+        began, broke, reason = time.monotonic(), None, ""
+        try:
+            request = self._request(test, seed, limits, mode)
+            result = self._run(request)
+            if not result.verdict.is_failure:
+                reason = result.failure.summary if result.failure else ""
+            elif CrashTrials(request, result, self._run).needs_crashes():
+                broke = failure_signature(result, request.implementation)
+            else:
+                reason = f"`raftkit test {test} --seed {seed}` fails, but may not need its crashes for that"
+        except ContractError as error:
+            reason = f"`raftkit test` cannot run this Raft: {error.message}"
+        seconds = round(time.monotonic() - began, 6)
+        return CheckedRun(seed=seed, crash_test=test, broke=broke, blind_spot=reason, wall_seconds=seconds)
+
+    def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
+        """Make the run of a finding, with its trace and its cause."""
+        assert task.test is not None
+        os.makedirs(task.folder, exist_ok=True)
+        try:
+            request = self._request(task.test.id, task.seed, task.limits, task.mode)
+            request = replace(request, trace_file=os.path.join(task.folder, TRACE_FILE))
+            result = self._child.examine(request, self._run(request), LONGEST_SECONDS)
+        except ContractError as error:
+            return TaskOutcome(task=task, refused=str(error))
+        if result.failure:  # or the explainer of the lab's own tests would take it up
+            result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
+        if not task.keeps_trace(result.verdict):
+            remove_run_folder(task.folder)
+        return TaskOutcome(task=task, result=result)
+
+    def _request(self, test: str, seed: int, limits: Limits, mode: RunMode) -> RunRequest:
+        if not self._raft:
+            raft = raft_beside(self._package)
+            self._raft = self._child.check(
+                str(raft.path.parent if raft else self._package.folder), isolate=mode.isolate
+            )
+        return RunRequest(
+            suite=planned_crash_test(test).suite,
+            test=test,
+            implementation=self._raft,
+            seed=seed,
+            limits=crash_limits(limits),
+            mode=crash_mode(mode),
+        )
+
+    def _run(self, request: RunRequest) -> Result:
+        test = planned_crash_test(request.test)
+        return self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))

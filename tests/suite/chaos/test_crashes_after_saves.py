@@ -1,0 +1,93 @@
+"""The suite ``saves``, and the repeats that tell whether a failure needs its crashes."""
+
+from contextlib import closing
+from dataclasses import replace
+
+import pytest
+
+from raftkit.course.editions import EDITIONS
+from raftkit.model import USUAL_MODE, Failure, Limits, Result, Verdict
+from raftkit.model.evidence import Evidence, SaveCrash
+from raftkit.report.check_extent import CheckExtent
+from raftkit.runner import RunRequest
+from raftkit.runner.child.client import never_cancel
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.left_out import tests_for as fitting_tests
+from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
+from raftkit.runs.batch.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
+from raftkit.runs.gotest.save_crashes import SaveCrashes
+from raftkit.suite import find_tests, suites_dir
+from raftkit.support.paths import impls_dir
+
+REQUEST = RunRequest(
+    suite=str(suites_dir() / "saves.yaml"), test=WITH_SNAPSHOTS, implementation="", seed=1, limits=Limits()
+)
+TAKES_AN_OLD_SNAPSHOT_AFTER_A_RESTART = """
+    has_heard = False
+
+    def append_entries(self, args):
+        self.has_heard = True
+        return super().append_entries(args)
+
+    def install_snapshot(self, args):
+        assert self.has_heard or args.term < self.current_term or args.last_included_index >= self.log.base_index
+        return super().install_snapshot(args)
+"""
+SOON_REPLACES_A_SAVE_THAT_IT_CANNOT_READ = """
+    def _install(self, index, term, data):
+        self._persister.save_raft_state(b"unfinished")
+        super()._install(index, term, data)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("code", "site"),
+    [
+        (TAKES_AN_OLD_SNAPSHOT_AFTER_A_RESTART, "reference.py:"),
+        (SOON_REPLACES_A_SAVE_THAT_IT_CANNOT_READ, "mine.py:5/"),
+    ],
+    ids=["old snapshot", "unreadable save"],
+)
+def test_a_mistake_shows_only_with_the_crashes(tmp_path, code, site):
+    (tmp_path / "reference.py").write_text((impls_dir() / "reference/raft.py").read_text())
+    (tmp_path / "mine.py").write_text(f"from reference import Raft as Base\n\nclass Raft(Base):{code}")
+    request = replace(REQUEST, implementation=str(tmp_path / "mine.py"))
+    result = run_test(request)
+    assert result.verdict is Verdict.CRASHED
+    assert result.failure.evidence.crashes[-1].site.startswith(site)
+    assert not run_test(replace(request, crash_sites=())).verdict.is_failure
+
+
+@pytest.mark.parametrize(
+    ("fails", "crash"),
+    [
+        (lambda seed, sites: sites is None or "a.go:1" in sites, "S1 crashed after the save at a.go:1"),
+        (lambda seed, sites: sites is None, SEVERAL),
+        (lambda seed, sites: True, ""),
+        (lambda seed, sites: seed == 1 and sites != (), ""),
+    ],
+    ids=["one save", "several", "also without crashes", "by chance"],
+)
+def test_a_crash_is_named_only_if_repeats_need_it(fails, crash):
+    crashes = SaveCrash(1, 0, "a.go:1", False), SaveCrash(2, 1, "a.go:2", False)
+    passed = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=1)
+    failure = Failure(kind="Panic", summary="", evidence=Evidence(crashes=crashes))
+    failed = replace(passed, verdict=Verdict.CRASHED, failure=failure)
+    found = with_crash(REQUEST, failed, lambda each: failed if fails(each.seed, each.crash_sites) else passed)
+    assert found.failure.crash.endswith(crash) if crash else not found.failure.crash
+
+
+def test_an_edition_without_an_atomic_save_is_not_asked_for_one():
+    tests = find_tests(["saves"], suites_dir=suites_dir())
+    assert [test.id for test in fitting_tests(EDITIONS[2017], tests)[0]] == [WITHOUT_SNAPSHOTS]
+    assert fitting_tests(EDITIONS[2022], tests)[0] == tests
+
+
+@pytest.mark.slow
+def test_a_hunt_says_if_it_cannot_run_the_raft(tmp_path):
+    with closing(SaveCrashes(Package(tmp_path, tmp_path, "lab"), never_cancel)) as crashes:
+        check = crashes.check(WITHOUT_SNAPSHOTS, 1, Limits(), USUAL_MODE)
+    assert check.broke is None
+    assert "cannot run this Raft" in CheckExtent(why_no_crashes=check.blind_spot).lines()[0]
