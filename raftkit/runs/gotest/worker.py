@@ -52,7 +52,7 @@ class GoTestWorker:
         built_in: The module's folder on the machine that has built the program, if that is another one.
         check_plan: That of a hunt, which checks some of the seeds that pass.
         source: What the program was built from, if the user can edit that meanwhile.
-        counts_checks: Whether a summary will say how much was checked. If not, each run warns of its own gaps.
+        counts_checks: Whether a summary will say how much was checked.
     """
 
     package: Package
@@ -164,7 +164,7 @@ class GoTestWorker:
             lab_ns=ended.lab_ns,
             slow_ns=max(ended.lab_ns, 1) if run.has_pauses else 0,
             unpaused_ns=run.unpaused_ns,
-            warnings=() if self.counts_checks else _warnings(test, run, task.mode),
+            warnings=_warnings(test, run, task.mode),
             wall_seconds=ended.wall_seconds,
             cpu_seconds=ended.cpu_seconds,
             servers=output.numbers.servers,
