@@ -10,7 +10,6 @@ from pathlib import Path
 
 from raftkit.field_rules.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
-from raftkit.pytest_plugin._examining import wait_for_threads
 from raftkit.pytest_plugin.chosen_runs import ChosenRuns
 from raftkit.pytest_plugin.options import Settings
 from raftkit.report.terminal import open_screen
@@ -26,6 +25,7 @@ from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.suite_worker import SuiteWorker
+from raftkit.support.processes.fork import wait_for_threads
 
 
 class PassedRunChecks:
@@ -59,9 +59,11 @@ class PassedRunChecks:
             for entry in pool.each(runs, lambda worker, run: self._check_run(worker, *run)):
                 self.findings.add(entry)
 
-    def explain(self, warn: Callable[[str], None]) -> None:
+    def explain(self, jobs: int, warn: Callable[[str], None]) -> None:
         """Store the findings, and look for their lines."""
-        with closing(FindingSearch(self.findings, SuiteWorker, SuiteWorker.explain_finding, warn)) as search:
+        with closing(
+            FindingSearch(self.findings, jobs, SuiteWorker, SuiteWorker.explain_finding, warn)
+        ) as search:
             search.wait()
 
     def _choose(self, results: list[tuple[str, Result]]) -> list[tuple[RunRequest, Result]]:

@@ -1,6 +1,5 @@
 """Finds the lines of the failures of ``raftkit test``, once all of its verdicts are stored."""
 
-import threading
 from collections.abc import Callable, Hashable, Iterable
 from contextlib import closing
 from dataclasses import dataclass
@@ -20,9 +19,8 @@ from raftkit.runner.examining_limits import (
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.support.processes.fork import wait_for_threads
 from raftkit.support.text import without_numbers
-
-THREAD_SECONDS = 0.1
 
 
 @dataclass(slots=True, eq=False)
@@ -84,13 +82,6 @@ def examine_failures(runs: list[FailedTest], jobs: int, on_examined: Callable[[F
                 examine(chosen, seconds)
         finally:
             _link(failures)
-
-
-def wait_for_threads() -> None:
-    """Those of the live line and of pytest-xdist are about to end. While one runs, each child must be a new Python."""
-    for thread in threading.enumerate():
-        if thread is not threading.current_thread():
-            thread.join(THREAD_SECONDS)
 
 
 def _symptom(run: FailedTest) -> Hashable:

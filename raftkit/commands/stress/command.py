@@ -88,7 +88,7 @@ class StressCommand(BatchCommand):
             selection=tuple(selection_of(tests)) if self.chaos is None else None,
         )
 
-    def worker(self, spec: BatchSpec) -> Callable[..., TaskWorker[BatchTask]]:
+    def worker(self, spec: BatchSpec, stack: ExitStack) -> Callable[..., TaskWorker[BatchTask]]:
         return partial(SuiteWorker, check_plan=CheckPlan.of(spec))
 
     def first_lines(self, progress: RunProgress, jobs: int) -> list[Line]:
@@ -96,7 +96,11 @@ class StressCommand(BatchCommand):
 
     def own_reporters(self, progress: RunProgress, stack: ExitStack) -> list[BatchReporter]:
         self._search = FindingSearch(
-            progress.findings, SuiteWorker, SuiteWorker.explain_finding, progress.warn
+            progress.findings,
+            self._options.local_jobs,
+            SuiteWorker,
+            SuiteWorker.explain_finding,
+            progress.warn,
         )
         stack.callback(self._search.close)
         return [self._search]

@@ -23,7 +23,7 @@ Worker = TypeVar("Worker", bound=TaskWorker[BatchTask])
 
 
 class FindingSearch(BatchReporter, Generic[Worker]):
-    """Takes one finding at a time, in a thread of its own.
+    """Takes up to ``jobs`` findings at a time, in threads of its own.
 
     Args:
         explain: Adds the cause to the failed result of a task, unless that takes more than so many seconds.
@@ -32,12 +32,13 @@ class FindingSearch(BatchReporter, Generic[Worker]):
     def __init__(
         self,
         findings: Findings,
+        jobs: int,
         make_worker: Callable[[Callable[[], bool]], Worker],
         explain: Callable[[Worker, BatchTask, Result, float], Result],
         warn: Callable[[str], None],
     ) -> None:
         self._findings, self._explain, self._warn = findings, explain, warn
-        self._pool = LocalPool(1, make_worker)
+        self._pool = LocalPool(jobs, make_worker)
         self._searches: dict[str, Future[None]] = {}  # by folder
         self._ended: set[str] = set()
         self._shown: set[tuple[str, ...]] = set()

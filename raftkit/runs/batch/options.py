@@ -5,6 +5,7 @@ from pathlib import Path
 
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import USUAL_MODE, Limits, RunMode
+from raftkit.runs.batch.cores_and_signals import cores
 from raftkit.runs.batch.seeds import Seeds
 
 
@@ -57,6 +58,11 @@ class BatchOptions:
     quiet: bool = False
     page: bool = False
     given: tuple[str, ...] = ()
+
+    @property
+    def local_jobs(self) -> int:
+        """How many failures or findings this machine explains at a time."""
+        return min(self.jobs or cores(), cores())
 
     def new_seeds(self, usual_runs: int) -> Seeds:
         """Return the seeds of a new batch. There are ``usual_runs`` of them if no option says when it ends."""

@@ -1,73 +1,35 @@
-"""Gives failures and findings of a lab's own tests their second, tapped run, once the verdicts are stored."""
+"""Chooses which stored failures of a lab's own tests are explained, and stores their causes."""
 
-import threading
-from collections.abc import Callable, Generator, Hashable, Iterable
+from collections.abc import Generator, Hashable, Iterable
 from contextlib import closing
-from dataclasses import dataclass, field, replace
-from functools import cached_property, partial
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
 from raftkit.model import Result, Verdict
 from raftkit.report.terminal import open_screen
 from raftkit.runner.examining_limits import LONG_EXAMINING_SECONDS
-from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service
-from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.traceable import tracing_seconds
 from raftkit.runs.batch.journal import Entry, earlier_runs
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.result_writer import record_cause
 from raftkit.runs.batch.second_runs import EXAMINING, LONGEST_SECONDS, FailureToExplain, choose_explained
-from raftkit.runs.batch.spec import BatchSpec
-from raftkit.runs.batch.task import BatchTask
-from raftkit.runs.gotest.worker import GoTestWorker
-
-if TYPE_CHECKING:
-    from raftkit.runner.gotest.tracing.tracer import Tracer
+from raftkit.runs.batch.worker_processes import WorkerProcesses
+from raftkit.runs.gotest.explainer import Explainer
+from raftkit.runs.gotest.lab_worker import LabWorker, LabWorkerClient
+from raftkit.support.processes.fork import wait_for_threads
 
 Run = TypeVar("Run")
 
 
-@dataclass(frozen=True)
-class Explainer:
-    """Explains the failures and the findings of one batch. Threads may share it."""
-
-    package: Package
-    program: GoTestProgram
-    spec: BatchSpec
-    _lock: threading.Lock = field(default_factory=threading.Lock)
-
-    def explain(self, result: Result, folder: Path, should_stop: Callable[[], bool]) -> Result:
-        """Return a failed result with its cause, or with a warning that says why it has none."""
-        assert result.failure is not None
-        result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
-        if changed := self.spec.versions[0].changed_files:
-            warning = (
-                f"{result.id} has no trace and no cause: {changed[0]} has changed since the tests were built"
-            )
-            return replace(result, warnings=(*result.warnings, warning))
-        with self._lock:  # a second tracer would build its program again
-            tracer = self._tracer
-        return tracer.explain(result, folder, should_stop)
-
-    def explain_finding(
-        self, worker: GoTestWorker, task: BatchTask, result: Result, seconds: float
-    ) -> Result:
-        """The same, unless it is expected to take more than so many seconds."""
-        if tracing_seconds(result) >= seconds:
-            return result
-        return self.explain(result, Path(task.folder), worker.should_stop)
-
-    @cached_property
-    def _tracer(self) -> "Tracer":
-        from raftkit.runner.gotest.tracing.tracer import Tracer  # slow to import
-
-        return Tracer(self.package, self.program, self.spec.mode)
-
-
 def explain_failures(
-    explainer: Explainer, folder: Path, jobs: int, *, each: bool = False
+    explainer: Explainer,
+    processes: WorkerProcesses[LabWorker],
+    folder: Path,
+    jobs: int,
+    *,
+    each: bool = False,
 ) -> Generator[Entry]:
     """Yield the chosen failures of a batch with their new results: each has a cause, or a warning that says why not.
 
@@ -76,7 +38,7 @@ def explain_failures(
     Args:
         each: Whether to go on with the tests that have failed like one whose line is known.
     """
-    package, program, spec = explainer.package, explainer.program, explainer.spec
+    package, spec = explainer.package, explainer.spec
     lowest = _lowest_seeds(earlier_runs(folder, spec))
     # After --resume, an earlier session may have found a line.
     known = {entry.broke.key for entry in lowest if entry.broke and entry.has_line and not each}
@@ -93,12 +55,20 @@ def explain_failures(
         if entry.result and entry.broke and entry.broke.key not in known
     ]
 
-    def explain(worker: GoTestWorker, entry: Entry) -> tuple[Entry, Result]:
+    def explain(worker: LabWorkerClient, entry: Entry) -> tuple[Entry, Result]:
         assert entry.result is not None
-        return entry, explainer.explain(entry.result, (folder / entry.folder).absolute(), worker.should_stop)
+        return entry, worker.explain(entry.result, (folder / entry.folder).absolute())
+
+    at_a_time = min(jobs, len({each.symptom for each in failures if each.is_quick}))
+    if at_a_time > 1 and not processes.are_started:
+        with closing(open_screen()) as screen:
+            screen.live(lambda: EXAMINING)
+            explainer.prepare()
+        wait_for_threads()
+        processes.start(at_a_time)
 
     with_line: set[str] = set()
-    pool = LocalPool(jobs, partial(GoTestWorker, package, program))
+    pool = LocalPool(jobs, partial(LabWorkerClient, processes))
     with closing(open_screen()) as screen, closing(pool):
         for tries, _ in choose_explained(failures, lambda entry: entry.folder in with_line):
             screen.live(lambda: EXAMINING)

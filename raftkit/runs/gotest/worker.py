@@ -48,7 +48,6 @@ class GoTestWorker:
     Attributes:
         is_verbose: Whether outcomes have what their tests printed.
         defers_causes: Whether to mark the failures that a second run can explain.
-        on_begin: Called with the name of each test as it begins.
         built_in: The module's folder on the machine that has built the program, if that is another one.
         check_plan: That of a hunt, which checks some of the seeds that pass.
         source: What the program was built from, if the user can edit that meanwhile.
@@ -60,7 +59,6 @@ class GoTestWorker:
     should_stop: Callable[[], bool] = never_cancel
     is_verbose: bool = False
     defers_causes: bool = False
-    on_begin: Callable[[str], None] | None = None
     built_in: Path | None = None
     check_plan: CheckPlan | None = None
     counts_checks: bool = False
@@ -73,11 +71,9 @@ class GoTestWorker:
         while self._crashes:
             self._crashes.pop().close()
 
-    def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
+    def make(self, task: BatchTask, *, has_checks: bool = True) -> TaskOutcome[BatchTask]:
         """Make one run. Its folder is made if it failed, if all are kept, or if the tester has drawn a history."""
         assert task.test is not None
-        if self.on_begin:
-            self.on_begin(task.test.name)
         if task.test.suite:
             return self._save_crashes().make(task)
         outcomes: list[TaskOutcome[BatchTask]] = []
@@ -92,7 +88,7 @@ class GoTestWorker:
             result = as_error(result, fault)  # testers write files, too
         if result.failure is not None and result.verdict is Verdict.ERROR:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
-        if self.check_plan and result.verdict is Verdict.PASSED:
+        if has_checks and self.check_plan and result.verdict is Verdict.PASSED:
             checks = tuple(check_seed(self._runner(task.mode), self.check_plan, result))
             outcome = msgspec.structs.replace(outcome, checks=(*checks, *outcome.checks))
         if side := self._runner(task.mode).find_side_failure():

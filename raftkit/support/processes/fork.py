@@ -10,10 +10,19 @@ import traceback
 from collections.abc import Callable, Collection, Mapping
 from itertools import pairwise
 
+THREAD_SECONDS = 0.1
+
 
 def can_fork() -> bool:
     """Whether a copy is safe: it would have the locks of other threads, but not the threads that release them."""
     return threading.active_count() == 1
+
+
+def wait_for_threads() -> None:
+    """Those of the live line and of pytest-xdist are about to end. While one runs, this process cannot fork."""
+    for thread in threading.enumerate():
+        if thread is not threading.current_thread():
+            thread.join(THREAD_SECONDS)
 
 
 class Fork:

@@ -131,6 +131,11 @@ class Tracer:
         self._sources: dict[Layer, tuple[SourceLoaded, ...]] = {}
         self._lines: dict[str, list[str]] = {}
 
+    def prepare(self) -> None:
+        """Build the program that most explanations need. If that fails, each of them says why."""
+        with suppress(NoTrace, MachineFault):
+            self._build(Layer.SERVICE if self._reader.has_service else Layer.RAFT)
+
     def explain(
         self, result: Result, folder: Path, should_stop: Callable[[], bool], first_outline: str = ""
     ) -> Result:

@@ -1,0 +1,84 @@
+"""The workers of ``raftkit gotest`` on this machine: their runs, checks and explanations use all cores."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import Self, TypeVar
+
+from raftkit.model import Result
+from raftkit.runner.gotest.traceable import tracing_seconds
+from raftkit.runs.batch.task import BatchTask, TaskOutcome
+from raftkit.runs.batch.worker_processes import ShouldStop, WorkerProcesses
+from raftkit.runs.gotest.explainer import Explainer
+from raftkit.runs.gotest.worker import GoTestWorker
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True)
+class LabWorker:
+    """Does the work, in the process that has it."""
+
+    runs: GoTestWorker
+    explainer: Explainer
+
+    def stopped_by(self, should_stop: ShouldStop) -> Self:
+        """Return one like it for another thread or process."""
+        return replace(self, runs=replace(self.runs, should_stop=should_stop))
+
+    def make(self, task: BatchTask, has_checks: bool) -> TaskOutcome[BatchTask]:
+        """Make one run."""
+        return self.runs.make(task, has_checks=has_checks)
+
+    def explain(self, result: Result, folder: Path) -> Result:
+        """Return a failed result with its cause."""
+        return self.explainer.explain(result, folder, self.runs.should_stop)
+
+    def close(self) -> None:
+        """End what its runs have left."""
+        self.runs.close()
+
+
+class LabWorkerClient:
+    """The worker of one thread. It hands its work to the worker processes, if these are started.
+
+    Args:
+        has_checks: Whether the checked runs of a hunt follow a run that passes.
+        on_begin: Called with the name of each test as it begins.
+    """
+
+    def __init__(
+        self,
+        processes: WorkerProcesses[LabWorker],
+        should_stop: ShouldStop,
+        *,
+        has_checks: bool = False,
+        on_begin: Callable[[str], None] | None = None,
+    ) -> None:
+        self._processes, self._should_stop = processes, should_stop
+        self._has_checks, self._on_begin = has_checks, on_begin
+        self._own = processes.make_worker(should_stop)
+
+    def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
+        """Make one run."""
+        if self._on_begin and task.test:
+            self._on_begin(task.test.name)
+        return self._call(partial(LabWorker.make, task=task, has_checks=self._has_checks))
+
+    def explain(self, result: Result, folder: Path) -> Result:
+        """Return a failed result with its cause, or with a warning that says why it has none."""
+        return self._call(partial(LabWorker.explain, result=result, folder=folder))
+
+    def explain_finding(self, task: BatchTask, result: Result, seconds: float) -> Result:
+        """The same, unless it is expected to take more than so many seconds."""
+        return result if tracing_seconds(result) >= seconds else self.explain(result, Path(task.folder))
+
+    def close(self) -> None:
+        """End its own worker. The processes go on for others."""
+        self._own.close()
+
+    def _call(self, work: Callable[[LabWorker], T]) -> T:
+        if self._processes.are_started:
+            return self._processes.call(work, self._should_stop)
+        return work(self._own)
