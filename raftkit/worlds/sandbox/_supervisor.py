@@ -1,6 +1,6 @@
 """The keeper: forked from the zygote, it starts a world's process, waits for its end, and reports both.
 
-It stays outside the sandbox of the world's process, and closes all descriptors but one pipe.
+It stays outside the sandbox of the world's process, and closes all descriptors but two pipes.
 """
 
 import contextlib
@@ -26,6 +26,8 @@ from raftkit.worlds.sandbox.isolation import Isolation, Level
 
 REQUESTS, ANSWERS, FAULTS = 3, 4, 5
 """Descriptors of the world's process; it has these and the usual three."""
+LIFELINE = 6
+"""A pipe from the keeper, which the world's process has only until it is locked in."""
 
 
 def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int], serve: Serve) -> NoReturn:
@@ -38,10 +40,12 @@ def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int],
             _linux.adopt_orphans()
         if isolation.level is Level.SEALED:
             leave_namespaces()
+        lifeline, _ = os.pipe()  # the other end stays open until the keeper ends
+        os.set_blocking(lifeline, False)
         pid = os.fork()
         if pid == 0:
-            _live(order, isolation, serve, requests, answers, faults, output)
-        for descriptor in (requests, answers, faults, output):
+            _live(order, isolation, serve, requests, answers, faults, output, lifeline)
+        for descriptor in (requests, answers, faults, output, lifeline):
             os.close(descriptor)
         _tell(teller, ProcessSpawned(pid))
         _, status, usage = os.wait4(pid, 0)
@@ -82,6 +86,7 @@ def _live(
     answers: int,
     faults: int,
     output: int,
+    lifeline: int,
 ) -> NoReturn:
     """Become the world's process."""
     if order.tools is not None:
@@ -89,17 +94,19 @@ def _live(
             0: requests,
             1: output if order.command and order.command.joins_output else answers,
             2: output,
+            LIFELINE: lifeline,
         }
         become_program(order, isolation, usual if order.command is None else usual | {3: faults})
     try:
-        _hold({REQUESTS: requests, ANSWERS: answers, FAULTS: faults, 1: output, 2: output})
+        _hold(
+            {REQUESTS: requests, ANSWERS: answers, FAULTS: faults, LIFELINE: lifeline, 1: output, 2: output}
+        )
         link = ChildPipe(REQUESTS, ANSWERS, ToChild)
         try:
             faulthandler.enable(file=FAULTS, all_threads=True)
             faulthandler.register(DUMP_SIGNAL, file=FAULTS, all_threads=True)
             lock_down(order, isolation)
-            if _linux.IS_KNOWN:
-                _linux.die_with_parent(signal.SIGKILL)  # last: the kernel forgets it when the user changes
+            _die_with_keeper()
         except Exception:
             link.send(Broken(traceback.format_exc(), ours=True))
         else:
@@ -113,8 +120,7 @@ def become_program(order: SpawnRequest, isolation: Isolation, descriptors: dict[
     try:
         _hold(descriptors)
         lock_down(order, isolation)
-        if _linux.IS_KNOWN:
-            _linux.die_with_parent(signal.SIGKILL)
+        _die_with_keeper()
         if (command := order.command) is not None:
             os.chdir(order.cwd)
             os.execve(order.path, [order.path, *command.arguments], os.environ | command.environment)
@@ -125,6 +131,19 @@ def become_program(order: SpawnRequest, isolation: Isolation, descriptors: dict[
         os._exit(127)
 
 
+def _die_with_keeper() -> None:
+    """This comes after the lock-down, because the kernel forgets the request when the user changes.
+
+    No signal is sent for a keeper that has died already. In a namespace, only its closed pipe tells of that.
+    """
+    if _linux.IS_KNOWN:
+        _linux.die_with_parent(signal.SIGKILL)
+    with contextlib.suppress(BlockingIOError):
+        os.read(LIFELINE, 1)
+        os._exit(0)
+    os.close(LIFELINE)
+
+
 def _hold(wanted: dict[int, int]) -> None:
     """Put descriptors where they belong, and close all others."""
     high = max(*wanted, *wanted.values()) + 1
@@ -132,4 +151,6 @@ def _hold(wanted: dict[int, int]) -> None:
         os.dup2(descriptor, high + offset)
     for offset, target in enumerate(wanted):
         os.dup2(high + offset, target)
+    for unused in set(range(3, max(wanted))) - wanted.keys():
+        os.closerange(unused, unused + 1)
     os.closerange(max(wanted) + 1, os.sysconf("SC_OPEN_MAX"))

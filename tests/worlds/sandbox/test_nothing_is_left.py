@@ -49,3 +49,23 @@ def test_whoever_dies_takes_the_world_along(victim: str) -> None:
         judge.kill()
         judge.wait()
         judge.stdout.close()
+
+
+LOCKED_IN_LATE = """
+import os, sys
+from raftkit.worlds.sandbox._supervisor import LIFELINE, _die_with_keeper
+
+lifeline, keepers_end = os.pipe()
+os.set_blocking(lifeline, False)
+os.dup2(lifeline, LIFELINE)
+if sys.argv[1] == "dead":
+    os.close(keepers_end)
+_die_with_keeper()
+print("runs")
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("keeper", "printed"), [("alive", b"runs\n"), ("dead", b"")])
+def test_a_world_whose_keeper_died_during_the_lock_down_runs_no_code(keeper, printed):
+    assert subprocess.check_output([sys.executable, "-c", LOCKED_IN_LATE, keeper]) == printed
