@@ -1,6 +1,6 @@
 # Two commands set everything up on a machine with Python 3.11+ and make:
 #   make lab    the main job: the lab's suites 2A-2D on the reference implementation
-#   make test   raftkit's own tests, in five to ten minutes on two cores
+#   make test   raftkit's own quick tests, in about three minutes on two cores
 
 PYTHON ?= python3
 VENV   := .venv
@@ -9,12 +9,13 @@ IMPL   ?= impls/reference
 SEEDS  ?= 1..50
 TESTS  ?= --seed 1
 
-.PHONY: help lab test test-slow test-all coverage check bench bench-go isolation repeats stress zoo schema clean
+.PHONY: help lab test test-slow test-ci test-all coverage check bench bench-go isolation repeats stress zoo schema clean
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
-	@echo "make test-slow  the other tests, which are marked slow"
-	@echo "make test-all   both"
+	@echo "make test-ci    every test function, with a sample of each large sweep"
+	@echo "make test-slow  those of them that make test leaves out"
+	@echo "make test-all   every test, with the whole sweeps"
 	@echo "make coverage   which branches the tests take; needs Python 3.14 or newer"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md and the README's times"
@@ -50,14 +51,15 @@ lab: $(VENV)/$(if $(HAS_GO),.with-go,.raftkit)
 # `make check` has tests/architecture.
 test: $(VENV)/.with-test
 	$(BIN)/python tests/compile_ahead.py
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow" --ignore=tests/architecture
+	$(BIN)/python -m pytest -n 2 --dist loadfile -m "not slow" --ignore=tests/architecture
+
+test-slow: CHOSEN := -m "slow and not unsampled"
+test-ci:   CHOSEN := -m "not unsampled" --ignore=tests/architecture
 
 # Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
-test-slow: $(VENV)/.with-dev
+test-slow test-ci test-all: $(VENV)/.with-dev
 	$(BIN)/python tests/compile_ahead.py
-	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 -m slow
-
-test-all: test test-slow
+	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 $(CHOSEN)
 
 # `make coverage TESTS=tests/oracles` measures only some tests.
 coverage: export COVERED_ROOT := $(CURDIR)

@@ -8,6 +8,7 @@ from collections.abc import Generator, Iterator
 from pathlib import Path
 
 import pytest
+import tiers
 from hypothesis import HealthCheck, settings
 from slowest_tests import CpuTimes
 
@@ -44,6 +45,7 @@ YOUNG_OBJECTS = 20_000
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.register(tiers)
     config.pluginmanager.register(CpuTimes())
 
 

@@ -49,7 +49,6 @@ class _Forks:
     """The process that is forked, and the line to it."""
 
     def __init__(self, launcher: Path, environment: dict[str, str]) -> None:
-        self.cpu_seconds = 0.0
         self._link, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         command = [sys.executable, "-P", launcher, str(theirs.fileno())]
         self._process = subprocess.Popen(
@@ -72,9 +71,7 @@ class _Forks:
         self._link.settimeout(seconds)
         try:
             meanwhile(process)
-            code, cpu_seconds = json.loads(self._link.recv(100))
-            self.cpu_seconds += cpu_seconds
-            return code
+            return int(self._link.recv(100))
         except Exception:
             with suppress(ProcessLookupError):
                 os.kill(process, signal.SIGKILL)
@@ -87,11 +84,6 @@ class _Forks:
 
 _forks: dict[tuple[Path, bool], _Forks] = {}
 """By its launcher, and by whether its commands fork their runner children."""
-
-
-def commands_cpu_seconds() -> float:
-    """Return the CPU time of all commands so far. They are not children of this process, so ``os.times`` lacks it."""
-    return sum(forks.cpu_seconds for forks in _forks.values())
 
 
 def without_first_build(stderr: str) -> str:
@@ -152,9 +144,8 @@ def _serve(link: socket.socket) -> None:
             for stream in streams:
                 os.close(stream)
             link.send(str(process).encode())
-            _, status, usage = os.wait4(process, 0)
-            ending = os.waitstatus_to_exitcode(status), usage.ru_utime + usage.ru_stime
-            link.send(json.dumps(ending).encode())
+            _, status = os.waitpid(process, 0)
+            link.send(str(os.waitstatus_to_exitcode(status)).encode())
             continue
         link.close()
         for number, stream in enumerate(streams):

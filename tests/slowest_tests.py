@@ -1,25 +1,34 @@
-"""Ends a long run with the tests and files that took the most CPU time, so that ``make test`` stays short.
+"""Ends a run with the quick tests that have grown costly, and a long one also with its slowest tests. It fails none.
 
 pytest's own ``--durations`` shows real time, which says little on a busy machine. CPU time includes the processes that
-a test has started. A process counts when it ends, so one that a whole file shares counts for the file's last test.
+a test has started.
 """
 
-import os
 from collections import Counter
 from collections.abc import Generator
 
 import pytest
-from raftkit_command import commands_cpu_seconds
 
+from raftkit.support.processes.stats import command_cpu_seconds
+
+COSTLY_SECONDS = 4.0
+"""Far above what a quick test should need: the first one of a worker also pays for imports and shared processes."""
 ROWS = 10
 SHORTEST_RUN_SECONDS = 60
 """A run of a few files gets no report."""
 
 
-def cpu_seconds() -> float:
-    """Return the CPU time of this process, and of all that it has started and that have ended."""
-    own_user, own_system, children_user, children_system, _ = os.times()
-    return own_user + own_system + children_user + children_system + commands_cpu_seconds()
+def costly_lines(seconds_by_quick_test: Counter[str]) -> list[str]:
+    """Name the costly ones of these tests, and say what to do."""
+    costly = [each for each in seconds_by_quick_test.most_common() if each[1] > COSTLY_SECONDS]
+    if not costly:
+        return []
+    return [
+        f"These quick tests took more than {COSTLY_SECONDS:g} s of CPU time:",
+        *(f"{seconds:7.1f} s  {test}" for test, seconds in costly),
+        "That is no failure, and a first run also has to fill Go's cache. If a test is",
+        "named again, make it cheaper as tests/README.md says, or add @pytest.mark.slow.",
+    ]
 
 
 def report_lines(seconds_by_test: Counter[str]) -> list[str]:
@@ -45,24 +54,34 @@ class CpuTimes:
     def __init__(self) -> None:
         self._began_at = 0.0
         self._seconds_by_test = Counter[str]()
+        self._seconds_by_quick_test = Counter[str]()
+        self._has_slow_tests = False
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:
-        self._began_at = cpu_seconds()
+        self._began_at = command_cpu_seconds()
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    def pytest_runtest_makereport(
+        self, item: pytest.Item
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
-        if report.when == "teardown":
-            report.cpu_seconds = (
-                cpu_seconds() - self._began_at
-            )  # pytest-xdist sends all attributes of a report
+        if report.when == "teardown":  # pytest-xdist sends all attributes of a report
+            report.cpu_seconds = command_cpu_seconds() - self._began_at
+            report.marks = [mark.name for mark in item.iter_markers()]
         return report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        self._seconds_by_test[report.nodeid] += getattr(report, "cpu_seconds", 0.0)
+        if report.when != "teardown":
+            return
+        self._seconds_by_test[report.nodeid] += report.cpu_seconds
+        if "slow" in report.marks:
+            self._has_slow_tests = True
+        elif "smoke" not in report.marks:
+            self._seconds_by_quick_test[report.nodeid] += report.cpu_seconds
 
     def pytest_terminal_summary(self, terminalreporter: "pytest.TerminalReporter") -> None:
-        if lines := report_lines(self._seconds_by_test):
+        slowest = report_lines(self._seconds_by_test) if self._has_slow_tests else []
+        if lines := slowest + costly_lines(self._seconds_by_quick_test):
             terminalreporter.section("CPU time")
             terminalreporter.line("\n".join(lines))

@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 WRONG = ROOT / "impls/mutants/forgets_its_log.py"
 PATIENCE_SECONDS = 60
@@ -66,7 +68,6 @@ def failure(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-@pytest.mark.slow
 def test_break_at_shows_the_right_server_and_ends_the_same(failure):
     """Its variables are there, time stands still, and afterwards the trace is the same."""
     terminal = Terminal(failure, "replay", "last", "--break-at", "1.0s", "--server", "2")
@@ -80,7 +81,6 @@ def test_break_at_shows_the_right_server_and_ends_the_same(failure):
     assert "REPEATED  the same trace" in terminal.shown
 
 
-@pytest.mark.slow
 def test_break_on_stops_at_a_vote(failure):
     """A topic with conditions."""
     terminal = Terminal(failure, "replay", "last", "--break-on", "VOTE server=2 term=2")
@@ -92,7 +92,6 @@ def test_break_on_stops_at_a_vote(failure):
     assert "REPEATED  the same trace" in terminal.shown
 
 
-@pytest.mark.slow
 def test_break_before_failure_stops_shortly_before_it(failure):
     """Within the last 200 ms."""
     terminal = Terminal(failure, "replay", "last", "--break-before-failure")

@@ -7,6 +7,8 @@ import tomllib
 from importlib.metadata import packages_distributions
 from pathlib import Path
 
+import pytest
+
 from raftkit import __version__
 from raftkit.model.exit_codes import Exit
 
@@ -18,6 +20,7 @@ def run(*words: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([sys.executable, *words], capture_output=True, text=True, timeout=60)
 
 
+@pytest.mark.slow
 def test_with_the_dependencies_it_is_raftkit():
     done = run(SCRIPT, "--version")
     assert (done.returncode, done.stderr, __version__ in done.stdout) == (0, "", True)
@@ -38,6 +41,7 @@ def test_an_old_python_is_refused(monkeypatch):
     assert "needs Python 3.11" in said
 
 
+@pytest.mark.slow
 def test_it_looks_for_each_dependency_that_all_systems_have():
     required = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
     owners = packages_distributions()

@@ -11,6 +11,7 @@ import raftkit as package
 from raftkit.cli.commands import run
 
 
+@pytest.mark.slow
 def test_help_answers_at_once_and_loads_neither_pytest_nor_the_kernel(raftkit) -> None:
     code = (
         "import sys; from raftkit.cli.commands import run; run(['--help'])\n"
@@ -23,12 +24,14 @@ def test_help_answers_at_once_and_loads_neither_pytest_nor_the_kernel(raftkit) -
         assert f"\n  {command} " in output
 
 
+@pytest.mark.slow
 def test_version(raftkit) -> None:
     output = raftkit("--version")
 
     assert (output.returncode, output.stdout) == (0, f"raftkit {package.__version__}\n")
 
 
+@pytest.mark.slow
 def test_the_launcher_of_a_checkout_is_the_same_command() -> None:
     launcher = Path(package.__file__).parent.parent / "cli.py"
     output = subprocess.run([sys.executable, str(launcher), "--version"], capture_output=True, text=True)
@@ -36,6 +39,7 @@ def test_the_launcher_of_a_checkout_is_the_same_command() -> None:
     assert output.stdout == f"raftkit {package.__version__}\n"
 
 
+@pytest.mark.slow
 def test_suites_are_listed(raftkit) -> None:
     output = raftkit("suites", "list")
 
@@ -57,6 +61,7 @@ def test_the_overview_of_suites_fits_on_one_screen_and_leads_to_every_test(raftk
     assert "".join(listed) == raftkit("suites", "list").stdout
 
 
+@pytest.mark.slow
 def test_a_test_is_shown_step_by_step(lab, raftkit) -> None:
     lab()
     output = raftkit("suites", "show", "2A.yaml::TestFirst2A")
@@ -116,6 +121,7 @@ def test_new_overwrites_nothing(capsys: pytest.CaptureFixture[str], there: str) 
     assert sorted(os.walk(".")) == before
 
 
+@pytest.mark.slow
 def test_windows_is_led_to_wsl() -> None:
     """In a sentence, before anything that Windows lacks is imported."""
     code = (

@@ -10,6 +10,8 @@ import pytest
 from raftkit.explain.instrumented.field_changes import FieldChanges, FieldHistory
 from raftkit.explain.instrumented.states import write_states
 
+pytestmark = pytest.mark.slow
+
 
 def offered(words: str, cwd: Path) -> list[str]:
     """What bash is told when Tab is pressed behind ``words``."""

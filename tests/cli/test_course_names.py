@@ -50,6 +50,7 @@ def test_a_test_with_another_part_is_refused() -> None:
         ids("TestBasicAgree3C")
 
 
+@pytest.mark.slow
 def test_a_users_own_test_keeps_its_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("my.yaml").write_text(

@@ -69,6 +69,7 @@ def test_a_link_says_where_it_leads(link: str, text: str) -> None:
     assert spell_out_links(link, pages()["go"]) == text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", pages())
 def test_a_terminal_gets_all_of_a_page(name: str) -> None:
     """No word is cut off, code stays as it is, and only code is wider than the terminal."""
@@ -81,6 +82,7 @@ def test_a_terminal_gets_all_of_a_page(name: str) -> None:
     assert not [line for line in lines if "](" in line or "```" in line]
 
 
+@pytest.mark.slow
 def test_messages_name_pages_by_a_command_that_works() -> None:
     """An installed raftkit has no folder ``docs`` where its user could find it. Docstrings are for those with a checkout."""
     texts = []
@@ -120,6 +122,7 @@ def test_every_section_of_a_release_still_opens() -> None:
             assert read_page(f"{page}#{name}")[1].startswith("#")
 
 
+@pytest.mark.slow
 def test_an_example_is_printed_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:
     assert shown(capsys, "examples/test.yml") == (ROOT / "docs/examples/test.yml").read_text()
     assert run(["docs", "examples/../../LICENSE"]) == 4

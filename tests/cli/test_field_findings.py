@@ -11,6 +11,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 SOUND = (impls_dir() / "reference" / "raft.py").read_text()
 CUTS = "                self.log.truncate(index)\n"
 SAVES_OLD_TAIL = """\
@@ -60,7 +62,6 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "level", "tag"),
     [("stress -n 1", "warning", "system-out"), ("test --fail-on-remarks", "error", "failure")],
@@ -106,7 +107,6 @@ main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "verdict", "lines"),
     [
@@ -124,7 +124,6 @@ def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, ver
     assert ("was interrupted" in done.stdout) is (not lines)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("options", "code"), [((), 0), (("--fail-on-remarks",), 3)])
 def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, options, code):
     (tmp_path / "raft.py").write_text(WRONG)
@@ -137,7 +136,6 @@ def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, opti
     )
 
 
-@pytest.mark.slow
 def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
     clears_vote = "                if dropped: self.voted_for = None\n"
     (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, clears_vote + CUTS))
@@ -155,7 +153,6 @@ def test_a_sound_raft_has_no_finding(tmp_path):
     assert (done.returncode, report["checked"]["runs"], report["findings"]) == (0, 1, [])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "verdict"),
     [

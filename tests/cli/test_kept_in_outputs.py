@@ -4,11 +4,14 @@ import json
 from pathlib import Path
 from xml.etree import ElementTree
 
+import pytest
+
 from raftkit.model import Verdict
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_warnings import MOST_WARNINGS, TOO_MANY, RunWarnings
 
 
+@pytest.mark.slow
 def test_junit_has_the_name_and_the_message_that_pytest_gives(lab, raftkit):
     lab("return dict(verdict=Verdict.FAILED, reason='no', failure=Failure(kind='NoLeader', summary='no'))")
     raftkit("test", "2A.yaml::TestFirst2A", "--impl", "raft.py", "--junit", "r.xml")
@@ -17,6 +20,7 @@ def test_junit_has_the_name_and_the_message_that_pytest_gives(lab, raftkit):
     assert (root.get("name"), failure.get("message")) == ("pytest tests", failure.text)
 
 
+@pytest.mark.slow
 def test_stress_shows_each_warning_once_also_after_a_resume(lab, raftkit):
     lab("return dict(warnings=(f'a handler has raised in term {request.seed}',) * (request.seed < 3))")
     for arguments in ("2A.yaml --impl raft.py --seed 1 -n 2", "--resume -n 3"):

@@ -11,6 +11,8 @@ from raftkit.model.exit_codes import Exit
 from raftkit.suite import load_suite
 from raftkit.support.paths import impls_dir, suites_dir
 
+pytestmark = pytest.mark.slow
+
 TEST = "TestLostRepliesStormKV"
 FIRST_LINE = "NotLinearizable in the service: C"
 RAFT = (impls_dir() / "reference" / "raft.py").read_text()
@@ -25,7 +27,6 @@ def write(folder: Path, **files: str) -> Path:
     return folder
 
 
-@pytest.mark.slow
 def test_a_failure_of_stress_can_be_replayed_read_and_shrunk(tmp_path: Path) -> None:
     def raftkit(*arguments: str) -> str:
         return run_raftkit(*arguments, cwd=tmp_path).stdout
@@ -45,7 +46,6 @@ def test_a_failure_of_stress_can_be_replayed_read_and_shrunk(tmp_path: Path) -> 
     assert "NotLinearizable, shrunk" in (tmp_path / "small.yaml").read_text()
 
 
-@pytest.mark.slow
 def test_bisect_says_which_layer_was_mended(tmp_path: Path) -> None:
     write(tmp_path / "old", raft=RAFT, kv=WRONG)
     write(tmp_path / "new", raft=RAFT, kv=SERVICE)
@@ -54,14 +54,12 @@ def test_bisect_says_which_layer_was_mended(tmp_path: Path) -> None:
     assert json.loads((tmp_path / "out.json").read_text())["kinds"][0]["blame"]["layer"] == "service"
 
 
-@pytest.mark.slow
 def test_live_logs_call_a_clerk_by_its_name(tmp_path: Path) -> None:
     write(tmp_path, kv=SERVICE.replace("self._number += 1", "self._number += 1; print('calls')"))
     printed = run_raftkit("test", TEST, "--seed", "1", "-v", cwd=tmp_path).stdout
     assert set(re.findall(r"s  (\w+) +PRNT +calls", printed)) == {"C0", "C1", "C2"}
 
 
-@pytest.mark.slow
 def test_an_isolated_service_is_blamed_too(tmp_path: Path) -> None:
     write(tmp_path, raft=RAFT, kv=WRONG)
     assert FIRST_LINE in run_raftkit("test", TEST, "--seed", "1", "--isolate", "-j", "1", cwd=tmp_path).stdout
@@ -74,7 +72,6 @@ def test_commands_for_a_raft_refuse_a_service(tmp_path: Path, words: tuple[str, 
     assert f"raftkit {words[0]} tests a Raft, and not a key/value service" in done.stderr
 
 
-@pytest.mark.slow
 def test_a_grading_gives_points_only_for_the_layers_that_were_handed_in(tmp_path: Path) -> None:
     students = {
         "both": {"raft": RAFT, "kv": SERVICE},
@@ -97,7 +94,6 @@ def test_a_grading_gives_points_only_for_the_layers_that_were_handed_in(tmp_path
     assert "has no key/value service" in (tmp_path / "out" / "students" / "raft" / "report.html").read_text()
 
 
-@pytest.mark.slow
 def test_the_failure_in_the_manual_is_what_raftkit_prints(tmp_path: Path) -> None:
     page = (Path(__file__).parents[2] / "docs/reference/kv.md").read_text()
     (example,) = re.findall(r"^```\n(NotLinearizable.*?)^```", page, re.DOTALL | re.MULTILINE)

@@ -26,6 +26,7 @@ def test(raftkit):
     return lambda *arguments: raftkit("test", *arguments, "-j", "1", "--json", "r.json")
 
 
+@pytest.mark.slow
 def test_from_red_to_the_whole_run(lab, test):
     lab(*fails_if("request.test != 'TestFirst2A' and request.seed == 8"))
     assert test("2A.yaml", "--impl", "raft.py", "--seed", "7", "-n", "2", "--preempt").returncode == 1
@@ -67,6 +68,7 @@ def test_a_repeat_that_stops_early_forgets_no_failure(lab, test):
     assert len(runs()) == 6
 
 
+@pytest.mark.slow
 def test_a_seed_that_crosses_the_total_limit_is_repeated_with_all_tests(lab, test):
     lab("return dict(lab_ns=4_000_000_000)")
     assert test("2A.yaml", "--impl", "raft.py", "--seed", "1", "--total-limit", "5s").returncode == 1
@@ -74,6 +76,7 @@ def test_a_seed_that_crosses_the_total_limit_is_repeated_with_all_tests(lab, tes
     assert len(runs()) == 3
 
 
+@pytest.mark.slow
 def test_it_works_in_a_folder_below(lab, test, monkeypatch):
     folder = lab(*fails_if("request.test == 'TestThird2A'"))
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")
@@ -83,6 +86,7 @@ def test_it_works_in_a_folder_below(lab, test, monkeypatch):
     assert runs() == [("TestThird2A", 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stored", [None, "", "{", '{"named": 3}'], ids=["none", "empty", "cut", "other"])
 def test_without_an_earlier_failure_nothing_runs(lab, test, stored):
     folder = lab()
@@ -126,6 +130,7 @@ def test_a_pass_with_other_options_leaves_the_failure_open(lab, test):
     assert (test("--lf").returncode, len(runs())) == (1, 3)
 
 
+@pytest.mark.slow
 def test_it_repeats_what_stress_has_found(lab, raftkit, test):
     lab(*fails_if("(request.test, request.seed) == ('TestThird2A', 2)"))
     raftkit("stress", "2A.yaml", "--impl", "raft.py", "--seeds", "1..3", "-j", "1")
@@ -134,6 +139,7 @@ def test_it_repeats_what_stress_has_found(lab, raftkit, test):
     assert runs() == [("TestThird2A", 2)]
 
 
+@pytest.mark.slow
 def test_a_copied_folder_tests_its_own_code_and_its_own_suite(lab, test, monkeypatch, tmp_path_factory):
     folder = lab(FAILS)
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")
@@ -144,6 +150,7 @@ def test_a_copied_folder_tests_its_own_code_and_its_own_suite(lab, test, monkeyp
     assert test("--lf").returncode == 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments", ["test --seed 1", "test --watch", "gotest -n 5", "gotest --resume"], ids=lambda text: text
 )
@@ -181,6 +188,7 @@ def test_gotest_explains_one_bug_once_and_repeats_its_tests(tmp_path, monkeypatc
     assert f"next, the whole run: raftkit gotest {' '.join(names)}" in green.stdout
 
 
+@pytest.mark.slow
 def test_a_name_that_has_not_failed_leads_to_one_that_has(lab, test):
     lab(*fails_if("request.test == 'TestSecond2A'"))
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")

@@ -95,6 +95,7 @@ def test_after_the_raft_comes_the_service(files: str, command: str, monkeypatch:
     assert f": raftkit {command}" in next_step(options_of(files, "", monkeypatch), "raft.py")
 
 
+@pytest.mark.slow
 def test_parts_and_tests_have_the_names_of_the_services_edition() -> None:
     choose_service_naming(SERVICE_NAMINGS[2025], is_in_service=True)
     own = [test.id for test in find_tests(["kv"], suites_dir=suites_dir()) if "KV" not in test.id]

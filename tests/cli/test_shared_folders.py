@@ -38,6 +38,7 @@ def test_a_new_run_is_refused_in_a_locked_folder(
     assert [file.name for file in Path("out").iterdir()] == [".lock"]
 
 
+@pytest.mark.slow
 def test_a_run_is_resumed_only_once_at_a_time() -> None:
     assert run_raftkit(*STRESS).returncode == 0
     resume = ["stress", "--resume", "out", "-n", "2", "-j", "1"]

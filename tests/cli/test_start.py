@@ -12,6 +12,8 @@ import pytest
 from raftkit.course.go.command import packaged_go
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 REPORTS_ITSELF = """
 import os as _os, sys as _sys
 
@@ -93,7 +95,6 @@ def test_a_command_that_only_reads_imports_nothing_that_runs_tests(tmp_path, arg
     assert (RUNS_SUITES | {"raftkit.worlds"}).intersection(found) == set()
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(not (packaged_go() or shutil.which("go")), reason="no Go toolchain here")
 def test_a_gotest_that_passes_imports_no_suites_and_no_oracles(tmp_path):
     lab = str(impls_dir() / "go" / "2022")
@@ -116,7 +117,6 @@ main()
 """
 
 
-@pytest.mark.slow
 def test_no_folder_above_the_suite_is_listed(tmp_path):
     """Such a folder may be huge, or not readable."""
     here = tmp_path.resolve() / "lab"
@@ -130,13 +130,11 @@ def test_no_folder_above_the_suite_is_listed(tmp_path):
     assert listed & {here, *here.parents} == {here}
 
 
-@pytest.mark.slow
 def test_workers_import_neither_pytest_nor_the_harness_again(tmp_path):
     found = imports("test", "2A", "-j", "2", cwd=tmp_path)
     assert [found.count(name) for name in ("pytest", "raftkit.suite", "execnet")] == [1, 1, 1]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_a_forked_child_writes_the_trace_of_a_new_python(tmp_path, jobs):
     (tmp_path / "raft.py").write_text((impls_dir() / "reference" / "raft.py").read_text() + REPORTS_ITSELF)
@@ -150,7 +148,6 @@ def test_a_forked_child_writes_the_trace_of_a_new_python(tmp_path, jobs):
     assert traces[0] == traces[1]
 
 
-@pytest.mark.slow
 def test_a_forked_child_that_dies_is_replaced(tmp_path):
     source = (impls_dir() / "reference" / "raft.py").read_text()
     dies = "\n_start = Raft.start\nRaft.start = lambda *arguments: __import__('faulthandler')._sigsegv()\n"

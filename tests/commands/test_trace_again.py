@@ -15,6 +15,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 TEST = "TestBasicAgree2B"
 LAST = Path(".raftkit/runs/last")
 
@@ -48,7 +50,6 @@ def test_a_pass_opens_with_the_trace_that_it_had():
     ]
 
 
-@pytest.mark.slow
 def test_changed_code_is_named_and_a_moved_folder_runs_nothing(tmp_path, monkeypatch):
     passes("test", TEST, "--seed", "7")
     with open("raft.py", "a") as source:
@@ -62,7 +63,6 @@ def test_changed_code_is_named_and_a_moved_folder_runs_nothing(tmp_path, monkeyp
     assert (refused.returncode, refused.stdout, "has been moved" in refused.stderr) == (4, "", True)
 
 
-@pytest.mark.slow
 def test_a_pager_does_not_hide_that_the_code_has_changed(monkeypatch):
     passes("test", TEST, "--seed", "7")
     with open("raft.py", "a") as source:
@@ -77,7 +77,6 @@ def test_a_pager_does_not_hide_that_the_code_has_changed(monkeypatch):
     assert Path("paged.txt").read_text().startswith("note: raft.py has changed")
 
 
-@pytest.mark.slow
 def test_a_damaged_record_of_the_passes_is_named():
     passes("test", TEST, "--seed", "7")
     (LAST / "untraced.json").write_text("")
@@ -85,7 +84,6 @@ def test_a_damaged_record_of_the_passes_is_named():
     assert (refused.returncode, "untraced.json is damaged" in " ".join(refused.stderr.split())) == (4, True)
 
 
-@pytest.mark.slow
 def test_a_changed_suite_is_noticed():
     suite = "part: X\ntests:\n  TestWait: {title: wait, servers: 3, steps: [sleep: 1s, check_one_leader]}\n"
     Path("own.yaml").write_text(suite)
@@ -94,14 +92,12 @@ def test_a_changed_suite_is_noticed():
     assert "has not given the same run again" in passes("logs", "TestWait").stderr
 
 
-@pytest.mark.slow
 def test_a_batch_opens_the_seed_that_is_named_or_else_its_lowest():
     passes("stress", TEST, "--seeds", "4..5", "-o", "out", "-j", "1")
     assert "seed 5" in passes("logs", f"out/{TEST}-5").stdout
     assert "seed 4" in passes("logs", TEST).stdout
 
 
-@pytest.mark.slow
 def test_a_drawn_scenario_is_drawn_again():
     passes("chaos", "--seeds", "2", "-j", "1")
     (test,) = json.loads((LAST / "stress.json").read_text())["tests"]
@@ -109,7 +105,6 @@ def test_a_drawn_scenario_is_drawn_again():
     assert ("RequestVote" in shown.stdout, shown.stderr) == (True, "")
 
 
-@pytest.mark.slow
 @needs_go
 def test_a_pass_of_the_courses_own_test_opens():
     passes("gotest", TEST, "--impl", impls_dir() / "go/2022", "--seed", "3")

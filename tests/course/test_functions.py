@@ -8,6 +8,7 @@ from go_reading import parsed
 from raftkit.course.go.functions import find_function
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("declared", "parameters", "results"),
     [

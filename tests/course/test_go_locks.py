@@ -57,6 +57,7 @@ def test_a_lock_that_a_path_lacks_is_not_held(body: str) -> None:
     assert held(body) == []
 
 
+@pytest.mark.slow
 def test_a_function_holds_its_callers_lock_until_it_unlocks() -> None:
     assert held("HERE", "kv.mu") == ["kv.mu"]
     assert held("rf.mu.RLock()|HERE", "kv.mu") == ["kv.mu", "rf.mu for reading"]

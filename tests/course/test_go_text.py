@@ -68,6 +68,7 @@ def test_carriage_returns_move_no_comment_and_no_string() -> None:
     assert [file.text[each.start : each.end] for each in file.strings] == ["`e\r\nf`"]
 
 
+@pytest.mark.slow
 def test_broken_text_keeps_its_lines() -> None:
     words = [
         "\ntype Persister struct {",

@@ -20,6 +20,8 @@ from raftkit.support.paths import impls_dir
 from raftkit.worlds.go import put_taps
 from raftkit.worlds.go._inputs import BuildInputs
 
+pytestmark = pytest.mark.slow
+
 ROW = """
 from dataclasses import replace
 from raftkit.course.editions import EDITIONS
@@ -64,7 +66,6 @@ def test_its_labs_are_found(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert names_a_lab("store")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("command", ["test TestInitialElection7A", "test TestBasic8A", "gotest kvraft"])
 def test_its_labs_run(lab: Path, command: str) -> None:
     (lab.parent / "sitecustomize.py").write_text(ROW)  # each process of the command needs the row
@@ -89,7 +90,6 @@ def add_row(monkeypatch: pytest.MonkeyPatch, renamed: dict[str, str]) -> None:
 
 
 @needs_go
-@pytest.mark.slow
 def test_its_servers_programs_are_built_watched_and_handed_out(tmp_path, monkeypatch) -> None:
     lab = copy_with(ROOT / "tests/commands/gotest/process_lab", tmp_path / "lab", "InitDaemon", "RunServer")
     package, program = find_package(str(lab), impls=impls_dir()), lab / "src/main/raft1d.go"
@@ -102,7 +102,6 @@ def test_its_servers_programs_are_built_watched_and_handed_out(tmp_path, monkeyp
 
 
 @needs_go
-@pytest.mark.slow
 def test_a_renamed_function_of_its_network_takes_time_and_is_tapped(tmp_path, monkeypatch) -> None:
     lab = copy_with(LAB, tmp_path / "lab", "Enable(", "SetLink(")
 

@@ -27,11 +27,13 @@ def measure(program: str) -> "subprocess.CompletedProcess[str]":
     return in_bench(code, program)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets a process adopt orphans")
 def test_a_process_that_outlives_the_command_is_counted():
     assert float(measure(LEAVES_AN_ORPHAN).stdout) >= 0.29
 
 
+@pytest.mark.slow
 def test_a_failed_command_gives_no_figure():
     done = measure("print('no leader'); raise SystemExit(3)")
     assert (done.returncode, done.stdout) == (1, "")
@@ -39,6 +41,7 @@ def test_a_failed_command_gives_no_figure():
     assert done.stderr.endswith("exit code 3\n")
 
 
+@pytest.mark.slow
 def test_the_time_until_a_line_ends_at_that_line_and_needs_it():
     code = "import sys, cost; print(cost.seconds_until('FAILED', [sys.executable, '-uc', sys.argv[1]], '.'))"
     assert (

@@ -5,6 +5,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("command", ["new", "grade", "diff"])
 def test_a_missing_argument_is_named(command, tmp_path):

@@ -131,6 +131,7 @@ def test_a_mutant_fails_with_its_cause_and_the_members(
     assert "used voters" in failure.explanation.moments[0].text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mutant", "test", "kind", "cause"),
     [
@@ -238,6 +239,7 @@ def test_a_leader_may_step_down_once_at_the_answer_of_a_removed_server(tmp_path:
     assert "steps down: there is a newer term" in trace.read_text()
 
 
+@pytest.mark.slow
 def test_a_restart_is_not_blamed_for_members_that_went_wrong_later(tmp_path: Path) -> None:
     steps = (
         "{change_members: {voters: [0, 1, 2, 3]}}, {check_members: {voters: [0, 1, 2, 3]}}, {restart: 3}, "
@@ -253,6 +255,7 @@ def test_logs_show_members_only_when_they_change(tmp_path: Path) -> None:
     assert [line for line in lines if line.startswith("uses")] == ["uses voters 0 1 2 3"] * 4
 
 
+@pytest.mark.slow
 def test_configurations_in_an_unknown_form_are_not_judged(tmp_path: Path) -> None:
     text = (impls_dir() / DESIGNS[0]).read_text()
     text = text.replace("wanted._asdict(), MEMBERS", "list(wanted), MEMBERS").replace(
@@ -305,6 +308,7 @@ DROPS_CHANGES = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("design", "methods", "kind", "is_transferred"),
     [
@@ -386,5 +390,6 @@ def test_a_side_of_a_partition_has_its_size_among_the_voters(shape: str, size: i
         assert len({1, 3, 5}.intersection(inside)) == size
 
 
+@pytest.mark.slow
 def test_the_complete_raft_passes_random_changes_in_a_storm() -> None:
     assert run(DESIGNS[0], "TestCrashStormMembers").verdict is Verdict.PASSED

@@ -74,6 +74,7 @@ def test_each_kind_of_bug_is_run_in_go_if_it_compiles(mutations):
     assert [each.kind for each in mutations.draw(Path("lab"), ["lab.go:10-10"], 1)] == ["statement"]
 
 
+@pytest.mark.slow
 def test_a_seed_gives_one_draw_of_bugs_that_compile_and_change_one_line(mutations):
     app = ROOT / "impls/apps/with_fastapi"
     source, drawn = (app / "node.py").read_bytes(), mutations.draw(app, ["node.py"], 1)

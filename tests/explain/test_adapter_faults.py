@@ -9,6 +9,8 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.support.paths import impls_dir, suites_dir
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("old", "new", "cause"),

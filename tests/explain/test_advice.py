@@ -58,6 +58,7 @@ def explained(
     return failure.explanation.broken_by, failure.advice
 
 
+@pytest.mark.slow
 def test_a_log_that_was_not_kept_is_no_matter_of_votes(tmp_path: Path) -> None:
     """The check is about a leader that lacks an entry; it lacks it since a restart."""
     result = told(tmp_path, MUTANTS / "forgets_its_log.py", "TestPersist12C").result

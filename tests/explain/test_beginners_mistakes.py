@@ -71,6 +71,7 @@ def test_a_target_that_is_called_and_not_passed_to_its_thread(tmp_path: Path) ->
     assert "RLock" not in said
 
 
+@pytest.mark.slow
 def test_a_forgotten_await_in_a_loop_ends_the_test_at_once(tmp_path: Path) -> None:
     """The loop never waits, and would be at it for minutes."""
     file = write(

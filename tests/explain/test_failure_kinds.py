@@ -37,7 +37,9 @@ def kinds_in(nodes: Iterable[ast.AST], makers: set[str] = MAKERS) -> Iterator[st
 
 def test_every_kind_has_a_row() -> None:
     """Without a row it would be explained as an exception of the implementation."""
-    named = {kind for file in ROOT.rglob("*.py") for kind in kinds_in(nodes_of(file))}
+    call = re.compile(rf"\b({'|'.join(MAKERS)})\(")
+    files = [file for file in ROOT.rglob("*.py") if call.search(file.read_text())]
+    named = {kind for file in files for kind in kinds_in(nodes_of(file))}
     assert {"VotedTwice", "NotCaughtUp", "StartAccepted", "EarlyElection", "BusyLoop", "StrayLine"} <= named
     assert named - KINDS.keys() == set(), "add a row for each to KINDS in raftkit/model/failure_kinds.py"
 

@@ -51,6 +51,7 @@ def sentences() -> Iterator[tuple[str, str]]:
             yield from ((file, each.value) for each in texts if str(each.value).count(" ") > 2)
 
 
+@pytest.mark.slow
 def test_no_sentence_keeps_a_word_of_python() -> None:
     """A new piece of advice that cannot be put into Go's words fails here."""
     all_sentences = [*sentences()]

@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from telling import MUTANTS, told
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("mutant", "test", "wrong_step", "message"),

@@ -14,6 +14,7 @@ PARTITIONS = ROOT / "suites" / "chaos" / "partitions.yaml"
 WEDGED = MUTANTS / "wedges_at_a_failure.py"
 
 
+@pytest.mark.slow
 def test_a_server_that_does_not_catch_up(tmp_path):
     """The entry that it lacks, and what it was sent instead."""
     seen = told(tmp_path, WEDGED, "TestAbsence2L", suite=SUITE)
@@ -35,6 +36,7 @@ def test_what_a_server_applied_before_its_restart_is_not_denied():
     assert who_lacks_what(RunHistory(story.events))[0].text.endswith("since it started")
 
 
+@pytest.mark.slow
 def test_commands_that_nobody_commits(tmp_path):
     """All followers, the leader's last seconds."""
     seen = told(tmp_path, WEDGED, "TestCalm2L", 3, suite=SUITE)
@@ -44,6 +46,7 @@ def test_commands_that_nobody_commits(tmp_path):
     assert seen.moment("S4 accepted").text.endswith("at index 37, term 3")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 def test_candidates_that_wait_longer_and_longer(tmp_path, seed):
     """The story of elections, as for any missing leader."""

@@ -92,6 +92,7 @@ def test_a_log_is_not_known_after_a_request_that_is_unreadable_or_cut_short_by_a
     assert end_of_log(story.restart(1)) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_any_events_with_any_kind_of_failure_are_explained(seed: int) -> None:
     """A wrong Raft may send anything, and a trace may lack events."""

@@ -1,8 +1,10 @@
 """What is told of a server whose term goes back."""
 
+import pytest
 from telling import BROKEN, MUTANTS, in_order, told
 
 
+@pytest.mark.slow
 def test_every_term_on_the_way_there(tmp_path):
     """With the restart that lost it."""
     seen = told(

@@ -217,6 +217,7 @@ def any_tree(random: Random, line: int, levels: int) -> SyntaxNode:
     return SyntaxNode(random.choice([*Form]), name, line, random.randint(line, 30), parts)
 
 
+@pytest.mark.slow
 def test_any_outline_gives_a_short_chain_within_its_file():
     file = "a.go"
     for seed in range(100):

@@ -48,6 +48,7 @@ tests:
 """
 
 
+@pytest.mark.slow
 def test_an_answer_before_the_save_of_a_server_that_never_came_back(tmp_path):
     """The crash takes the promise along, whether or not somebody restarts the server."""
     suite = tmp_path / "mini.yaml"
@@ -66,6 +67,7 @@ def test_an_answer_before_the_save_of_a_server_that_never_came_back(tmp_path):
     assert sound.failure is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_a_committed_entry_that_a_restart_forgot(tmp_path, seed):
     """Acknowledged, applied, forgotten at a restart, overwritten by a leader that had it once."""
@@ -84,6 +86,7 @@ def test_a_committed_entry_that_a_restart_forgot(tmp_path, seed):
     )
 
 
+@pytest.mark.slow
 def test_a_committed_entry_that_a_vote_gave_away(tmp_path):
     """A voter prefers a longer log of an earlier term. The run ends at that vote."""
     seen = told(tmp_path, MUTANTS / "compares_lengths_alone.py", "TestRejoin2B")
@@ -157,6 +160,7 @@ def test_a_deadlock_between_the_applier_and_the_service(tmp_path):
     assert f"→ {called.text[:2]}  " in waits.text
 
 
+@pytest.mark.slow
 def test_an_election_that_comes_too_late(tmp_path):
     """Nobody stood within the lab's patience, and the story says how long that was."""
     seen = told(tmp_path, WRONG / "stands_late.py", "TestInitialElection2A")
@@ -168,6 +172,7 @@ def test_an_election_that_comes_too_late(tmp_path):
     assert "0.5 to 1 s" in seen.result.failure.advice
 
 
+@pytest.mark.slow
 def test_a_flood_of_rpcs(tmp_path):
     """Who sends what to whom, how fast, and what makes it send again."""
     seen = told(tmp_path, MUTANTS / "calls_without_pause.py", "TestInitialElection2A")
@@ -183,6 +188,7 @@ def test_a_flood_of_rpcs(tmp_path):
         )
 
 
+@pytest.mark.slow
 def test_too_many_rpcs(tmp_path):
     """The pace, where nothing but a timer drives it."""
     seen = told(tmp_path, WRONG / "hurries.py", "TestCount2B")

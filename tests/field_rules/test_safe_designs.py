@@ -160,6 +160,7 @@ def test_a_sound_design_has_no_finding(name, test):
     assert [*saving.lost_at_restart(run.history())] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "edits"),
     [
@@ -189,6 +190,7 @@ def test_an_unsafe_twin_is_a_finding(mistake, edits, tmp_path):
     assert run.mistakes() == [mistake]
 
 
+@pytest.mark.slow
 def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path):
     edits = {
         "self.log = self.log.compacted(index)\n                self._save(snapshot)": """self.covered = index
@@ -200,6 +202,7 @@ def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path
     assert run.mistakes() == ["saved_before_cut"]
 
 
+@pytest.mark.slow
 def test_a_right_cut_is_not_blamed_for_the_loss_of_a_committed_entry(tmp_path):
     """If the votes cannot be read, this cut is the first step to which a rule objects."""
     edits = {"is_granted = is_free and is_complete": "is_granted = is_free"}
@@ -214,6 +217,7 @@ def test_a_term_that_cannot_be_read_after_a_restart_is_not_a_lost_one(term, is_l
     assert any(saving._differences(None, State(term=1, vote=0), State(term=term))) is is_lost
 
 
+@pytest.mark.slow
 def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path):
     edits = {
         NEW_TERM: "self.voted_for = None\n            self._save()\n            self.current_term = term"
@@ -223,6 +227,7 @@ def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path)
     assert "before it took the new term" in step.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("variable", "words", "edits"),
     [
@@ -246,6 +251,7 @@ def test_a_field_that_only_has_the_name_of_a_variable_is_left_out(variable, word
     assert run.check().left_out.endswith(words)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("saved", "steps"), [("self.voted_for", 0), ("None", 3)])
 def test_a_save_is_followed_through_a_wrapper(saved, steps, tmp_path):
     edits = {
@@ -256,6 +262,7 @@ def test_a_save_is_followed_through_a_wrapper(saved, steps, tmp_path):
     assert len([*saving.unread_by_saves(history)]) == steps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("condition", "is_accused"), [("index < 15", False), ("False", True)])
 def test_a_raft_may_decline_some_snapshots(condition, is_accused, tmp_path):
     edits = {"self.log.base_index < index <= self.commit_index": condition}
@@ -277,6 +284,7 @@ def test_a_log_whose_start_is_misread_is_not_judged(tmp_path):
     assert check.left_out.endswith("the log")
 
 
+@pytest.mark.slow
 def test_state_may_be_restored_in_the_step_that_handles_the_first_request(tmp_path):
     """As in an event loop, no event shows the restored state before it changes again."""
     edits = {

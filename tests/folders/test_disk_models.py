@@ -79,6 +79,7 @@ def test_old_changes_become_durable() -> None:
     assert folder.saved().image({}).files == {2: b"x" * 2000}
 
 
+@pytest.mark.slow
 def test_reports_of_an_isolated_world_are_bounded() -> None:
     assert CREATE.is_valid
     assert not replace(CREATE, names=((ROOT, "../a", 2),)).is_valid

@@ -34,6 +34,7 @@ def test_a_correct_log_passes_with_one_trace_for_one_seed(run_skeleton: Run) -> 
     assert b'"power_lost"' in Path(first.trace_file).read_bytes()
 
 
+@pytest.mark.slow
 def test_a_missing_sync_is_named_with_its_promise(run_skeleton: Run, tmp_path: Path) -> None:
     failure = run_skeleton("TestAllServersDisk", "power", NO_SYNC).failure
     assert failure.explanation.cause == "file_unsynced"
@@ -46,6 +47,7 @@ def test_a_missing_sync_is_named_with_its_promise(run_skeleton: Run, tmp_path: P
     assert len(after) < len(before)
 
 
+@pytest.mark.slow
 def test_a_sync_of_the_folder_above_covers_nothing(run_skeleton: Run) -> None:
     edit = "os.open(self.folder,", "os.open(os.path.dirname(self.folder),"
     failure = run_skeleton("TestAllServersDisk", "posix", edit).failure
@@ -61,6 +63,7 @@ def test_only_a_rollback_journal_gets_the_warning(run_skeleton: Run, mode: str, 
     assert sum("journal_mode=DELETE" in each for each in result.warnings) == warnings
 
 
+@pytest.mark.slow
 def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -> None:
     result = run_skeleton("TestAllServersDisk", "kill", ("os.fsync(", "("))
     assert result.verdict is Verdict.PASSED
@@ -173,6 +176,7 @@ def test_only_a_raft_with_files_gets_the_suite_by_default() -> None:
     assert offered_parts.tests_of_files(str(impls_dir() / "reference")) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("test", ["TestSnapshotRecover3B", "TestRestartAfterSnapshotStormKV"])
 def test_a_service_takes_snapshots_on_a_raft_with_files(run_skeleton: Run, test: str) -> None:
     result = run_skeleton(test, "posix", suite="kv")

@@ -39,6 +39,7 @@ def test_a_record_behind_a_part_of_another_is_convicted(
     assert advice in failure.advice
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("edits", [(), (RETRIES_AT_ONCE,)], ids=["goes down", "retries at once"])
 def test_a_correct_log_passes(run_skeleton: Run, edits: tuple[tuple[str, str], ...]) -> None:
     assert {run_skeleton(test, "kill", *edits).verdict for test in TESTS} == {Verdict.PASSED}

@@ -110,6 +110,7 @@ def program(seed):
     return [*calls, "tree()", "[keep(t, n, None) for t in (fd, f, folder) for n in range(len(t))]"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_a_random_program_does_the_same_as_on_linux(outputs_of, tmp_path, monkeypatch, seed):
     calls, wanted = program(seed), []

@@ -291,6 +291,7 @@ def test_histories_of_one_machine_with_few_values_are_linearizable() -> None:
         assert check(history, model).finding is HistoryVerdict.LINEARIZABLE, seed
 
 
+@pytest.mark.slow
 def test_the_search_takes_memory_in_proportion_to_the_operations_of_a_key() -> None:
     """A bit for each pair of operations would exceed this bound."""
     history = [op(0, f"put {number}", 2 * number, 2 * number + 1) for number in range(10_000)]

@@ -249,6 +249,7 @@ def test_no_field_is_ignored_silently(
     assert capsys.readouterr().out.startswith(f"These fields were ignored: {fields}. ")
 
 
+@pytest.mark.slow
 def test_a_damaged_file_is_read_or_refused(tmp_path: Path) -> None:
     """Random edits of each format raise nothing but HistoryError."""
     samples = (
@@ -287,6 +288,7 @@ def test_a_damaged_file_is_read_or_refused(tmp_path: Path) -> None:
             assert linearizable(str(file)) in (0, 1, 3, 5), seed
 
 
+@pytest.mark.slow
 def test_reading_takes_little_memory_for_each_operation(tmp_path: Path) -> None:
     """The limits in docs/reference/linearizability.md rest on this."""
     count = 2000

@@ -123,6 +123,7 @@ def random_history(rng: Random) -> list[Operation]:
     return history
 
 
+@pytest.mark.slow
 def test_it_agrees_with_a_search_through_all_orders() -> None:
     legal = 0
     for seed in range(2000):

@@ -47,6 +47,7 @@ def hiding(field):
     return lambda message: {"unknown" if name == field else name: value for name, value in message.items()}
 
 
+@pytest.mark.slow
 def test_no_unknown_field_is_an_alarm(events):
     messages = [(event, PARTS[type(event)]) for event in events if type(event) in PARTS]
     fields = {(event.method, part, field) for event, part in messages for field in getattr(event, part)}

@@ -740,6 +740,7 @@ def test_an_illegal_history_is_convicted(name, history, kind, summary):
     assert not failure.advice
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("history", LEGAL, ids=lambda history: history.__name__)
 @pytest.mark.parametrize("name", ORACLES)
 def test_a_legal_history_alarms_nobody(name, history):

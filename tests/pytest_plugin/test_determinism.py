@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 HEAD = "from reference import Raft as Reference\n\nclass Raft(Reference):\n    def start(self, command):\n"
 
@@ -29,7 +31,6 @@ def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     return check
 
 
-@pytest.mark.slow
 def test_what_can_be_repeated_passes_and_leaves_nothing_behind(check, tmp_path: Path) -> None:
     code, result, _ = check()
 
@@ -37,7 +38,6 @@ def test_what_can_be_repeated_passes_and_leaves_nothing_behind(check, tmp_path: 
     assert list(tmp_path.glob("**/*.jsonl")) == []
 
 
-@pytest.mark.slow
 def test_the_order_of_a_set_is_worth_a_warning(check) -> None:
     """Raftkit fixes PYTHONHASHSEED, so that the run itself can be repeated."""
     code, result, output = check("print(list({f'key {number}' for number in range(50)}))")

@@ -25,6 +25,7 @@ def test_several_seeds_make_several_items(pytester: pytest.Pytester, write) -> N
     assert names == [f"Test{which}2A[{seed}]" for seed in (1, 2) for which in ("First", "Second", "Third")]
 
 
+@pytest.mark.slow
 def test_a_test_can_be_named_without_its_seed(pytester: pytest.Pytester, write) -> None:
     folder = write()
     result = pytester.runpytest(
@@ -34,6 +35,7 @@ def test_a_test_can_be_named_without_its_seed(pytester: pytest.Pytester, write) 
     result.assert_outcomes(passed=2)
 
 
+@pytest.mark.slow
 def test_passes_and_failures_are_reported_in_pytest_s_way(pytester: pytest.Pytester, write) -> None:
     folder = write(FAIL_SECOND)
     result = pytester.runpytest(str(folder), "--impl", f"{folder}/raft.py", "--seed", "7")
@@ -82,6 +84,7 @@ def test_a_worker_runs_the_tests_in_suite_order_whatever_they_cost(pytester: pyt
     assert [test["id"] for test in report["tests"]] == ["TestFirst2A", "TestSecond2A", "TestThird2A"]
 
 
+@pytest.mark.slow
 def test_the_total_limit_cuts_in_suite_order_and_the_rest_is_not_run(
     pytester: pytest.Pytester, write
 ) -> None:
@@ -128,6 +131,7 @@ def test_a_wrong_option_is_refused_with_what_is_right(
     assert message in result.stderr.str()
 
 
+@pytest.mark.slow
 def test_a_suite_that_is_not_well_formed_says_where(pytester: pytest.Pytester, write) -> None:
     folder = write(
         suite="part: 2A\ntitle: t\ntests:\n  TestX2A: {title: x, servers: 3, steps: [{jump: 1}]}\n"
@@ -138,6 +142,7 @@ def test_a_suite_that_is_not_well_formed_says_where(pytester: pytest.Pytester, w
     assert "Traceback" not in result.stdout.str()
 
 
+@pytest.mark.slow
 def test_a_run_of_ordinary_tests_hears_nothing_of_raftkit(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -153,6 +158,7 @@ def test_a_run_of_ordinary_tests_hears_nothing_of_raftkit(
     assert not (pytester.path / ".raftkit").exists()
 
 
+@pytest.mark.slow
 def test_loading_the_plugin_loads_nothing_else() -> None:
     import subprocess
     import sys
@@ -168,6 +174,7 @@ def test_loading_the_plugin_loads_nothing_else() -> None:
     assert "raftkit.report" not in loaded
 
 
+@pytest.mark.slow
 def test_live_logs_are_shown_although_pytest_captures_output(pytester: pytest.Pytester, write) -> None:
     folder = write(
         "from raftkit.runner.request import LogEvent\n"
@@ -192,6 +199,7 @@ def test_a_dead_worker_is_an_inconclusive_test_and_the_rest_goes_on(pytester: py
     assert result.ret == 3
 
 
+@pytest.mark.slow
 def test_a_run_whose_only_trouble_is_ours_is_inconclusive(pytester: pytest.Pytester, write) -> None:
     folder = write("raise ValueError('our bug')")
     result = pytester.runpytest(str(folder), "--impl", str(folder))
@@ -200,6 +208,7 @@ def test_a_run_whose_only_trouble_is_ours_is_inconclusive(pytester: pytest.Pytes
     assert "no verdict, because raftkit failed" in result.stdout.str()
 
 
+@pytest.mark.slow
 def test_suites_are_the_included_ones_unless_the_folder_has_its_own(pytester: pytest.Pytester) -> None:
     command = ("suites/2A.yaml", "--collect-only", "-q")
     assert pytester.runpytest(*command).ret == pytest.ExitCode.USAGE_ERROR

@@ -4,6 +4,8 @@ import shutil
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 pytest_plugins = ["pytester"]
 CONFTEST = """
 def pytest_addoption(parser):
@@ -27,7 +29,6 @@ def installed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("PYTEST_PLUGINS")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("has_suite", [False, True])
 def test_a_projects_own_options_are_its_own(
     has_suite: bool, pytester: pytest.Pytester, write, monkeypatch: pytest.MonkeyPatch
@@ -42,7 +43,6 @@ def test_a_projects_own_options_are_its_own(
     result.assert_outcomes(passed=4 if has_suite else 1)
 
 
-@pytest.mark.slow
 def test_an_implementation_is_meant_also_where_the_project_has_the_option(
     pytester: pytest.Pytester, write, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -64,7 +64,6 @@ def test_an_unknown_option_stays_unknown(pytester: pytest.Pytester) -> None:
     result.stderr.fnmatch_lines(["*unrecognized arguments: --seed*"])
 
 
-@pytest.mark.slow
 def test_suites_have_the_options(pytester: pytest.Pytester, write) -> None:
     """Named, or in the folder where pytest is started."""
     write()

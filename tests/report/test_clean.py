@@ -34,6 +34,7 @@ def test_one_line_stays_one_line() -> None:
     assert sanitize_line("two\nlines\r\nhere") == "two lines here"
 
 
+@pytest.mark.slow
 @given(st.text())
 def test_nothing_but_printable_text_is_left(text: str) -> None:
     for line in sanitize_lines(text).split("\n"):

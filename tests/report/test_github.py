@@ -56,6 +56,7 @@ def annotations(capsys, *defects: Defect) -> list[dict[str, str]]:
     return [parse(line) for line in commands_in(capsys.readouterr().err)]
 
 
+@pytest.mark.slow
 @given(TEXTS)
 def test_no_text_is_a_command_on_github_and_none_is_changed_elsewhere(text):
     assert escape_commands(text) == text
@@ -64,6 +65,7 @@ def test_no_text_is_a_command_on_github_and_none_is_changed_elsewhere(text):
         assert escape_commands(text).replace(" ", "") == text.replace(" ", "")
 
 
+@pytest.mark.slow
 @given(TEXTS, TEXTS)
 def test_any_message_and_property_arrive_whole(message, file):
     (line,) = commands_in(workflow_command("error", message, file=file))
@@ -135,6 +137,7 @@ def test_a_labs_text_is_no_markup_in_the_summary(summary):
     assert re.findall(r"<(\w+)", page) == ["h2", "h3", "pre", "code"]
 
 
+@pytest.mark.slow
 def test_a_failure_is_on_its_line_and_nothing_that_the_lab_prints_is_a_command(summary, tmp_path):
     source = (impls_dir() / "reference/raft.py").read_text() + (
         "def get_state(self):\n"
@@ -157,6 +160,7 @@ def test_a_failure_is_on_its_line_and_nothing_that_the_lab_prints_is_a_command(s
         assert commands_in(done.stdout + done.stderr) == []
 
 
+@pytest.mark.slow
 def test_a_syntax_error_is_on_its_line(summary, tmp_path):
     (tmp_path / "raft.py").write_text("class Raft:\n    def start(:\n")
     done = run_raftkit("test", "TestInitialElection2A", "--impl", "raft.py", cwd=tmp_path)
@@ -164,6 +168,7 @@ def test_a_syntax_error_is_on_its_line(summary, tmp_path):
     assert (done.returncode, found["file"], found["line"]) == (4, "raft.py", "2")
 
 
+@pytest.mark.slow
 def test_a_pass_has_a_summary_and_no_annotation(summary, tmp_path):
     done = run_raftkit("test", "TestInitialElection2A", "--impl", "reference", cwd=tmp_path)
     assert (done.returncode, commands_in(done.stdout + done.stderr)) == (0, [])

@@ -240,6 +240,7 @@ def test_a_failure_that_was_too_long_to_watch_goes_with_a_watched_one_of_its_che
     assert "  likely  the same reason in 1: B2C" in printed([watched, long])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_the_last_screen_always_fits(seed: int) -> None:
     rng = Random(seed)
@@ -281,6 +282,7 @@ def crowded(basis: CodeBasis = CodeBasis.RULE) -> ReportedResult:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("basis", [CodeBasis.RULE, CodeBasis.STALE])
 def test_the_cause_the_code_and_the_advice_give_way_last(basis: CodeBasis) -> None:
     record, lost = crowded(basis), []

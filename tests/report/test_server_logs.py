@@ -4,6 +4,7 @@ from pathlib import Path
 from random import Random
 
 import msgspec
+import pytest
 
 from raftkit.explain.instrumented.states import ServerState, cut_off, write_states
 from raftkit.model import MS, Code, CodeBasis, Explanation, Failure
@@ -95,6 +96,7 @@ def test_entries_that_are_in_every_snapshot_take_one_column(tmp_path: Path) -> N
     assert shown(tmp_path, states)[-2].split() == ["index", "1..9", "10"]
 
 
+@pytest.mark.slow
 def test_folding_hides_no_difference_between_two_logs(tmp_path: Path) -> None:
     for seed in range(60):
         random = Random(seed)

@@ -153,6 +153,7 @@ def test_a_loop_that_never_waits_ends_as_busy(run, bodies, step):
     assert "mini_raft.py:" in result.failure.details
 
 
+@pytest.mark.slow
 def test_a_poller_whose_condition_comes_true_is_not_busy(run):
     """It burns CPU, as it would anywhere, and time passes meanwhile."""
     source = implementation(init="until = time.monotonic() + 0.2\nwhile time.monotonic() < until: pass")
@@ -352,17 +353,20 @@ FLOOD = implementation(
 """Threads that call again at once. They first wait for their peers: a call to a server that is down takes seconds."""
 
 
+@pytest.mark.slow
 def test_rpcs_without_pause_are_a_flood(run):
     result = run("- sleep: 1s\n", FLOOD)
     assert result.verdict is Verdict.FAILED
     assert "sends RPCs without pause" in result.reason
 
 
+@pytest.mark.slow
 def test_an_oracle_that_a_test_names_does_not_judge_it(run):
     assert run("- sleep: 1s\n", FLOOD, not_judged_by="rpc_flood").verdict is Verdict.PASSED
     assert run("- sleep: 1s\n", FLOOD, not_judged_by="one_vote").verdict is Verdict.FAILED
 
 
+@pytest.mark.slow
 def test_the_lab_alone_has_no_oracles(run):
     assert run("- sleep: 1s\n", FLOOD, oracles=OracleSet.LAB).verdict is Verdict.PASSED
 

@@ -51,6 +51,7 @@ def run(file: Path, name: str, mode: RunMode = USUAL_MODE) -> Result:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("test", ["TestInitialElection2A", "TestBasicAgree2B"])
 def test_slow_timers_are_named_with_the_factor_that_helps(tmp_path: Path, test: str) -> None:
     slow = reference(tmp_path, SLOW)
@@ -62,6 +63,7 @@ def test_slow_timers_are_named_with_the_factor_that_helps(tmp_path: Path, test: 
     assert (first.verdict, first.trace_digest) == (Verdict.PASSED, second.trace_digest)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "changes",
     [

@@ -68,6 +68,7 @@ def test_it_stops_and_changes_nothing(undisturbed, breaks, commands, sees):
     assert (result.verdict, result.trace_digest) == (undisturbed.verdict, undisturbed.trace_digest)
 
 
+@pytest.mark.slow
 def test_servers_apart_stand_still_together():
     """Threads and timers are those of all, and the run is the same."""
     result, shown = debug(Breakpoints(at_ns=600_000_000), "timers\nthreads\np 'seen'\nc\n", apart=True)
@@ -79,6 +80,7 @@ def test_servers_apart_stand_still_together():
     )
 
 
+@pytest.mark.slow
 def test_breakpoint_stops_under_the_debugger_and_is_told_otherwise(tmp_path):
     """In the caller's frame."""
     source = (ROOT / "impls/reference/raft.py").read_text()

@@ -8,6 +8,8 @@ from altered import run, wrong
 
 from raftkit.model import RunMode, Verdict
 
+pytestmark = pytest.mark.slow
+
 SUITE = Path(__file__).parents[1] / "end_to_end/broken" / "2S.yaml"
 TEST = "TestLongLife2S"
 CUT = "                self.log = self.log.compacted(index)\n                self._save(snapshot)\n"

@@ -73,6 +73,7 @@ def test_the_first_line_names_the_lock_and_the_code_is_where_it_is_held(tmp_path
     assert " in _run_call" in code
 
 
+@pytest.mark.slow
 def test_the_first_line_names_a_call_that_does_not_return(tmp_path: Path) -> None:
     """And the code is where that call stands."""
     waits = "    def get_state(self) -> tuple[int, bool]:\n"

@@ -12,6 +12,8 @@ from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 
+pytestmark = pytest.mark.slow
+
 LIMIT = Limits(memory_bytes=64 * 2**20)
 SUITE = """\
 part: mini
@@ -60,7 +62,6 @@ def run(tmp_path: Path) -> Iterator[Run]:
     child.close()
 
 
-@pytest.mark.slow
 def test_what_only_grows_is_stopped_and_its_line_is_shown(run: Run) -> None:
     """The limit strikes at any moment, also inside raftkit's ``sleep``. So the whole loop is one line."""
     result = run("""\

@@ -29,6 +29,7 @@ def test_the_refusal_names_the_options(implementation, mode, found):
     assert refused.value.found == found
 
 
+@pytest.mark.slow
 def test_go_runs_in_real_time_but_cannot_be_frozen_there():
     lab, real = locate(GO), RunMode(clock=Clock.REAL)
     (test,) = find_tests(["TestLongFreezeChaos"], suites_dir=suites_dir())

@@ -33,6 +33,7 @@ HASTY = """
 OTHERS = "elected, nothing_runs_after_kill"
 
 
+@pytest.mark.slow
 def test_a_remark_is_told_once_and_fails_nothing(run, tmp_path):
     """The test goes on to its end, and the trace says when it was noticed."""
     result = run("- sleep: 20s\n", HASTY, not_judged_by=OTHERS, schedule=2)

@@ -128,12 +128,14 @@ def with_numbers_as_votes(folder: Path, reply: str, yes: str, after_reading: str
     return str(folder / "raft.py")
 
 
+@pytest.mark.slow
 def test_a_vote_that_names_server_1_as_its_holder_is_no_yes_for_another(tmp_path):
     raft = with_numbers_as_votes(tmp_path, "-1 if self.voted_for is None else self.voted_for", "self._me")
     results = [run(raft, test="TestPersist22C", schedule=3, seed=seed) for seed in range(1, 5)]
     assert [result.reason for result in results] == [""] * 4
 
 
+@pytest.mark.slow
 def test_a_forgotten_vote_is_found_where_1_means_yes(tmp_path):
     failure = run(with_numbers_as_votes(tmp_path, "int(is_granted)", "1", "self.voted_for = None")).failure
     assert failure is not None

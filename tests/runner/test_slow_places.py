@@ -86,6 +86,7 @@ def pauses(made):
     return [event for _, events in made for event in events if type(event) is Held]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("turn", "operations"),
     [
@@ -119,6 +120,7 @@ def test_a_lock_that_a_thread_does_not_hold_leaves_it_its_gaps(runs, before, sch
     assert any(each.is_in_gap for each in held if each.operation == "lock") == (schedule == 5)
 
 
+@pytest.mark.slow
 def test_there_is_no_gap_under_a_lock_that_was_taken_without_waiting(runs):
     source = raft(f"outer = threading.Lock(); outer.acquire(False)\n{GAP}\nouter.release()")
     assert {each.is_in_gap for each in pauses(runs(source))} == {False}
@@ -172,6 +174,7 @@ def test_there_are_none_where_they_are_off(runs, options):
     assert pauses(runs(raft(GAP), seeds=range(1, 9), **options)) == []
 
 
+@pytest.mark.slow
 def test_the_seed_draws_whether_there_are_any(runs):
     assert 35 < sum(result.slow_ns > 0 for result, _ in runs(raft())) < 55
 
@@ -189,6 +192,7 @@ def test_all_pauses_lie_within_the_fault_which_heal_ends(runs):
         )
 
 
+@pytest.mark.slow
 def test_slow_time_counts_for_no_limit(runs):
     made = runs(raft(), f"[{STARTS}, heal, {{sleep: 100ms}}]", limits=Limits(test_ns=SECOND // 2))
     results = [result for result, _ in made]
@@ -211,6 +215,7 @@ def test_slowness_excuses_only_what_it_causes_while_it_lasts(runs, steps, verdic
     assert {result.verdict for result, _ in runs(raft(), steps, range(30, 41))} == verdicts
 
 
+@pytest.mark.slow
 def test_no_pause_comes_between_a_disk_error_and_its_crash(runs):
     source = raft("with self.mu, self.changed: self.disk.save_raft_state(b'x')").replace(
         "self.changed = ", "self.disk, self.changed = persister, "

@@ -43,6 +43,7 @@ def test_the_last_line_counts_from_the_start_of_the_command(run_lab, capsys, mon
     assert re.search(r" (36\d{3}\.\d s|10 ?h.*) real", capsys.readouterr().out.splitlines()[-1])
 
 
+@pytest.mark.slow
 @each_command
 def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, capsys, monkeypatch):
     monkeypatch.setattr(_go_command, "which", lambda _: None)

@@ -569,6 +569,7 @@ def test_a_loop_that_never_waits_lets_time_and_others_go_on(lab: Any) -> None:
     assert lab.run(textwrap.dedent(source)) == "['thread', 'timer'] True\n"
 
 
+@pytest.mark.slow
 def test_a_coroutine_that_never_awaits_is_noticed(lab: Any) -> None:
     """It holds up its loop and time itself: the kernel sets it aside and says so."""
     source = """
@@ -621,6 +622,7 @@ kernel.run_until(1 << 60)
 """
 
 
+@pytest.mark.slow
 def test_sets_of_tasks_and_futures_have_the_same_order_in_every_process(lab: Any) -> None:
     """A set's order follows hashes, and Python's are addresses: a run could not be repeated."""
     path = lab.write({"raft.py": SETS}) / "raft.py"

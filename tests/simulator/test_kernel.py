@@ -596,6 +596,7 @@ def test_a_poller_is_set_aside_so_that_others_can_bring_what_it_polls_for(lab: A
     assert not lab.spins
 
 
+@pytest.mark.slow
 def test_a_loop_that_never_waits_is_told_once_and_set_aside(lab: Any) -> None:
     """The others go on, and the loop still ends in order when the kernel is closed."""
     kernel = lab.kernel()
@@ -616,6 +617,7 @@ def test_a_loop_that_never_waits_is_told_once_and_set_aside(lab: Any) -> None:
     assert seen == ["other", "finally"]
 
 
+@pytest.mark.slow
 def test_waiting_starts_the_count_of_a_busy_loop_again(lab: Any) -> None:
     """A long computation between waits is no busy loop."""
     kernel = lab.kernel()

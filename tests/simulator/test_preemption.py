@@ -89,6 +89,7 @@ def test_a_seed_repeats_every_interruption(lab: Any) -> None:
     assert ends[0] == ends[1] != ends[2]
 
 
+@pytest.mark.slow
 def test_a_place_has_a_share_that_grows_slowly(lab: Any) -> None:
     """A hundred times as often executed, and about three times as often interrupted: few a run, however long it is."""
 
@@ -148,6 +149,7 @@ def test_some_code_is_not_interrupted(lab: Any, source: str) -> None:
         assert preempted(lab, source, seed)[1].preemption.count == 0
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_busy_limit")
 def test_an_interrupted_loop_that_never_waits_is_still_found(lab: Any) -> None:
     """To be interrupted is no wait of one's own."""

@@ -790,6 +790,7 @@ def source_of(program: str) -> str:
     return HEADER + textwrap.dedent(program) + "\nmain()\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", ["1", "2", "3"])
 @pytest.mark.parametrize("program", QUIET.values(), ids=QUIET)
 def test_what_is_ordered_is_no_race(lab: Any, program: str, seed: str) -> None:

@@ -630,6 +630,7 @@ print(id(things), id("text"), random.random(), uuid.uuid4(), threading.get_ident
 """
 
 
+@pytest.mark.slow
 def test_sets_and_ids_have_one_order_in_every_process(tmp_path: Path) -> None:
     """Addresses and PYTHONHASHSEED differ between processes; what code sees of them must not."""
     (tmp_path / "raft.py").write_text(IMPLEMENTATION)

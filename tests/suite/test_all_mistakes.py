@@ -90,6 +90,7 @@ def test_the_list_ends_at_its_limit():
     assert len(lines_of_mistakes(f"part: x\ntests:\n  T:\n    servers: 3\n    steps:\n{steps}")) == 100
 
 
+@pytest.mark.slow
 def test_the_command_prints_them_all_and_a_broken_neighbour_hides_no_test(tmp_path):
     (tmp_path / "my.yaml").write_text(WRONG)
     done = run_raftkit("suites", "check", "my.yaml", cwd=tmp_path)
@@ -100,10 +101,12 @@ def test_the_command_prints_them_all_and_a_broken_neighbour_hides_no_test(tmp_pa
     assert run_raftkit("suites", "show", "TestGood", cwd=tmp_path).returncode == 0
 
 
+@pytest.mark.slow
 def test_the_command_prints_the_schema():
     assert json.loads(run_raftkit("suites", "schema").stdout) == schema()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [1, 2, 3])
 def test_the_examples_of_the_page_pass(tmp_path, number):
     page = (Path(__file__).parents[2] / "docs/reference/suites.md").read_text()

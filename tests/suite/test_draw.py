@@ -87,6 +87,7 @@ def test_a_mistake_is_refused_at_its_line(old, new, line, words):
     assert refusal.value.line == line
 
 
+@pytest.mark.slow
 def test_a_large_value_that_is_used_often_is_refused():
     many = ", ".join(["heal"] * 1000)
     text = f"{{part: x, tests: {{T: {{draw: {{a: {{b: [{many}]}}}}, servers: 1, steps: [{many.replace('heal', '$a')}]}}}}}}"
@@ -94,6 +95,7 @@ def test_a_large_value_that_is_used_often_is_refused():
         load_suite("my.yaml", text=text.encode())
 
 
+@pytest.mark.slow
 def test_a_damaged_suite_loads_or_is_refused():
     random, ends = Random(1), Counter()
     for _ in range(300):

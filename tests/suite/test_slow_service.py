@@ -11,6 +11,7 @@ from raftkit.runner.run_test import run_test
 ROOT = Path(__file__).parents[2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("implementation", "verdict"),
     [

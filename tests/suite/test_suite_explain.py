@@ -26,6 +26,7 @@ def test_suites_in_words(part: str) -> None:
     assert told(part) == (GOLDEN / f"{part}.txt").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_a_story_without_end_is_cut() -> None:
     """Shared steps can multiply; a screen cannot."""
     chain = "\n".join(f"  s{i}: {{steps: [{{use: s{i + 1}}}, {{use: s{i + 1}}}]}}" for i in range(11))

@@ -93,6 +93,7 @@ def ours(text: str, a: int) -> Any:
         return error.message
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(text=st.one_of(arithmetic, conditions), a=numbers)
 @example("1 - 2 - 3 * 4 % 5", 0)
@@ -108,6 +109,7 @@ def test_numbers_and_conditions_mean_what_they_mean_in_python(text: str, a: int)
         assert (found, type(found)) == (expected, type(expected))
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(text=st.one_of(arithmetic, conditions), a=numbers)
 def test_an_expression_written_back_means_the_same(text: str, a: int) -> None:
@@ -115,6 +117,7 @@ def test_an_expression_written_back_means_the_same(text: str, a: int) -> None:
     assert ours(write(parse(text, PLACE)), a) == ours(text, a)
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(st.text(alphabet="0123456789 abns.%()[]+-*/<>=!,\"'_\\\x00é{}", max_size=40))
 def test_no_text_does_anything_but_parse_or_be_refused(text: str) -> None:

@@ -100,6 +100,7 @@ def test_duplicates_collapse_and_the_order_is_the_suites() -> None:
     assert ids("count", "2A", "TestReElection2A", "backup") == [*LAB["2A"], "TestBackup2B", "TestCount2B"]
 
 
+@pytest.mark.slow
 def test_a_folder_of_suites_is_all_of_them() -> None:
     """By its name below the suites' folder, or by its path; and their tests go by their own names, too."""
     assert {"TestFigure8Chaos", "TestSlowFollowerChaos"} < set(ids("chaos"))
@@ -157,6 +158,7 @@ def test_suites_below_the_folder_are_named_without_their_ending(tmp_path: Path) 
     assert [test.id for test in found] == ["TestOne"]
 
 
+@pytest.mark.slow
 def test_the_name_of_a_test_in_the_current_folder_is_enough(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -310,6 +310,7 @@ def test_shared_steps_are_checked_with_their_use(shared: str, use: str, says: st
     assert says in str(refusal(text.encode()))
 
 
+@pytest.mark.slow
 def test_shared_steps_that_double_do_not_take_for_ever() -> None:
     """A chain of twenty that use each other twice means a million steps: refused at once."""
     chain = "\n  ".join(f"s{i}: {{steps: [{{use: s{i + 1}}}, {{use: s{i + 1}}}]}}" for i in range(20))
@@ -323,6 +324,7 @@ def nested(depth: int) -> str:
     return "- " + "{if: true, steps: [" * depth + "check_no_leader" + "]}" * depth
 
 
+@pytest.mark.slow
 def test_steps_nest_only_so_deep() -> None:
     """In one test, and over shared steps: no suite ends in a RecursionError."""
     suite_of(nested(20))
@@ -335,6 +337,7 @@ def test_steps_nest_only_so_deep() -> None:
         assert "more than 24 levels deep" in str(refusal(text.replace("{use}", "use: s39").encode()))
 
 
+@pytest.mark.slow
 def test_what_a_message_quotes_is_short_and_harmless() -> None:
     """A megabyte in a word, or an escape sequence in a key, does not reach the terminal."""
     long = refusal(b"part: X\ntests: " + b"x" * 900_000)

@@ -35,6 +35,7 @@ def test_the_schema_is_one_and_its_file_is_up_to_date() -> None:
     assert json.loads(rendered()) == schema()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", ["2A", "2B", "2C", "2D"])
 def test_the_labs_suites_meet_the_schema(part: str) -> None:
     """An editor shows no error in them."""

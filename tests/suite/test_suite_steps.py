@@ -307,6 +307,7 @@ def test_if_takes_one_way() -> None:
     assert [mark.path for mark in ran.marks if mark.entering] == ["1", "1.2"]
 
 
+@pytest.mark.slow
 def test_chances_come_out_as_often_as_they_say() -> None:
     """Over ten thousand draws; the seed is fixed."""
     steps = """

@@ -70,6 +70,7 @@ def test_the_path_of_uv_run_is_not_that_of_the_shell(script, monkeypatch):
     assert pasteable("raftkit why") == f"'{script}' why"
 
 
+@pytest.mark.slow
 def test_without_a_script_python_runs_the_package(script):
     script.unlink()
     assert "Usage: raftkit why" in paste(pasteable("raftkit why --help"), Path.cwd()).stdout
@@ -92,6 +93,7 @@ def test_uv_installs_into_an_environment_without_pip(script, tmp_path, monkeypat
     assert arguments == ["pip", "install", "--python", "/my tools/python", "numpy"]
 
 
+@pytest.mark.slow
 def test_messages_install_the_pinned_go_and_never_look_for_raftkit_in_an_index():
     extras = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["optional-dependencies"]
     assert INSTALL_GO.split()[2:] == extras["go"]

@@ -11,6 +11,8 @@ import pytest
 from raftkit.trace import read_trace
 from raftkit.trace.line_buffer import ChildLines
 
+pytestmark = pytest.mark.slow
+
 CHILD = """
 import os, pathlib, signal, sys
 from raftkit.trace import Trace, Warned

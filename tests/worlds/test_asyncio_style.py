@@ -238,6 +238,7 @@ def test_an_exception_is_told_with_its_place_and_line(hand: Any, name: str) -> N
     assert any(line in shown for shown in raised.details.splitlines()[-2:])  # its values may follow
 
 
+@pytest.mark.slow
 def test_a_busy_coroutine_is_shown_by_its_own_line(hand: Any) -> None:
     """It is the coroutine that its author knows, and not the event loop."""
     world = hand(
@@ -329,6 +330,7 @@ LIVES = MIXED + textwrap.dedent("""
     """)
 
 
+@pytest.mark.slow
 def test_restarts_keep_what_was_saved_and_nothing_else(hand: Any, capfd: Any) -> None:
     """A new incarnation has a new loop; of the old one nothing is heard, not even on standard error."""
     world = hand(LIVES, before=ASYNC)
@@ -410,6 +412,7 @@ def run(tmp_path: Path) -> Callable[..., Result]:
     return run_it
 
 
+@pytest.mark.slow
 def test_a_small_test_passes(run: Any) -> None:
     """From the suite to the coroutine and back."""
     result = run(LEADER)

@@ -121,6 +121,7 @@ def _all_texts(folder: Path) -> dict[str, str]:
     return texts
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="the compiler's words differ from version to version")
 def test_contract_errors_say_what_is_there_and_what_is_wanted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -254,6 +254,7 @@ def test_system_exit_is_an_exception_but_in_a_thread_of_its_own(hand: Any) -> No
     assert raised.kind == "SystemExit"
 
 
+@pytest.mark.slow
 def test_a_loop_that_never_waits_is_told_and_the_others_go_on(hand: Any) -> None:
     """Its stack is shown, and which locks it keeps from others."""
     world = hand(
@@ -477,6 +478,7 @@ def test_a_kill_that_waits_again_when_it_is_ended_is_no_exception(hand: Any) -> 
     assert world.raised() == []
 
 
+@pytest.mark.slow
 def test_a_line_is_cut_before_it_is_looked_at(hand: Any) -> None:
     """Nobody searches a hundred megabytes for addresses; what is shown has none."""
     world = hand("def get_state(self): print('<x at 0x7f00> ' * 7_000_000); return 1, False")

@@ -20,6 +20,7 @@ from raftkit.trace import OperationCalled, OperationReturned, SnapshotApplied, S
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 11))
 @pytest.mark.parametrize("model", ["register", "list_append"])
+@pytest.mark.sweep(by=["model", lambda seed: seed % 4])
 def test_the_reference_passes_in_changeable_weather(seed: int, model: str) -> None:
     """Twenty runs with crashes and partitions, half of them with snapshots, half of them with losses."""
     snapshots, unreliable = seed % 2 == 0, seed % 4 < 2
@@ -32,6 +33,7 @@ def test_the_reference_passes_in_changeable_weather(seed: int, model: str) -> No
     assert snapshots == any(isinstance(event, SnapshotTaken) for event in ran.events)
 
 
+@pytest.mark.slow
 def test_a_replica_is_made_anew_from_an_installed_snapshot() -> None:
     """Who was cut off gets one, and answers from it; otherwise the first seeds above would show nothing of that."""
     runs = [run(seed, changeable, snapshots=True) for seed in (2, 4, 6)]
@@ -48,6 +50,7 @@ def test_gets_that_go_past_the_log_are_convicted() -> None:
     assert run(1, leaders_cut_off, servers=5).kind == "passed"
 
 
+@pytest.mark.slow
 def test_carrying_out_a_retried_request_twice_is_convicted() -> None:
     """Without sessions an append shows twice: why clients number their requests."""
     options = WorkloadOptions(sessions=False)
@@ -59,6 +62,7 @@ def test_carrying_out_a_retried_request_twice_is_convicted() -> None:
     assert run(1, changeable, model="list_append", unreliable=True).kind == "passed"
 
 
+@pytest.mark.slow
 def test_lost_commands_are_convicted_by_clients_alone() -> None:
     """No oracle looks, and the tester's own checks do not either."""
     broken = MUTANTS / "forgets_everything.py"
@@ -69,6 +73,7 @@ def test_lost_commands_are_convicted_by_clients_alone() -> None:
     assert run(1, everybody_crashes, logs_of=Unjudged).kind == "passed"
 
 
+@pytest.mark.slow
 def test_the_failure_tells_and_draws_what_was_seen() -> None:
     """Who saw what, after what; and a picture of no more than a handful of operations."""
     ran = run(1, leaders_cut_off, servers=5, options=WorkloadOptions(reads_through_log=False))
@@ -103,6 +108,7 @@ def test_every_operation_is_in_the_trace_from_its_call_to_its_end() -> None:
     assert under_way == {}
 
 
+@pytest.mark.slow
 def test_one_seed_gives_one_run() -> None:
     """Byte for byte, with crashes, losses and retries; and another seed another one."""
     first, second = (run(3, changeable, unreliable=True, snapshots=True).digest for _ in range(2))

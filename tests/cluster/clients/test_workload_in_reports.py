@@ -24,6 +24,7 @@ def test_operations_stand_across_the_page(event: Event, text: str) -> None:
     assert (line.text, line.server, line.look.is_wide) == (text, None, True)
 
 
+@pytest.mark.slow
 def test_a_violation_is_explained_by_what_clients_are_promised() -> None:
     """And not as an exception in somebody's code."""
     ran = run(1, leaders_cut_off, servers=5, options=WorkloadOptions(reads_through_log=False))

@@ -40,6 +40,7 @@ def of(events, kind):
     return [each for each in events if type(each) is kind]
 
 
+@pytest.mark.slow
 def test_most_faults_fall_at_the_few_saves_among_many_heartbeats(tmp_path):
     """The times near a save are a hundredth of the run, and have a tenth of its messages."""
     events = run(tmp_path, "{clock: {servers: target, ahead: 1s, for: 1ms}, at: rare_event}")
@@ -49,6 +50,7 @@ def test_most_faults_fall_at_the_few_saves_among_many_heartbeats(tmp_path):
     assert faults[-1].at_ns < events[-1].at_ns - 2e9  # none after `heal`
 
 
+@pytest.mark.slow
 def test_faults_at_followers_spare_the_leader_and_repeat(tmp_path):
     fault = "{down: {servers: target, for: 1ms}, at: rare_follower_event}"
     events = run(tmp_path, fault)
@@ -57,6 +59,7 @@ def test_faults_at_followers_spare_the_leader_and_repeat(tmp_path):
     assert run(tmp_path, fault) == events
 
 
+@pytest.mark.slow
 def test_a_crash_before_a_save_discards_it_and_one_after_keeps_it(tmp_path):
     events = run(tmp_path, "{down: {servers: target, for: 1ms}, at: rare_follower_event}")
     saves, seen = of(events, Persisted), set()

@@ -7,6 +7,8 @@ from raftkit.cluster.network import Weather
 from raftkit.cluster.network._delays import CALM_MS, LATE, ROUGH_MS, TWICE, VERY_LATE, VERY_LATE_MS
 from raftkit.trace import RpcDelayed, RpcDuplicated
 
+pytestmark = pytest.mark.slow
+
 MS = 1_000_000
 MANY = 10_000
 

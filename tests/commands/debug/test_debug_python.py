@@ -12,6 +12,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.model import seconds
 
+pytestmark = pytest.mark.slow
+
 WRONG = Path(__file__).parents[3] / "impls/mutants/forgets_its_log.py"
 
 
@@ -45,12 +47,10 @@ def test_it_stops_before_the_reported_statement_and_goes_back(failure):
     assert "note:" not in first + last
 
 
-@pytest.mark.slow
 def test_the_end_of_the_input_ends_the_session(failure):
     assert session(failure, "p self._me", "--server", "2")[1:] == ["2", ""]
 
 
-@pytest.mark.slow
 def test_a_stop_after_the_end_is_reported(failure):
     assert "without reaching the place" in session(failure, "", "--break-at", "99s")[0]
 
@@ -70,7 +70,6 @@ def test_wrong_options_are_refused(failure, option, said):
     assert said in done.stderr
 
 
-@pytest.mark.slow
 def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> None:
     shutil.copy(Path(__file__).parents[3] / "impls/reference/raft.py", tmp_path / "reference.py")
     loop = "    def start(self, command):\n        while True: pass\n"
@@ -83,7 +82,6 @@ def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> No
     assert "(raftkit t=" in run_raftkit("debug", cwd=tmp_path, input="exit\n", timeout=30).stdout
 
 
-@pytest.mark.slow
 def test_a_failure_that_shows_only_after_the_test_is_repeated(tmp_path):
     wrong = WRONG.with_name("does_not_save_its_vote.py")
     done = run_raftkit("test", "TestPersist22C", "--impl", wrong, "--seed", "1", cwd=tmp_path)

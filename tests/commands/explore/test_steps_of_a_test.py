@@ -76,6 +76,7 @@ def test_a_bug_that_needs_one_more_fault_is_found(capsys: pytest.CaptureFixture[
     assert result_of("explored.yaml", test, "reference").verdict is Verdict.PASSED
 
 
+@pytest.mark.slow
 def test_a_correct_raft_passes_though_steps_fail(capsys: pytest.CaptureFixture[str]) -> None:
     """A lost vote makes the election late, which the test does not allow. Going on makes no run again."""
     write("- {if: now > 700ms, steps: [{check: {that: 1 > 2}}]}")
@@ -120,6 +121,7 @@ def test_steps_go_on_where_the_test_would_end() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_a_test_that_fails_anyway_is_not_tried(capsys: pytest.CaptureFixture[str]) -> None:
     """Faults in a run that ends early would show next to nothing."""
     write("- {if: n > 1, steps: [{check: {that: 1 > 2}}]}")

@@ -136,6 +136,7 @@ def test_only_the_labs_code_is_slow_and_lateness_is_inconclusive(package):
     assert "one(1) failed to reach agreement" in " ".join(alone.stdout.split())
 
 
+@pytest.mark.slow
 def test_a_seed_that_fails_without_pauses_fails(package):
     _, runs = run(package, "gotest", "TestAlways", "TestQuickOnly", "--harsh", "-n", "6")
     assert found(runs) == {"TestAlways": {"TestFailed"}, "TestQuickOnly": {"TestFailed"}}
@@ -162,6 +163,7 @@ def test_plain_gotest_has_no_slow_places(package):
     }
 
 
+@pytest.mark.slow
 def test_a_run_fails_only_for_what_slowness_cannot_excuse(package):
     done, runs = run(package, "gotest", "-k", "Ends", "--harsh", "--seed", "1", "-n", "6")
     assert done.returncode == 1

@@ -14,6 +14,7 @@ from raftkit.worlds.go import find_toolchain
 NAMES = ("TestInitialElection2A", "TestBasicAgree2B", "TestFigure82C", "TestUnreliable2C")
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_package_that_does_not_compile_is_refused_with_the_compilers_words(tmp_path: Path) -> None:
     """With the student's own file, line and name."""
@@ -44,6 +45,7 @@ def test_a_race_detector_that_cannot_be_linked_is_told(tmp_path: Path) -> None:
     assert "install gcc or clang" in done.stderr
 
 
+@pytest.mark.slow
 @needs_go
 def test_tests_that_do_not_come_to_the_point_of_telling_their_names_are_refused(tmp_path: Path) -> None:
     """An init function runs before anything is known of the tests."""
@@ -54,6 +56,7 @@ def test_tests_that_do_not_come_to_the_point_of_telling_their_names_are_refused(
     assert "panic: too early" in done.stderr
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_phrase_that_fits_no_test_finds_nothing(tmp_path: Path) -> None:
     """As raftkit test says it."""

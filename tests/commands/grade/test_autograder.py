@@ -114,6 +114,7 @@ def test_when_the_time_is_up_at_once_there_are_results_all_the_same(root):
     assert not any("score" in test for test in results(root)["tests"])
 
 
+@pytest.mark.slow
 def test_points_that_were_earned_outlive_the_end_of_the_time(tmp_path, course):
     """The first test passes, the second never ends and is given up; what is known is on disk all along."""
     file, submission = tmp_path / "results.json", tmp_path / "submission"

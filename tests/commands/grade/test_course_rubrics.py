@@ -194,6 +194,7 @@ def test_the_assembler_cannot_include_a_test(tmp_path):
     assert ("raft/a.s" in files, named(copy)) == (False, ("assembly in raft/a.s",))
 
 
+@pytest.mark.slow
 def test_the_autograder_gets_tests_and_modules_but_no_solution(tmp_path):
     rubric = make_course(tmp_path)
     uses = {

@@ -175,6 +175,7 @@ class Week:
             self.course.uploaded = {student: f"{points:.2f}" for student, points in upload().items()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(FIRST_WEEK, LAST_WEEK + 1))
 def test_an_empty_list_means_the_right_upload(seed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

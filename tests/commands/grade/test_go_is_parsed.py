@@ -51,6 +51,7 @@ def laid_out(folder, files, teachers=None):
     )
 
 
+@pytest.mark.slow
 def test_what_is_added_to_a_block_or_a_struct_of_the_teachers_compiles(tmp_path):
     own = (
         TEACHERS.replace("\tSecond\n", "\tSecond\n\tThird\n")
@@ -67,6 +68,7 @@ def test_what_is_added_to_a_block_or_a_struct_of_the_teachers_compiles(tmp_path)
     assert build_tests(Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path).exists()
 
 
+@pytest.mark.slow
 def test_an_added_field_is_searched_for_ways_into_the_tester(tmp_path):
     own = TEACHERS.replace("[]int }", "[]int; P unsafe.Pointer }").replace(
         '"testing"', '"testing"\nimport "unsafe"'
@@ -169,6 +171,7 @@ func init() { doesNotCompile() }
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["raft/persister.go", "tester1/persister.go", "tester1/more.go"])
 def test_a_method_that_is_added_to_the_persister_is_kept_and_a_changed_one_is_not(tmp_path, file):
     package = file.partition("/")[0]
@@ -183,6 +186,7 @@ def test_a_method_that_is_added_to_the_persister_is_kept_and_a_changed_one_is_no
     assert build_tests(Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path).exists()
 
 
+@pytest.mark.slow
 def test_a_method_of_the_persister_that_reaches_into_the_tester_is_named(tmp_path):
     name, teachers = "tester1/persister.go", PERSISTER % "tester1"
     own = {name: teachers + "func (p *Persister) Flush() { isOff = true }\n"}

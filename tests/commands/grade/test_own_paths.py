@@ -68,6 +68,7 @@ def test_nothing_of_a_failure_names_the_machine():
     assert "2A.yaml" in told
 
 
+@pytest.mark.slow
 def test_a_grades_texts_are_such(tmp_path):
     """In Gradescope's file as on the page: the stack names the file that was handed in, and nothing the grading's folder."""
     submission = tmp_path / "handed-in"

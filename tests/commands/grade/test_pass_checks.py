@@ -19,6 +19,8 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 pytest.importorskip("go", reason="no Go toolchain here")
 
 FOUND = "in TestAnswer2B with seed 1, server 1 applied <b>a command</b>"
@@ -119,7 +121,6 @@ def edit(file: Path, old, new):
     file.write_text(file.read_text().replace(old, new))
 
 
-@pytest.mark.slow
 def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path):
     for name in ("handout", "class/honest", "class/shares"):
         shutil.copytree(impls_dir() / "go/2022", tmp_path / name)

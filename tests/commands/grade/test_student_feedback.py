@@ -17,6 +17,8 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.model import Code, Explanation, Failure, UnrelatedStep
 
+pytestmark = pytest.mark.slow
+
 pytest.importorskip("go", reason="no Go toolchain here")
 
 RUBRIC = "tests_from: handout\nseeds: 1\nparts: {2A: 1, 2B: {points: 10, students_see: points}}\n"

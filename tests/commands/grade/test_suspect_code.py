@@ -274,6 +274,7 @@ def test_a_flood_of_findings_is_cut_short(tmp_path):
     assert max(len(each.code) for each in found) <= graded_copy.LONGEST_TEXT
 
 
+@pytest.mark.slow
 def test_code_cannot_hide_behind_the_end_of_what_is_read(tmp_path):
     found = suspicions(tmp_path, {"long": f"// {'x' * LARGEST_BYTES}\nvar _ = cases"})
     assert [each.file for each in found] == ["raft/long.go"]

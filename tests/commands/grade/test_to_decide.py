@@ -122,6 +122,7 @@ def table_row(name):
     return [re.sub("<.*?>", "", cell) for cell in re.findall(r"<td.*</td>", row[0])]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "first", "second"),
     [
@@ -168,6 +169,7 @@ def test_pasted_lines_empty_the_list(pool, capsys, system, first, second):
     assert ",33.33" in (OUT / f"{system.lower()}.csv").read_text()
 
 
+@pytest.mark.slow
 def test_the_preview_has_the_lines_of_the_last_screen(capsys):
     download("Moodle", f"{RUBRIC}late: 10%\n")
     grade("--dry-run")
@@ -177,12 +179,14 @@ def test_the_preview_has_the_lines_of_the_last_screen(capsys):
     assert set("\n".join(groups).splitlines()) <= set(capsys.readouterr().out.splitlines())
 
 
+@pytest.mark.slow
 def test_the_preview_counts_what_cannot_be_loaded(tmp_path, capsys):
     hand_in_texts(tmp_path, {"a": "if x", "b": "import not_there", "c": CLASS["Copier"][0]})
     run(["grade", "submissions", "--rubric", "rubric.yaml", "-o", "grades", "--dry-run"])
     assert "no grade (2), copies (1)" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_a_grading_of_an_earlier_release_asks_before_moodles_dates_cost_points():
     download("Moodle", f"{RUBRIC}late: 10%\n")
     grade()
@@ -194,6 +198,7 @@ def test_a_grading_of_an_earlier_release_asks_before_moodles_dates_cost_points()
         assert table_row("Late")[:2] == ["60", "decide"]
 
 
+@pytest.mark.slow
 def test_dates_without_a_deadline_are_asked_about():
     download("Moodle", RUBRIC.replace("deadline: 2026-09-04 23:59", "late: 10%"))
     grade()

@@ -143,6 +143,7 @@ def test_a_strange_name_costs_nobody_the_code_beside_it(tmp_path: Path, name: st
     assert len(found.left_out) == (not written)
 
 
+@pytest.mark.slow
 def test_what_nothing_needs_is_left_out_however_big_or_many(tmp_path: Path) -> None:
     """A log, an environment under any name, two thousand pictures: the code is there."""
     source = tmp_path / "ada"

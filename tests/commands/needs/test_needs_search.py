@@ -140,6 +140,7 @@ def test_seeds_that_pass_without_an_ingredient_prove_nothing_if_they_also_pass_w
     assert (needs.comparison.failed, needs.text.startswith("It may need ")) == (0, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [0.1, 0.3, 0.6])
 def test_a_rare_bug_of_the_course_is_seldom_called_harmless(search, rate):
     answers = [search(needing(rate=rate, salt=salt), servers=3).can_cost_points for salt in range(6)]

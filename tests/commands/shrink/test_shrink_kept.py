@@ -75,6 +75,7 @@ def test_there_are_ten_of_ten_wrong_implementations() -> None:
     assert len({each.kind for each in kept}) >= 8
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", [pytest.param(path, id=path.stem) for path in KEPT])
 def test_it_fails_in_the_same_way_and_the_reference_passes(child: RunnerClient, path: Path) -> None:
     """A regression suite of its own: small, quick, and fair."""

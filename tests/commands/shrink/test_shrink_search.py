@@ -49,6 +49,7 @@ def has_all(wanted: list[int]) -> Callable[[Numbers], bool]:
     return fails
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 50), max_size=5), st.lists(st.integers(0, 100), max_size=20))
 def test_no_single_cut_of_what_is_left_fails(wanted: list[int], others: list[int]) -> None:
     """And it fails itself, as does everything on the way there."""
@@ -60,6 +61,7 @@ def test_no_single_cut_of_what_is_left_fails(wanted: list[int], others: list[int
     assert not any(fails(each) for cut in CUTS.values() for each in cut(best) if is_smaller(each, best))
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 30), max_size=12), st.integers(0, 60))
 def test_the_same_is_found_again(numbers: list[int], sum_at_least: int) -> None:
     """Step by step."""

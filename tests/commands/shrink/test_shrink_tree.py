@@ -68,6 +68,7 @@ def test_any_tree_that_is_written_reads_as_it_was(made: dict[str, Tree]) -> None
 
 
 @pytest.mark.parametrize(("suite", "test"), [pytest.param(*each, id=each[1]) for each in distinct_tests()])
+@pytest.mark.sweep(by=["suite"])
 def test_most_cuts_of_a_test_are_smaller_suites(suite: Path, test: str) -> None:
     """Those that are none are left aside: an unknown variable, a field that is missing, a time that got no less."""
     start = failing(isolate_test(suite, test, SCHEDULE), step="2")

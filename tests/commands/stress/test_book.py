@@ -190,6 +190,7 @@ def test_a_narrow_screen_gets_no_broken_rows(progress):
     assert [line for line in before_the_end if len(line) > 60 and "raftkit " not in line] == []
 
 
+@pytest.mark.slow
 def test_a_scenario_of_raftkit_is_repeated_by_its_short_name(progress):
     """The path of an installed suite is long, and wrong on another machine."""
     [scenario] = name_tests(find_tests(["TestBurstChaos"], suites_dir=suites_dir()))

@@ -29,6 +29,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.slow
 def test_tests_that_are_not_applicable_have_not_passed(folder: Path) -> None:
     """They have not failed either, so the exit code is 0."""
     for test, word in (("TestReads", "NOTHING RUN"), ("TestShort", "PASS")):
@@ -38,6 +39,7 @@ def test_tests_that_are_not_applicable_have_not_passed(folder: Path) -> None:
         assert f"  {word}  " in run_raftkit("runs").stdout.splitlines()[1]
 
 
+@pytest.mark.slow
 def test_a_comparison_whose_report_is_lost_has_not_passed(folder: Path) -> None:
     (folder / "other.txt").rename("other.py")
     done = run_raftkit(
@@ -57,6 +59,7 @@ tests:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "code", "words", "not_run"),
     [
@@ -78,6 +81,7 @@ def test_the_last_line_and_the_report_count_what_did_not_run(folder, command, co
     assert (done.returncode, json.loads((folder / "r.json").read_text())["not_run"]) == (code, not_run)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["test", "stress", "chaos", "gotest", "bisect raft.py", "zoo"])
 def test_a_refused_command_leaves_no_earlier_report(folder, command):
     (folder / "r.json").write_text("passed")

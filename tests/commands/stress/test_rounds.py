@@ -9,6 +9,7 @@ import time
 from contextlib import closing
 from pathlib import Path
 
+import pytest
 from stress_fakes import asked
 
 from raftkit.model import Result, Verdict
@@ -59,6 +60,7 @@ def test_a_run_that_is_lost_with_its_workers_is_an_error_and_others_are_made(tmp
     assert loop._progress.troubles == []
 
 
+@pytest.mark.slow
 def test_pool_loop_and_journal_make_few_calls_for_each_result(tmp_path):
     """Calls are counted, because processor time varies by machine. A run itself makes tens of thousands."""
     with cProfile.Profile() as profile:

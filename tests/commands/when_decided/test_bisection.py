@@ -34,11 +34,13 @@ def test_a_sharp_moment_is_found_to_the_line(line: int) -> None:
     assert runs < 80
 
 
+@pytest.mark.slow
 def test_noise_hardly_ever_moves_a_sharp_moment() -> None:
     ends = [found(lambda at: 0.97 if at >= 777 else 0.1, seed)[:2] for seed in range(100)]
     assert sum(before.line >= 774 and 777 <= after.line <= 780 for before, after in ends) >= 95
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "chance", [lambda at: at / LINES, lambda at: 1 if at == LINES else 0.55, lambda at: 0]
 )

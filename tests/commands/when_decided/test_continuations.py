@@ -46,6 +46,7 @@ def plan(request: RunRequest) -> ReplayPlan:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", [{}, {"apart": True}, {"preempt": True}, {"schedule": 1}], ids=str)
 def test_it_keeps_the_lines_before_and_follows_from_its_number(tmp_path: Path, mode: dict[str, int]) -> None:
     """And it leaves nothing behind for the next run of the process."""
@@ -106,6 +107,7 @@ def test_a_continuation_that_never_ends_is_ended_and_has_failed(tmp_path: Path) 
         continuations.count_failures(1, range(1))
 
 
+@pytest.mark.slow
 def test_a_search_gives_up_as_soon_as_its_events_will_not_do() -> None:
     """They are enough for the sample from the start, and too few for a search among lines."""
     usual = run_test(REQUEST)
@@ -120,6 +122,7 @@ def test_a_search_gives_up_as_soon_as_its_events_will_not_do() -> None:
         assert continuations.runs == 3
 
 
+@pytest.mark.slow
 def test_an_error_of_raftkit_is_not_counted_as_a_pass() -> None:
     with (
         closing(Continuations(plan(replace(REQUEST, test="TestGone")), 1)) as continuations,

@@ -107,6 +107,7 @@ def test_a_mutant_says_what_is_wrong_and_which_rule_that_breaks(mutant: Mutant) 
 @pytest.mark.parametrize(
     ("mutant", "column", "caught"), [pytest.param(*kill, id=kill[0].name) for kill in KILLS]
 )
+@pytest.mark.sweep(by=[lambda mutant: mutant.harm, lambda mutant: mutant.rule, lambda column: column.name])
 def test_it_is_caught_within_the_seeds_that_its_header_says(
     child: RunnerClient, mutant: Mutant, column: Column, caught: Detection, tmp_path: Path
 ) -> None:
@@ -130,6 +131,7 @@ def test_it_is_caught_within_the_seeds_that_its_header_says(
 
 
 @pytest.mark.parametrize(("column", "test", "seed"), SAME_FOR_ALL)
+@pytest.mark.sweep(by=["column", "seed"])
 def test_what_convicts_a_mutant_acquits_the_reference(
     child: RunnerClient, column: str, test: str, seed: int
 ) -> None:

@@ -44,6 +44,7 @@ def lines_of(record: Path) -> list[str]:
     return [line for line in record.read_text().split("\n") if line]
 
 
+@pytest.mark.slow
 def test_it_says_who_is_caught_by_what_and_who_is_not(capsys: pytest.CaptureFixture[str]) -> None:
     """By columns; the same for programs, and as a page."""
     options = ["--seeds", "2", "-j", "1", "--json", "zoo.json", "--out", "zoo.md"]
@@ -204,6 +205,7 @@ def test_ctrl_c_keeps_what_is_known_and_leaves_nobody_behind(tmp_path: Path) -> 
     assert Path("mine/it.py").read_text() == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "message"),
     [

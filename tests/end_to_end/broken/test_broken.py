@@ -102,6 +102,7 @@ def test_it_ends_as_its_file_says(
 
 
 @pytest.mark.parametrize("test", ACQUITTING)
+@pytest.mark.sweep(by=[lambda test: test[-2:]])
 def test_the_reference_is_acquitted_in_the_same_child(child: RunnerClient, test: str) -> None:
     """What convicts must not convict everybody, and nothing that was wrong before may reach it."""
     assert run(child, SOUND, test, 1, LIMITS).verdict is Verdict.PASSED

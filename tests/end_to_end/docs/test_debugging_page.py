@@ -4,6 +4,7 @@ import re
 import shlex
 from pathlib import Path
 
+import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.suite import load_suite
@@ -12,6 +13,7 @@ ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/reference/debugging.md").read_text()
 
 
+@pytest.mark.slow
 def test_the_log_on_the_page_is_printed_by_its_command() -> None:
     """From a trace that lies beside the tests of logs."""
     command, printed = re.findall(r"```sh\n(raftkit logs [^\n]*)\n```\n\n```text\n(.*?)```", PAGE, re.DOTALL)[

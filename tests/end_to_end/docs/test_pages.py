@@ -51,6 +51,7 @@ def lighter(command: str) -> str:
     return "raftkit test 2A" if command == "raftkit test" else command
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [line for line in readme_commands() if " new " not in line])
 def test_the_readmes_commands_run(folder, command):
     """All pass but those on the skeleton, which fail tests and nothing else."""
@@ -64,6 +65,7 @@ def test_the_readme_has_commands():
     assert len(readme_commands()) > 6
 
 
+@pytest.mark.slow
 def test_the_implementation_on_the_page_passes_2a(tmp_path: Path) -> None:
     """Copied and run, as the page says."""
     code = blocks(ROOT / "docs/reference/contract.md", "python")[0]

@@ -42,6 +42,7 @@ def lab_with(folder: Path, old: str, new: str) -> int:
     return text[: text.index(old)].count("\n") + 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [FOR_GO, FOR_PYTHON], ids=["go", "python"])
 def test_the_workflow_fails_where_there_is_no_raft(tmp_path, command):
     """If raftkit tested its reference instead, the check would be green."""
@@ -51,6 +52,7 @@ def test_the_workflow_fails_where_there_is_no_raft(tmp_path, command):
     assert "\n::error title=" in done.stderr
 
 
+@pytest.mark.slow
 def test_the_workflow_fails_a_wrong_python_raft_and_keeps_its_timeline(tmp_path):
     shutil.copy(ROOT / "impls/skeleton/raft.py", tmp_path)
     done = run_step(tmp_path, *FOR_PYTHON, "TestInitialElection2A")

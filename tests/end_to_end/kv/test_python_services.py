@@ -66,12 +66,14 @@ def conviction(path: Path, test: str) -> tuple[str, Layer]:
 @pytest.mark.parametrize(
     "path", sorted(set(KV.glob("mutants/*.py")) - {KV / "mutants/kv.py"}), ids=lambda path: path.stem
 )
+@pytest.mark.sweep(by=[lambda path: WRONG_SERVICES[path.stem][1]])
 def test_a_wrong_service_is_convicted(path: Path) -> None:
     test, kind = WRONG_SERVICES[path.stem]
     assert conviction(path, test) == (kind, Layer.SERVICE)
 
 
 @pytest.mark.parametrize("name", WRONG_RAFTS)
+@pytest.mark.sweep(by=[lambda name: WRONG_RAFTS[name][1]])
 def test_a_wrong_raft_below_the_reference_is_convicted(name: str) -> None:
     test, kind = WRONG_RAFTS[name]
     assert conviction(impls_dir() / "mutants" / f"{name}.py", test) == (kind, Layer.RAFT)

@@ -148,6 +148,7 @@ def test_doctor_and_the_manual_give_the_container_command(tmp_path: Path) -> Non
     assert CONTAINER_COMMAND in (ROOT / "docs/reference/go.md").read_text()
 
 
+@pytest.mark.slow
 def test_a_lab_builds_behind_a_symbolic_link(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """On macOS, /tmp and /var are such links."""
     make_package(

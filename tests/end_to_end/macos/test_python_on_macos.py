@@ -22,6 +22,7 @@ def test_the_lab_runs_without_what_only_linux_has(tmp_path: Path) -> None:
     assert "the program ended during the test" in done.stdout
 
 
+@pytest.mark.slow
 def test_doctor_finds_limits_but_little_isolation(tmp_path: Path) -> None:
     report = run_on_macos("doctor", cwd=tmp_path).stdout
     assert "have no effect" not in report
@@ -44,6 +45,7 @@ print(sample_of(child.pid))
 """
 
 
+@pytest.mark.slow
 def test_a_sleeping_process_is_told_from_a_running_one() -> None:
     """A process that only waits for a processor must not be failed as hung."""
     done = subprocess.run(

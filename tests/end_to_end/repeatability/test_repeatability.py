@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 TESTS = ["TestManyElections2A", "TestRejoin2B", "TestUnreliableAgree2C", "TestSnapshotInstallUnCrash2D"]
 
@@ -32,7 +34,6 @@ def traces(folder: Path, *arguments: str, hash_seed: str | None = None) -> dict[
     return files
 
 
-@pytest.mark.slow
 def test_workers_and_hash_seeds_change_nothing(tmp_path):
     """One worker, two workers, another hash seed, a test alone: byte for byte."""
     runs = {}

@@ -85,6 +85,7 @@ def test_a_lossy_network_needs_no_saving(tmp_path: Path, schedule: int, verdict:
         assert result_of(file, test, RunMode(schedule=schedule)).verdict is verdict
 
 
+@pytest.mark.slow
 def test_a_pass_says_that_order_was_assumed_but_never_fails_for_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -97,6 +98,7 @@ def test_a_pass_says_that_order_was_assumed_but_never_fails_for_it(
     assert "unless you add --fail-on-remarks" not in told
 
 
+@pytest.mark.slow
 def test_a_missing_part_earns_no_points_and_needs_no_decision(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -107,6 +109,7 @@ def test_a_missing_part_earns_no_points_and_needs_no_decision(
     assert " 0 of 20" in capfd.readouterr().out
 
 
+@pytest.mark.slow
 def test_the_last_line_names_the_missing_parts(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -156,6 +159,7 @@ def test_an_adapter_that_can_run_is_not_refused(tmp_path: Path, changes: list[tu
     assert check_implementation(str(file)) == str(file)
 
 
+@pytest.mark.slow
 @needs_go
 def test_all_mismatches_of_a_go_adapter_are_named(tmp_path: Path) -> None:
     file = new(
@@ -167,6 +171,7 @@ def test_all_mismatches_of_a_go_adapter_are_named(tmp_path: Path) -> None:
         assert words in str(refusal.value)
 
 
+@pytest.mark.slow
 @needs_go
 def test_all_mismatches_of_a_go_package_are_named(tmp_path: Path) -> None:
     (tmp_path / "go.mod").write_text("module mine\n")

@@ -11,6 +11,8 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 
+pytestmark = pytest.mark.slow
+
 DESIGNS = Path(__file__).parents[3] / "impls" / "sound"
 SUITE = """
 part: own
@@ -67,7 +69,6 @@ def test_a_step_is_excused_only_by_a_transfer_that_it_names(step, kind, hands_ov
     assert run(excused, "TestOwn", DESIGNS / "reference.py").failure.kind == kind
 
 
-@pytest.mark.slow
 def test_a_transfer_before_a_follower_learns_of_a_commit_fails_no_scenario():
     """The new leader commits the entries of the old term only with one of its own (Raft §5.4.2)."""
     suite = suites_dir() / "chaos" / "tails.yaml"

@@ -35,12 +35,14 @@ def test_faults_for_a_leaders_requests_do_not_apply_to_fetching_followers(test: 
     assert "followers fetch entries" in result.reason
 
 
+@pytest.mark.slow
 def test_fetching_is_seen_although_every_server_has_led_before_the_first_commit() -> None:
     result = run(FETCHES, "TestSwarm1", seed=132)
     assert result.verdict is Verdict.NOT_APPLICABLE
     assert "followers fetch entries" in result.reason
 
 
+@pytest.mark.slow
 def test_followers_that_fetch_are_not_said_to_get_no_entries(tmp_path: Path) -> None:
     agree = "{agree: {command: random, servers: all, retry: true}}"
     suite = tmp_path / "cut.yaml"
@@ -77,6 +79,7 @@ def changed(design: Path, folder: Path, old: str, new: str) -> Path:
     return file
 
 
+@pytest.mark.slow
 def test_answers_by_calls_excuse_no_failure_before_the_fault(tmp_path: Path) -> None:
     never_commits = changed(ANSWERS, tmp_path, "self._note_match(receipt.sender, receipt.index)", "pass")
     assert run(never_commits, "TestMuteServerChaos").failure.kind == "AgreementFailed"
@@ -99,6 +102,7 @@ def test_an_exception_that_gather_keeps_for_ever_is_shown_with_the_failure(tmp_p
     assert "AttributeError" in failure.details
 
 
+@pytest.mark.slow
 def test_a_leader_that_sends_entries_is_not_excused() -> None:
     assert (
         run(ROOT / "impls/mutants/ignores_terms_in_replies.py", "TestMuteServerChaos").verdict
@@ -106,6 +110,7 @@ def test_a_leader_that_sends_entries_is_not_excused() -> None:
     )
 
 
+@pytest.mark.slow
 def test_fetching_excuses_no_broken_safety_rule(tmp_path: Path) -> None:
     copyfile(REFERENCE, tmp_path / "reference.py")
     records = "[Entry(e.term, 0) for e in reply.records] if self.log.last_index else reply.records"

@@ -59,6 +59,7 @@ DIGESTS = {
 """By the release and the arguments of a command, the SHA-256 of each trace."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "name"), SHOWN)
 def test_a_failure_is_shown_and_drawn(lab: Path, said: Command, release: str, name: str) -> None:
     folder = str(folder_of(lab, name))

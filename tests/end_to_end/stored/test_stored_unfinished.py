@@ -66,6 +66,7 @@ def test_a_stress_run_goes_on(lab: Path, raftkit: Command) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_a_chaos_run_goes_on(lab: Path, raftkit: Command) -> None:
     """Its seeds draw the scenarios that they drew."""
     told = raftkit("chaos", "--resume", "drawn", "--keep", "all", "-j", "1")
@@ -101,6 +102,7 @@ def test_a_grading_goes_on(lab: Path, raftkit: Command) -> None:
     }  # fmt: skip
 
 
+@pytest.mark.slow
 def test_a_shrunk_suite_fails_as_it_did(lab: Path, raftkit: Command) -> None:
     """With the seed and the weather that belong to it; its comment has the command."""
     command = re.search(r"^#   raftkit (test .*)$", (lab / "small.yaml").read_text(), re.MULTILINE)

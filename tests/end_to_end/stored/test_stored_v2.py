@@ -27,6 +27,7 @@ def test_a_run_is_shown_with_the_command_that_repeats_it(said: Command) -> None:
     assert said("logs", "last/TestCalm-13", "-c", "0").splitlines()[-1].endswith(f"FAILED  {LOST}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["last/TestCalm-13", "last/TestStorm-13", "hunt/TestCalm-1"])
 def test_a_failure_is_repeated_byte_for_byte(lab: Path, said: Command, name: str) -> None:
     """Nothing is reported as changed."""
@@ -54,6 +55,7 @@ def test_a_stress_run_goes_on(lab: Path, raftkit: Command) -> None:
     } == {name: digest for digest, name in whole if name not in no_trace}
 
 
+@pytest.mark.slow
 def test_a_search_goes_on(lab: Path, raftkit: Command) -> None:
     """It finds its journal, and adds the runs that are missing."""
     (journal,) = lab.glob(".raftkit/explore/*.jsonl")

@@ -42,6 +42,7 @@ def test_all_runs_are_listed(said: Command) -> None:
         assert {"FAIL", "0/1", f"{name}:"} <= set(line.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "place", "source"),
     [
@@ -66,6 +67,7 @@ def test_a_watched_failure_keeps_its_cause_and_its_line(
     assert len((lab / "page.html").read_text()) < len(page)
 
 
+@pytest.mark.slow
 def test_a_failure_of_a_service_keeps_its_blame(lab: Path, said: Command) -> None:
     told = words(said("why", str(failure(lab, SERVICE))))
     assert "NotLinearizable in the service: C0 read k0 = x0.0;x0.0;x0.1;x0.2;x0.3;" in told
@@ -88,6 +90,7 @@ def test_a_failure_is_repeated_byte_for_byte(
     assert (folder / "replay.jsonl").read_bytes() == (folder / "trace.jsonl").read_bytes()
 
 
+@pytest.mark.slow
 def test_a_failure_of_gotest_is_shown(said: Command) -> None:
     for command in ("why", "logs"):
         assert "applied 12 at index 1, where 11 had been applied" in words(

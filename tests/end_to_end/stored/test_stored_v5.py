@@ -13,6 +13,8 @@ import pytest
 
 from raftkit.worlds.sandbox import Level, isolation_here
 
+pytestmark = pytest.mark.slow
+
 Command = Callable[..., str]
 STORM, AIMED = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestAimedElections1-4"
 EACH_OPERATION = ".raftkit/runs/2*/TestEachOperationDisk1-2"
@@ -65,7 +67,7 @@ def test_a_failure_is_shown_and_drawn(lab: Path, said: Command, name: str) -> No
 
 @pytest.mark.parametrize(
     "name",
-    [AIMED, *(pytest.param(name, marks=pytest.mark.slow) for name in (STORM, EACH_OPERATION))],
+    [AIMED, *(name for name in (STORM, EACH_OPERATION))],
     ids=lambda name: Path(name).name,
 )
 def test_a_failure_is_repeated_byte_for_byte(lab: Path, said: Command, name: str) -> None:
@@ -74,7 +76,6 @@ def test_a_failure_is_repeated_byte_for_byte(lab: Path, said: Command, name: str
     assert (folder / "replay.jsonl").read_bytes() == (folder / "trace.jsonl").read_bytes()
 
 
-@pytest.mark.slow
 def test_a_stress_of_storms_and_a_failing_disk_goes_on(lab: Path, raftkit: Command) -> None:
     before = (lab / "storms/journal.jsonl").read_text()
     assert len(runs(lab / "storms/journal.jsonl")) < len(runs(lab / "whole/storms.jsonl"))
@@ -83,7 +84,6 @@ def test_a_stress_of_storms_and_a_failing_disk_goes_on(lab: Path, raftkit: Comma
     assert runs(lab / "storms/journal.jsonl") == runs(lab / "whole/storms.jsonl")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
 def test_a_gotest_is_repeated_and_goes_on_with_more_seeds(lab: Path, raftkit: Command) -> None:
     assert "\nREPEATED  the same trace: " in raftkit("replay", GOTEST)
@@ -94,13 +94,11 @@ def test_a_gotest_is_repeated_and_goes_on_with_more_seeds(lab: Path, raftkit: Co
     assert runs(lab / "tries/journal.jsonl") == runs(lab / "whole/tries.jsonl")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
 def test_a_failure_above_raft_is_repeated(raftkit: Command) -> None:
     assert "\nREPEATED  the same trace: " in raftkit("replay", SERVICE)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
 @pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="the course's tests run in isolation")
 def test_a_grading_with_a_solution_goes_on(lab: Path, raftkit: Command) -> None:

@@ -78,6 +78,7 @@ def of(events, kind):
     ],
     ids=lambda value: Path(value).stem if isinstance(value, str | Path) else "",
 )
+@pytest.mark.sweep(by=["part"])
 def test_a_storm_convicts_the_bug_with_one_of_two_seeds(bug, part, kinds):
     results = (run(PLANTED / bug, test, seed) for seed in (1, 2) for test in storms(part))
     failed = next(result for result in results if result.verdict.is_failure)
@@ -138,6 +139,7 @@ def test_the_reference_passes_the_aimed_storms_without_a_remark():
     assert {(each.verdict, each.remarks) for each in results} == {(Verdict.PASSED, ())}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "name", "kinds"),
     [
@@ -146,9 +148,7 @@ def test_the_reference_passes_the_aimed_storms_without_a_remark():
             "TestCommandSizes",
             {"LogMatchingViolated", "StateMachineSafetyViolated"},
         ),
-        pytest.param(
-            "never_sends_a_large_entry.py", "TestCommandSizes", {"NothingCommits"}, marks=pytest.mark.slow
-        ),
+        ("never_sends_a_large_entry.py", "TestCommandSizes", {"NothingCommits"}),
         ("keeps_the_end_of_a_longer_snapshot.py", "TestSnapshotSizes", {"SnapshotCorrupt"}),
     ],
 )
@@ -157,6 +157,7 @@ def test_drawn_sizes_convict_the_bug(bug, name, kinds):
     assert next(result for result in results if result.verdict.is_failure).failure.kind in kinds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("design", "name"),
     [
@@ -202,6 +203,7 @@ def test_an_older_snapshot_inside_a_go_adapters_newer_one_gets_no_remark(tmp_pat
     assert (result.verdict, result.remarks) == (Verdict.PASSED, ())
 
 
+@pytest.mark.slow
 def test_a_stalled_service_takes_nothing_until_the_fault_ends(tmp_path):
     steps = f"{AGREE}, stall: 1, restart: 1, {{agree: {{command: 5, servers: 2, retry: true}}}}, sleep: 15s, heal, {AGREE}"
     result, events = run_own(tmp_path, impls_dir() / "reference", f"servers: 3, steps: [{steps}]")
@@ -210,6 +212,7 @@ def test_a_stalled_service_takes_nothing_until_the_fault_ends(tmp_path):
     assert {each.server for each in of(events, Applied) if began < each.at_ns < ended} == {0, 2}
 
 
+@pytest.mark.slow
 def test_a_raft_may_wait_for_its_stalled_service_with_its_lock(tmp_path):
     steps = f"{AGREE}, {{stall: {{servers: all, for: 20s}}}}, {{repeat: 3, steps: [{{start: {{server: all, command: random}}}}, sleep: 300ms]}}"
     result, _ = run_own(
@@ -218,9 +221,8 @@ def test_a_raft_may_wait_for_its_stalled_service_with_its_lock(tmp_path):
     assert (result.verdict, result.lab_seconds > 20) == (Verdict.PASSED, True)
 
 
-@pytest.mark.parametrize(
-    "service", ["kv", pytest.param("go/2025/src/kvraft1", marks=pytest.mark.slow)], ids=["python", "go"]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("service", ["kv", "go/2025/src/kvraft1"], ids=["python", "go"])
 def test_a_stalled_key_value_service_answers_when_the_fault_ends(tmp_path, service):
     steps = "call: put, {stall: {servers: all, for: 3s}}, let: {began: now}, call: put, check: now - began > 2900ms"
     steps += ", heal, {check_service: {every_server: true}}"
@@ -235,7 +237,8 @@ def test_a_server_that_cannot_be_made_leader_gets_a_warning(tmp_path):
     assert (result.verdict, sum("was not read" in each for each in result.warnings)) == (Verdict.PASSED, 1)
 
 
-@pytest.mark.parametrize("isolate", [False, pytest.param(True, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("isolate", [False, True])
 def test_a_server_that_cannot_read_its_snapshot_comes_back_afterwards(tmp_path, isolate):
     steps = (
         f"{AGREE}, crash: 0, {{repeat: 6, steps: [{{agree: {{command: random, servers: 2, retry: true}}}}]}}"
@@ -252,6 +255,7 @@ def test_a_server_that_cannot_read_its_snapshot_comes_back_afterwards(tmp_path, 
 REPLACE = "servers: 4, voters: [0, 1, 2], steps: [{change_members: {voters: all}}, check_liveness, %s, check_liveness]"
 
 
+@pytest.mark.slow
 def test_a_replaced_server_comes_back_empty(tmp_path):
     result, events = run_own(tmp_path, COMPLETE, REPLACE % "replace_disk: 3")
     assert result.verdict is Verdict.PASSED
@@ -259,6 +263,7 @@ def test_a_replaced_server_comes_back_empty(tmp_path):
     assert [each.state_bytes for each in of(events, ServerCreated) if each.server == 3] == [0, 0]
 
 
+@pytest.mark.slow
 def test_the_empty_server_is_not_blamed_for_what_it_has_lost(tmp_path):
     result, _ = run_own(tmp_path, PLANTED / "remembers_a_removed_server.py", REPLACE % "replace_disk: 3")
     assert result.failure.kind == "NotCaughtUp"

@@ -8,68 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from typer.main import get_command
-
-from raftkit.cli import app
-
-ROOT = Path(__file__).parents[3]
-ELECTION = "TestInitialElection2A"
-HISTORY = """\
-{:process 0, :type :invoke, :f :write, :value 1}
-{:process 0, :type :ok, :f :write, :value 1}
-"""
-RUBRIC = "title: Elections\nseeds: 1\nparts:\n  small: {suite: class.yaml, points: 10}\n"
-FAILURE = "hunt/TestCalm-1"
-
-COMMANDS = [
-    (f"test {ELECTION} --impl reference --seed 1 -j 1 --race", 0, "PASS  1 passed"),
-    (f"test {ELECTION} --impl reference --seed 1 -j 1 --preempt", 0, "PASS  1 passed"),
-    (f"test {ELECTION} --impl reference --seed 1 -j 1 --isolate", 0, "PASS  1 passed"),
-    (f"test {ELECTION} --impl {{beside}} --seed 1 -j 1 --race", 0, "PASS  1 passed"),
-    (f"test {ELECTION} --impl skeleton --seed 1 -j 1", 1, "expected one leader, got none"),
-    (f"test {ELECTION} --impl {{go}} --seed 1 -j 1", 0, "PASS  1 passed"),
-    (f"gotest {ELECTION} --impl {{go}} --seed 1", 0, "PASS  1 passed"),
-    ("test 2A --impl reference --seed 1", 0, "PASS  3 passed"),
-    ("test --sed 1", 4, "No such option"),
-    ("stress --resume hunt -j 1", 1, "1 run done already"),
-    ("chaos --impl reference --seeds 1 --servers 2 --workload plain --nemesis lossy -j 1", 0, "PASS"),
-    ("chaos show 1", 0, "TestChaos:"),
-    ("explore 2A --impl reference --servers 2 --faults 0 -j 1", 0, "runs failed"),
-    ("bisect forgets_its_log.py reference weather.yaml::TestCalm --seeds 1 -j 1", 0, "fixed"),
-    ("zoo forgets_its_log --columns lab --seeds 1 -j 1", 0, "TestPersist12C"),
-    ("grade class --rubric rubric.yaml -o grades --trust -j 1", 0, "10 of 10"),
-    (f"test {ELECTION} --impl sound/sends_without_waiting.py --seed 1 -j 1", 0, "PASS  1 passed"),
-    ("grade init-gradescope autograder", 0, "autograder"),
-    ("grade autograder class --rubric rubric.yaml --results results.json --trust", 0, "10 of 10"),
-    (f"why {FAILURE}", 0, "LeaderCompletenessViolated"),
-    (f"replay {FAILURE}", 0, "REPEATED"),
-    (f"debug {FAILURE}", 0, "(raftkit t="),
-    (f"shrink {FAILURE} --for 1s -j 1 -o small.yaml", 0, "written   small.yaml"),
-    (f"diff {FAILURE} {FAILURE}", 0, "same"),
-    (f"logs {FAILURE}", 0, "FAILED"),
-    (f"timeline {FAILURE} -o page.html", 0, "page.html"),
-    (f"export {FAILURE} --chrome-trace", 0, "traceEvents"),
-    ("linearizable history.edn", 0, "Linearizable: 1 operation"),
-    ("new mylab", 0, "mylab"),
-    ("new --adapter mine", 0, "stand_in.py"),
-    ("new --adapter --go mine_go", 0, "standin/node.go"),
-    ("new --tutorial flaky", 0, "docs tutorial"),
-    ("docs", 0, "Go labs"),
-    ("docs readme", 0, "# raftkit"),
-    ("docs go#test-harder", 0, "## Test harder"),
-    ("docs go#editions", 0, "## Editions"),
-    ("doctor", 0, "/.venv/"),
-    ("runs", 0, "FAIL"),
-    ("runs list", 0, "FAIL"),
-    ("runs show last", 0, "verdict"),
-    ("runs prune --keep 1", 0, "removed"),
-    ("suites", 0, "2A"),
-    ("suites list", 0, ELECTION),
-    ("suites check weather.yaml", 0, "weather.yaml"),
-    ("suites schema", 0, "check_one_leader"),
-    (f"suites show {ELECTION}", 0, "one leader"),
-]
-"""The arguments, the exit code, and some of the output."""
+from command_examples import COMMANDS, ROOT, command_names, lay_out_inputs, rows_of
 
 
 @pytest.fixture(scope="module")
@@ -81,18 +20,7 @@ def folder(wheel: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     pip = [sys.executable, "-m", "pip", "--python", venv / "bin/python"]
     subprocess.run([*pip, "install", "--quiet", "--no-compile", f"{wheel}[go]"], check=True, timeout=600)
     shutil.copytree(ROOT / "impls/reference", site(folder) / "raftkit_lab")
-
-    inputs = ROOT / "tests/end_to_end/stored/v2/lab"
-    (folder / "class").mkdir()
-    for name in ("weather.yaml", "class.yaml", "forgets_its_log.py", "reference.py", "class/ada.py"):
-        shutil.copy(inputs / name, folder / name)
-    (folder / "rubric.yaml").write_text(RUBRIC)
-    (folder / "history.edn").write_text(HISTORY)
-    for output in ("-o hunt", ""):
-        done = raftkit(
-            folder, f"stress weather.yaml::TestCalm --impl forgets_its_log.py --seeds 1 -j 1 {output}"
-        )
-        assert done.returncode == 1, done.stdout
+    lay_out_inputs(folder, raftkit)
     return folder
 
 
@@ -129,12 +57,10 @@ def test_a_command_works(folder: Path, command: str, code: int, words: str) -> N
     """``raftkit_lab`` lies beside the package, so its path begins like raftkit's own."""
     go = site(folder) / "raftkit/_data/impls/go/2022"
     done = raftkit(folder, command.format(beside=site(folder) / "raftkit_lab", go=go))
-    assert (done.returncode, words in done.stdout) == (code, True), done.stdout
+    assert (done.returncode, words.format(installed=site(folder)) in done.stdout) == (code, True), done.stdout
 
 
 def test_no_command_is_left_out() -> None:
-    """Hidden ones and those of two words count, too."""
-    names = []
-    for name, command in get_command(app).commands.items():
-        names += [f"{name} {below}" for below in getattr(command, "commands", ())] or [name]
-    assert [name for name in names if not any(f"{row[0]} ".startswith(f"{name} ") for row in COMMANDS)] == []
+    assert [name for name in command_names() if not rows_of(name)] == [], (
+        "add a row to tests/command_examples.py"
+    )

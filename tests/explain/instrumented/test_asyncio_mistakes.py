@@ -8,6 +8,8 @@ from watching import marked, watch
 from raftkit.model import SECOND, CodeBasis, Failure, Limits
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 SOURCE = (impls_dir() / "reference_asyncio" / "raft.py").read_text()
 SEND = 'await self._peers[follower.number].call_async("append_entries", args)'
 ASK = 'await self._peers[peer].call_async("request_vote", args)'

@@ -200,21 +200,6 @@ BUGS = {
         "try: self.advance_commit_index()\n        except AttributeError: pass\n        self._send",
     ),
 }
-QUICK = {
-    Breach.STAYED_LEADER,
-    Breach.ELECTED_WITHOUT_MAJORITY,
-    Breach.WIN_IGNORED,
-    Breach.VOTE_REFUSED,
-    Breach.SILENT_LEADER,
-    Breach.WRONG_REQUEST,
-    Breach.ACCEPTED_ON_ANOTHER_LOG,
-    Breach.WRONG_ENTRY,
-    Breach.WRONG_MATCH,
-    Breach.WRONG_APPLY,
-    Breach.NOT_SAVED,
-    Breach.LOCK_NOT_RELEASED,
-}
-"""These run in ``make test``."""
 
 
 def test_every_breach_has_a_bug() -> None:
@@ -228,12 +213,10 @@ def test_every_breach_has_a_bug() -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "breach",
-    [
-        pytest.param(each, id=each.name.lower(), marks=[] if each in QUICK else [pytest.mark.slow])
-        for each in BUGS
-    ],
+    [pytest.param(each, id=each.name.lower()) for each in BUGS],
 )
 def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_path: Path) -> None:
     bug = BUGS[breach]
@@ -300,6 +283,7 @@ def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path:
     assert (failure.explanation.cause, failure.code.function) == (breach.name.lower(), bug.place()[0])
 
 
+@pytest.mark.slow
 def test_a_leader_that_steps_down_after_it_takes_a_term_has_not_stayed(tmp_path: Path) -> None:
     """It saves between the two steps, and only ``get_state`` is wrong."""
     raft = edited(

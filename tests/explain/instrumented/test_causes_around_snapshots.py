@@ -13,6 +13,8 @@ from raftkit.field_rules.rules.snapshots import wrong_compactions
 from raftkit.field_rules.rules.tester import wrong_answer
 from raftkit.model import CodeBasis
 
+pytestmark = pytest.mark.slow
+
 COMPACT = "self.log = self.log.compacted(index)\n                self._save(snapshot)"
 SEND_SNAPSHOT = "if prev < base:  # Raft §7: the next entry is gone, the snapshot has it"
 

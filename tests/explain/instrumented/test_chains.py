@@ -11,6 +11,8 @@ from raftkit.field_rules.rules.applying import wrong_applies
 from raftkit.model import Explanation, Failure, OracleSet
 from raftkit.report.timeline._page import _other_mistakes
 
+pytestmark = pytest.mark.slow
+
 CLEARS_VOTE = (
     "        self.role = FOLLOWER  # a candidate",
     "        self.voted_for = None\n        self.role = FOLLOWER  # a candidate",

@@ -167,12 +167,14 @@ def test_a_timer_that_an_old_leader_restarts_is_marked_in_the_handler(tmp_path: 
     )
 
 
+@pytest.mark.slow
 def test_a_crash_in_the_head_of_an_except_clause_is_marked_there(tmp_path: Path) -> None:
     edit = in_handler("try:", "    self.waiter.set()", "except threading.NoSuchError:", "    pass")
     failure = in_python(tmp_path, "TestAgree", edit)
     assert (failure.code.basis, marked(failure)) == (CodeBasis.CRASH, "except threading.NoSuchError:")
 
 
+@pytest.mark.slow
 def test_the_cause_of_a_crash_says_what_was_raised_before_it_lists_values(tmp_path: Path) -> None:
     failure = in_python(tmp_path, "TestAgree", in_handler("pair = [1, 2]", "pair[2]"))
     assert cause_of(failure)[1].endswith(f"{failure.observed}, with 2 items in pair".replace("server ", "S"))
@@ -223,6 +225,7 @@ def test_a_next_index_that_is_lowered_and_raised_again_is_marked_at_the_second_w
 # -- a cause is what the failure depends on ----------------------------------------
 
 
+@pytest.mark.slow
 def test_a_harmless_exception_is_only_also_seen(tmp_path: Path) -> None:
     harmless = in_handler("try:", "    self.newest = [][-1]", "except IndexError:", "    self.newest = None")
     explanation = in_python(tmp_path, "2A::TestReElection2A", KEEPS_VOTE, harmless).explanation
@@ -230,6 +233,7 @@ def test_a_harmless_exception_is_only_also_seen(tmp_path: Path) -> None:
     assert ["caught IndexError" in text for text in explanation.also_seen] == [True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("skipped", "cause"), [("self._advance_commit_index()", "swallowed_error"), ("pass", "majority_ignored")]
 )
@@ -241,6 +245,7 @@ def test_an_exception_is_the_cause_if_it_has_skipped_the_step(
     assert in_python(tmp_path, "TestAgree", edit).explanation.cause == cause
 
 
+@pytest.mark.slow
 def test_a_wrong_step_of_a_past_election_does_not_explain_a_missing_commit(tmp_path: Path) -> None:
     handler = '"""Figure 2, RequestVote RPC, receiver."""\n'
     stays_in_term_0 = (
@@ -254,6 +259,7 @@ def test_a_wrong_step_of_a_past_election_does_not_explain_a_missing_commit(tmp_p
     assert any("stayed in term 0" in text for text in explanation.also_seen)
 
 
+@pytest.mark.slow
 def test_a_vote_that_is_kept_is_told_with_its_own_rule_and_with_earlier_events(tmp_path: Path) -> None:
     run = watch(edited(tmp_path, KEEPS_VOTE), "2A::TestReElection2A", tmp_path)
     failure = run.blamed()
@@ -295,6 +301,7 @@ def test_a_request_that_alone_counts_from_zero_is_wrong(tmp_path: Path) -> None:
 # -- a field that a Raft does not use is not to blame ------------------------------
 
 
+@pytest.mark.slow
 def test_heartbeats_whose_success_is_never_set_are_not_refused(tmp_path: Path) -> None:
     raft = edited(tmp_path, ("success=True)", "success=False)"))
     history = watch(raft, "2A::TestInitialElection2A", tmp_path).history()

@@ -13,6 +13,8 @@ from raftkit.report.short_failure import cause_of
 from raftkit.report.source_listing import around_marked, listing
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 ORDINARY = impls_dir().parent / "bench/ordinary_raft.py"
 
 

@@ -155,10 +155,12 @@ def check_judged(run: WatchedRun) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
+@pytest.mark.sweep(by=["run", lambda seed: seed % 10])
 def test_a_forged_recording_is_judged(run: WatchedRun, seed: int) -> None:
     check_judged(Forger(run, seed).forge())
 
 
+@pytest.mark.slow
 def test_an_empty_recording_blames_nothing(run: WatchedRun) -> None:
     empty = replace(run, recording=structs.replace(run.recording, records=[]))
     failure = empty.blamed()
@@ -178,6 +180,7 @@ def test_a_recording_without_constructors_is_judged(run: WatchedRun) -> None:
     check_judged(replace(run, recording=structs.replace(run.recording, records=records)))
 
 
+@pytest.mark.slow
 def test_a_condition_inside_itself_is_followed_only_so_far(run: WatchedRun) -> None:
     sites = [structs.replace(each, parent=number) for number, each in enumerate(run.recording.sites)]
     check_judged(replace(run, recording=structs.replace(run.recording, sites=sites)))

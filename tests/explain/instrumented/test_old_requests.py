@@ -7,6 +7,8 @@ from watching import edited, marked, watch
 
 from raftkit.support.paths import suites_dir
 
+pytestmark = pytest.mark.slow
+
 OLD_TERM = "            if args.term < self.current_term:\n"
 RESTARTS_ITS_TIMER = (OLD_TERM, f"{OLD_TERM}                self._postpone_election()\n")
 NEVER_WAKES = ("wait(rest if", "wait(None if")
@@ -27,7 +29,6 @@ tests:
 """
 
 
-@pytest.mark.slow
 def test_requests_of_a_deposed_leader_are_named(tmp_path: Path) -> None:
     scenario = (suites_dir() / "chaos/quiet.yaml").read_text()
     (tmp_path / "sooner.yaml").write_text(scenario.replace("three, within: 20s", "three, within: 4s"))

@@ -11,6 +11,8 @@ from raftkit.report.defects import find_defects, findings_in
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 HAND_OVER = "self._snapshot_to_apply = ApplyMsg(False, None, 0, True, data, term, index)"
 PUT = "self._apply_ch.put(ApplyMsg(False, None, 0, True, data, term, index))"
 COUNT, COMMIT = "self.last_applied = index", "self._commit(index)"
@@ -151,7 +153,6 @@ def test_a_late_request_is_held_against_the_log_of_its_term_in_the_past_tense(tm
     assert text.endswith("its log had term 1 at index 2 while in term 1. The request has what overwrote that")
 
 
-@pytest.mark.slow
 def test_a_send_that_a_slow_place_holds_is_not_taken_for_the_one_that_overtakes_it(tmp_path: Path) -> None:
     lab = go_lab(
         tmp_path,
@@ -170,14 +171,12 @@ def test_a_send_that_a_slow_place_holds_is_not_taken_for_the_one_that_overtakes_
     )
 
 
-@pytest.mark.slow
 def test_an_old_request_with_a_new_term_is_blamed_on_that_term(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "retries_in_a_later_term.py"
     failure = watch(mutant, "storm::TestMinorityStorm", tmp_path, schedule=5).blamed()
     assert (marked(failure), failure.advice) == ("args.term = self.current_term", remedies.BUILD_AS_LEADER)
 
 
-@pytest.mark.slow
 def test_a_wrong_write_that_a_crash_is_computed_from_is_its_cause(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "takes_in_a_match_without_a_lock.py"
     failure = watch(mutant, "chaos/late::TestOldAcknowledgementChaos", tmp_path, schedule=5).blamed()

@@ -9,6 +9,8 @@ from raftkit.field_rules.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
 from raftkit.trace import RpcSent
 
+pytestmark = pytest.mark.slow
+
 
 def blamed(folder, test, *edits, seed=1):
     return watch(edited(folder, *edits), test, folder, seed).blamed()
@@ -135,7 +137,6 @@ def test_a_condition_around_a_line_never_shows_the_outcome_of_another_turn(tmp_p
     assert not any(line.values.startswith("False") for line in heads)
 
 
-@pytest.mark.slow
 def test_a_breach_that_does_not_lead_to_a_crash_is_only_also_seen(tmp_path):
     """The follower commits too early, and later the leader's own code raises."""
     early = ("min(args.leader_commit, prev + len(entries))", "prev + len(entries) + 1")

@@ -8,6 +8,8 @@ from raftkit.model import CodeBasis
 from raftkit.report.source_listing import listing
 from raftkit.support.paths import impls_dir
 
+pytestmark = pytest.mark.slow
+
 KEEPS_A_CONFLICT = (" or self.log.term_at(index) != entry.term:", " or entry.term < 0:")
 COUNTS_THE_LENGTH = (
     ("self._me, last, self.log.term_at(last))", "self._me, last + 1, self.log.term_at(last))"),
@@ -217,7 +219,6 @@ def test_an_entry_that_a_leader_appends_by_itself_is_marked(tmp_path):
     assert (failure.kind, marked(failure)) == ("UnknownCommand", no_op)
 
 
-@pytest.mark.slow
 def test_a_read_that_a_helper_refuses_is_marked_at_its_return(tmp_path):
     source = (impls_dir() / "complete/raft.py").read_text()
     helper = "    def read_index(self):\n        return self._read()\n\n    def _read(self) -> int | None:"
@@ -229,7 +230,6 @@ def test_a_read_that_a_helper_refuses_is_marked_at_its_return(tmp_path):
     assert (failure.code.function, marked(failure)) == ("_read", "return None")
 
 
-@pytest.mark.slow
 def test_a_go_heartbeat_that_waits_for_all_replies_shows_the_wait(tmp_path):
     lab = go_lab(
         tmp_path,

@@ -65,6 +65,7 @@ def report_of(failure: Failure) -> dict[str, object]:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PYTHON_BUGS if RENAMINGS else QUICK_IN_PYTHON)
 def test_a_wrong_raft_in_python_is_explained_alike_under_other_names(name: str, tmp_path: Path) -> None:
     bug = PYTHON_BUGS[name]

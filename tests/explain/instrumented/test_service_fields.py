@@ -50,6 +50,7 @@ def stored_after(commands):
     return service_changes(run, ["seen[2]"])
 
 
+@pytest.mark.slow
 def test_a_large_table_pushes_out_neither_other_fields_nor_those_of_the_report():
     stored = stored_after(MOST_CHANGES + 1)
     assert len(stored.names) == MOST_SERVICE_PATHS

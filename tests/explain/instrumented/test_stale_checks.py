@@ -7,6 +7,8 @@ from raftkit.model import CodeBasis, Failure
 from raftkit.report.source_listing import around_marked
 from raftkit.trace import Started
 
+pytestmark = pytest.mark.slow
+
 CHECK = "            if self.role != LEADER:\n                return -1, self.current_term, False\n"
 START = f"        with self._lock:\n{CHECK}"
 APPEND = "self.log.append([Entry(self.current_term, command)])"
@@ -135,7 +137,6 @@ def test_an_answer_that_is_held_up_behind_its_unlock_is_not_wrong(tmp_path):
     assert accusations(history) == []
 
 
-@pytest.mark.slow
 def test_a_candidate_that_leads_after_a_gap_is_not_told_to_add_the_check_that_it_has(tmp_path):
     gap = "rf.mu.Unlock()\ntime.Sleep(time.Duration(rand.Intn(400)) * time.Millisecond)\nrf.mu.Lock()"
     lab = go_lab(

@@ -6,6 +6,8 @@ from watching import edited, watch
 from raftkit.model import Failure
 from raftkit.worlds.inline.recorder import _recorder
 
+pytestmark = pytest.mark.slow
+
 QUEUE = (
     "        self._is_dead = False\n",
     "        self._is_dead = False\n        self._heard = __import__('queue').Queue(1)\n",

@@ -48,6 +48,7 @@ def test_every_requirement_has_a_case():
     assert list(CASES) == [requirement.name for requirement in REQUIREMENTS]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("requirement", [name for name, case in CASES.items() if case])
 def test_the_function_that_is_due_is_named(requirement, tmp_path):
     function, body, test, *edits = CASES[requirement]
@@ -59,6 +60,7 @@ def test_the_function_that_is_due_is_named(requirement, tmp_path):
     assert failure.advice
 
 
+@pytest.mark.slow
 def test_a_raft_that_sends_nothing_is_led_to_its_ticker(tmp_path):
     """The skeleton, without its comments."""
     source = ast.unparse(ast.parse((REFERENCE.parents[1] / "skeleton/raft.py").read_text()))
@@ -67,6 +69,7 @@ def test_a_raft_that_sends_nothing_is_led_to_its_ticker(tmp_path):
     assert (failure.explanation.cause, failure.code.function) == ("no_request", "_run_ticker")
 
 
+@pytest.mark.slow
 def test_a_leader_without_install_snapshot_is_told_so(tmp_path):
     lines = REFERENCE.read_text().splitlines()
     sends = [
@@ -76,6 +79,7 @@ def test_a_leader_without_install_snapshot_is_told_so(tmp_path):
     assert (failure.explanation.cause, failure.code.function) == ("no_install", "_send_entries")
 
 
+@pytest.mark.slow
 def test_a_field_that_only_the_constructor_sets_is_named(tmp_path):
     failure = watch(
         emptied(tmp_path, "_commit", "pass", ("self.commit_index = index", "pass")), "TestAgree", tmp_path
@@ -86,6 +90,7 @@ def test_a_field_that_only_the_constructor_sets_is_named(tmp_path):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "test"),
     [
@@ -131,6 +136,7 @@ def test_a_go_function_that_is_never_started_is_named(tmp_path):
     assert (failure.code.basis, failure.code.headline) == (CodeBasis.UNWRITTEN, "nothing calls applier")
 
 
+@pytest.mark.slow
 def test_a_function_that_only_answers_a_question_is_not_due(tmp_path):
     asks = "    def heartbeat_is_due(self):\n        return self._is_dead\n\n    def start("
     edits = [
@@ -142,6 +148,7 @@ def test_a_function_that_only_answers_a_question_is_not_due(tmp_path):
     assert failure.code.function == "_send_heartbeat"
 
 
+@pytest.mark.slow
 def test_an_applier_that_passes_messages_on_and_gets_none_is_not_called_unwritten(tmp_path):
     """As in the skeletons, before the leader handles replies."""
     path = emptied(tmp_path, "_run_applier", "for message in (): self._apply_ch.put(message)")
@@ -149,6 +156,7 @@ def test_an_applier_that_passes_messages_on_and_gets_none_is_not_called_unwritte
     assert (code.function, code.basis) != ("_run_applier", CodeBasis.UNWRITTEN)
 
 
+@pytest.mark.slow
 def test_a_raft_that_commits_without_its_match_index_is_not_told_to_set_it(tmp_path):
     raft = edited(
         tmp_path,
@@ -170,6 +178,7 @@ UNSAVED_VOTE = (
 )
 
 
+@pytest.mark.slow
 def test_a_loader_that_returns_the_state_is_written(tmp_path):
     """Its caller throws the result away, so nothing is restored. The loader is still not to blame."""
     body = "return msgspec.msgpack.decode(self._persister.read_raft_state() or b'0')"
@@ -178,6 +187,7 @@ def test_a_loader_that_returns_the_state_is_written(tmp_path):
     assert failure.code is None or failure.code.basis is not CodeBasis.UNWRITTEN
 
 
+@pytest.mark.slow
 def test_an_empty_loader_is_not_blamed_if_other_code_restores(tmp_path):
     edits = [
         ("_restore", "_recover"),
@@ -188,6 +198,7 @@ def test_an_empty_loader_is_not_blamed_if_other_code_restores(tmp_path):
     assert failure.code.basis is not CodeBasis.UNWRITTEN
 
 
+@pytest.mark.slow
 def test_a_to_do_of_the_skeleton_is_found_under_other_names(tmp_path):
     def marked_line(name, source):
         (folder := tmp_path / name).mkdir()

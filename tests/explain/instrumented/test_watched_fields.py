@@ -11,6 +11,8 @@ from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER,
 from raftkit.model import Verdict
 from raftkit.trace import ServerCreated, SnapshotTaken, Started, StateRead
 
+pytestmark = pytest.mark.slow
+
 Edit = tuple[str, str]
 
 RAFT = "class Raft:\n"
@@ -268,7 +270,6 @@ def test_without_a_term_nothing_is_blamed(tmp_path: Path) -> None:
     assert (failure.explanation, failure.code) == (run.result.failure.explanation, None)
 
 
-@pytest.mark.slow
 def test_replies_that_cannot_be_read_lead_to_no_statement(tmp_path: Path) -> None:
     """A leader whose votes cannot be read must not look like one without votes."""
     history = history_of(
@@ -307,7 +308,6 @@ def test_a_commit_index_that_names_the_next_entry_is_not_read(tmp_path: Path) ->
     assert set(history.layout.paths) == set(Field) - {Field.COMMIT}
 
 
-@pytest.mark.slow
 def test_without_role_and_votes_a_server_that_takes_commands_leads(tmp_path: Path) -> None:
     history = history_of(
         tmp_path,

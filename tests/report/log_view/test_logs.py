@@ -156,6 +156,7 @@ def test_what_says_the_same_becomes_one_line() -> None:
     assert said[3:] == ["S0, S1 crashed"]
 
 
+@pytest.mark.slow
 def test_a_step_in_which_nothing_happens_is_left_out(raftkit, tmp_path: Path) -> None:
     """Loops would fill the page with them."""
     steps = [StepBegan(at * MS, f"1.{at}", 3, f"text {at}") for at in range(1, 6)]
@@ -264,11 +265,13 @@ def test_lines_are_picked(raftkit, options: list[str], count: int) -> None:
     assert len(lines) == count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("variable", "coloured"), [("", True), ("1", False)])
 def test_no_color_is_honoured_on_a_terminal(variable: str, coloured: bool) -> None:
     assert ("\x1b[" in on_a_terminal(["logs", TWO_LEADERS], NO_COLOR=variable, PAGER="cat")) is coloured
 
 
+@pytest.mark.slow
 def test_a_terminal_gets_a_pager_and_quitting_it_is_quiet(tmp_path: Path) -> None:
     """``head`` leaves after three lines, as one does who types q."""
     trace = write_trace(
@@ -280,6 +283,7 @@ def test_a_terminal_gets_a_pager_and_quitting_it_is_quiet(tmp_path: Path) -> Non
     assert "Traceback" not in shown
 
 
+@pytest.mark.slow
 def test_a_reader_that_leaves_early_is_not_told_that_no_line_matches(tmp_path: Path) -> None:
     """The lines do not fit into the pipe, so ``head`` leaves while they are written."""
     trace = write_trace(
@@ -316,6 +320,7 @@ def on_a_terminal(arguments: list[str], **environment: str) -> str:
 # --- sources ---
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["two_leaders.jsonl", "go.log"])
 def test_a_pipe_says_the_same_as_a_file(name: str) -> None:
     code = "import sys\nfrom raftkit.cli.commands import main\nmain(sys.argv[1:])"

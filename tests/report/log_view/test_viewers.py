@@ -26,6 +26,8 @@ from raftkit.trace import (
     TestEnded,
 )
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 ODD = 'a\nS1 {"S1":9}\n# {} \x1b[31m\u2028 "quoted" \\ </script>'
 """A log line that looks like the next event."""

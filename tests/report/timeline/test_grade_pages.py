@@ -64,6 +64,7 @@ def page_of(grade: StudentGrade, folder) -> Text:
     return read(folder / "students" / grade.key / "report.html")
 
 
+@pytest.mark.slow
 def test_a_failure_is_told_once_for_all_tests_that_it_broke(tmp_path):
     """What, where, expected, observed, how to repeat, what to try; and the picture beside it."""
     page = page_of(broken(tmp_path), tmp_path)
@@ -141,6 +142,7 @@ def test_points_add_up_before_the_eyes_of_the_student(tmp_path):
     assert "hidden test 1 ✗ not all points 0 of 10" in text
 
 
+@pytest.mark.slow
 def test_a_page_without_a_trace_does_without_the_picture(tmp_path):
     """It was not kept, or belongs to a failure that is gone; an old picture goes as well."""
     before = broken(tmp_path)

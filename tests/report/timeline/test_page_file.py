@@ -127,6 +127,7 @@ def test_every_event_has_a_family_and_a_lane():
     assert known == tags - {"Event", ""}  # the base, and what stands for events of a newer raftkit
 
 
+@pytest.mark.slow
 def test_a_line_of_a_megabyte_is_cut(example: Path, tmp_path: Path) -> None:
     line = {"file": "raft.py", "line": 1, "function": "f", "text": "x" * 1_000_000}
     code = {"file": "raft.py", "line": 1, "function": "f", "lines": [line]}

@@ -33,14 +33,15 @@ def as_rules_see(recording, events):
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("implementation", "test", "isolate"),
     [
         ("reference", "TestSnapshotBasic2D", False),
         ("reference", "TestBasicAgree2B", True),
         ("reference_asyncio", "TestPersist12C", False),
-        pytest.param("sound/has_several_locks.py", "TestPersist12C", False, marks=pytest.mark.slow),
-        pytest.param("apps/with_grpc", "TestBasicAgree2B", False, marks=pytest.mark.slow),
+        ("sound/has_several_locks.py", "TestPersist12C", False),
+        ("apps/with_grpc", "TestBasicAgree2B", False),
         pytest.param("go/2022", "TestSnapshotBasic2D", False, marks=IN_GO),
         pytest.param("go/2022", "TestBasicAgree2B", True, marks=IN_GO),
     ],

@@ -84,7 +84,8 @@ def only_note(watched: Result, first: Result) -> str:
     return watched.failure.watch_note
 
 
-@pytest.mark.parametrize("isolate", [False, pytest.param(True, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("isolate", [False, True])
 def test_a_watched_failure_has_its_line_and_its_states(
     child: RunnerClient, tmp_path: Path, isolate: bool
 ) -> None:
@@ -124,6 +125,7 @@ def test_a_watched_run_that_goes_wrong_only_says_so(
     assert not states_file(request.trace_file).exists()
 
 
+@pytest.mark.slow
 def test_the_text_of_a_print_may_differ_in_the_watched_run(child: RunnerClient, tmp_path: Path) -> None:
     request = request_for(tmp_path, "        print('locals:', len(locals()))\n" + RAISES)
     result = run(child, request)

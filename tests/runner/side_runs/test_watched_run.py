@@ -32,11 +32,12 @@ EMITTED = (
 )
 
 
-def case(implementation: str, test: str = "TestPersist12C", *, is_slow: bool = False, **mode: Any) -> Any:
+def case(implementation: str, test: str = "TestPersist12C", **mode: Any) -> Any:
     name = "-".join([Path(implementation).stem, test[-2:], *mode])
-    return pytest.param(implementation, test, mode, id=name, marks=[pytest.mark.slow] if is_slow else [])
+    return pytest.param(implementation, test, mode, id=name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("implementation", "test", "mode"),
     [
@@ -45,11 +46,11 @@ def case(implementation: str, test: str = "TestPersist12C", *, is_slow: bool = F
         case("reference", "TestBasicAgree2B", apart=True),
         case("reference", "TestInitialElection2A", clock_factor=3),
         case("reference", "TestBasicAgree2B", isolate=True),
-        case("reference", race=True, is_slow=True),
-        case("reference", preempt=True, is_slow=True),
-        case("reference", "TestBasicAgree2B", isolate=True, apart=True, is_slow=True),
-        case("reference", "TestSnapshotBasic2D", is_slow=True),
-        case("sound/has_a_thread_for_each_follower.py", is_slow=True),
+        case("reference", race=True),
+        case("reference", preempt=True),
+        case("reference", "TestBasicAgree2B", isolate=True, apart=True),
+        case("reference", "TestSnapshotBasic2D"),
+        case("sound/has_a_thread_for_each_follower.py"),
     ],
 )
 def test_the_trace_is_the_same_and_each_record_has_its_event(

@@ -203,6 +203,7 @@ def test_a_batch_whose_result_file_is_lost_has_not_passed(batch, option):
 
 
 @pytest.mark.parametrize("keep", ["few", "failing", "all"])
+@pytest.mark.sweep(by=["batch", "keep"])
 def test_the_result_files_and_the_kept_folders_agree_with_the_journal(batch, flaky, keep):
     batch.run(f"--seeds 1..15,40 --keep {keep} -o out --json r.json --junit r.xml", 1)
     runs, cases = journal(), junit_cases("r.xml")

@@ -58,6 +58,7 @@ def append(folder: Path, files: dict[str, str]) -> None:
             file.write(text)
 
 
+@pytest.mark.slow
 def test_the_service_counts_only_for_a_test_that_has_run_it(tmp_path):
     shutil.copytree(impls_dir() / "go/2022/src", tmp_path, dirs_exist_ok=True)
     raft = version_in(tmp_path, service=False)
@@ -136,6 +137,7 @@ def test_a_file_counts_exactly_if_go_reads_it(lab, spec):
         assert before.changed_files == [name] * counts, name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("files", "name"),
     [
@@ -159,6 +161,7 @@ def test_a_library_counts_wherever_it_lies(lab, files, name):
     assert before.changed_files == [name]
 
 
+@pytest.mark.slow
 def test_other_build_tags_are_another_source(lab, monkeypatch):
     before = implementation("", str(lab / "raft"))
     for flags, changed in (("-count=1", []), ("-tags=debug", ["GOFLAGS"])):

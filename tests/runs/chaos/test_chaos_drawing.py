@@ -31,6 +31,7 @@ def loaded(options: ChaosOptions, seed: int):
     return test
 
 
+@pytest.mark.slow
 def test_every_seed_draws_a_suite_that_loads():
     """And one that can be told in words, with the nemeses in its title."""
     for seed in SEEDS:
@@ -127,6 +128,7 @@ def test_seeds_draw_the_scenarios_of_version_1():
     )
 
 
+@pytest.mark.slow
 def test_a_harsh_scenario_has_two_to_five_nemeses_and_loads():
     """Its title says that it is harsh."""
     options = ChaosOptions(harsh=HarshSeeds.ALL)
@@ -149,6 +151,7 @@ def test_harsh_faults_and_pauses_are_a_third_as_long_and_never_take_no_time():
                 assert long is short is None or 0 < short.low_ms <= short.high_ms == long.high_ms // 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 def test_the_reference_passes_harsh_scenarios(tmp_path, seed):
     """Faults that follow each other fast must leave something to judge."""

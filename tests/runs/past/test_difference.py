@@ -116,6 +116,7 @@ def test_a_changed_implementation_is_told_by_what_it_does(
     ).sentence
 
 
+@pytest.mark.slow
 def test_the_same_implementation_does_the_same(changed, trace_of) -> None:
     assert compare(trace_of(changed(), "TestRejoin2B"), trace_of(changed(), "TestRejoin2B")) is None
 

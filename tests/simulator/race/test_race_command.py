@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+pytestmark = pytest.mark.slow
+
 MUTANTS = Path(__file__).parents[3] / "impls" / "mutants"
 RACY = str(MUTANTS / "counts_calls_without_a_lock.py")
 TEST = ("TestReElection2A", "--impl", RACY)
@@ -30,7 +32,6 @@ def test_a_race_fails_a_test_and_is_replayed(tmp_path: Path) -> None:
     assert "REPEATED" in replayed.stdout, replayed.stdout + replayed.stderr
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("options", [["--preempt"], []], ids=["preempt", "usual"])
 def test_who_does_not_ask_is_not_told(tmp_path: Path, options: list[str]) -> None:
     """Counting wrongly harms nobody."""
@@ -38,7 +39,6 @@ def test_who_does_not_ask_is_not_told(tmp_path: Path, options: list[str]) -> Non
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.slow
 def test_locked_worlds_tell_it_too(tmp_path: Path) -> None:
     """Each server in a process of its own; what it says crosses the border."""
     impl = tmp_path / "raft.py"
@@ -55,7 +55,6 @@ def test_locked_worlds_tell_it_too(tmp_path: Path) -> None:
     assert "--seed 1 --isolate --apart --race" in done.stdout
 
 
-@pytest.mark.slow
 def test_many_seeds_are_one_group(tmp_path: Path) -> None:
     """``raftkit stress --race``, with the command that repeats the first."""
     done = raftkit(tmp_path, "stress", *TEST, "--seeds", "1..3", "-j", "1", "--race")

@@ -84,6 +84,7 @@ def test_each_step_under_the_lock_is_no_data_race(run: Run) -> None:
 @pytest.mark.parametrize(
     "test", ["TestManyElections2A", "TestConcurrentStarts2B", "TestPersist22C", "TestSnapshotInstall2D"]
 )
+@pytest.mark.sweep(by=["test", "implementation"])
 def test_who_is_right_is_left_alone(run: Run, implementation: str, test: str) -> None:
     """No race, and no time-out since a thread was interrupted."""
     result = run(ROOT / "impls" / implementation / "raft.py", test, 1, RACE)

@@ -39,6 +39,7 @@ def variant(folder: Path, base: Path, code: str) -> Path:
     return folder / "mine.py"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize(
     ("mutant", "test", "kind", "cause"),
@@ -69,6 +70,7 @@ def test_a_default_scenario_convicts_and_names_the_cause(tmp_path, mutant, test,
     assert cause in failure.explanation.broken_by
 
 
+@pytest.mark.slow
 def test_a_log_that_is_cut_without_a_saved_snapshot_is_convicted(tmp_path: Path) -> None:
     mutant = IMPLS / "mutants/cuts_its_log_without_a_saved_snapshot.py"
     failure = run("TestSnapshotNotSavedChaos", mutant, tmp_path).failure
@@ -113,6 +115,7 @@ def test_no_default_scenario_fails_a_raft_for_wrong_clocks() -> None:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("when", ["True", "args.term > term", "False"])
 def test_a_timer_that_begins_anew_at_a_refused_vote_is_a_remark(tmp_path: Path, when: str) -> None:
     code = f"""
@@ -139,6 +142,7 @@ def test_a_timer_that_a_deposed_leader_restarts_is_convicted() -> None:
     assert failure.kind == "MajorityStandsStill"
 
 
+@pytest.mark.slow
 def test_a_timer_that_refused_votes_restart_is_not_blamed_on_a_deposed_leader(tmp_path: Path) -> None:
     """The lab's tests accept this habit. With timeouts that never change, it can fail TestOldLeaderChaos."""
     code = """
@@ -154,6 +158,7 @@ def test_a_timer_that_refused_votes_restart_is_not_blamed_on_a_deposed_leader(tm
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("test", [*DEFAULT, "TestNewTermInReplyChaos"])
 def test_a_raft_with_pre_vote_passes(tmp_path: Path, test: str) -> None:
     result = run(test, PRE_VOTE, tmp_path)
@@ -185,6 +190,7 @@ def test_a_leader_with_pre_vote_must_read_the_terms_of_replies(tmp_path: Path) -
     assert "a leader stays in its term" in result.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("counts_old_terms", "kind"), [(True, "CommittedOldTerm"), (False, None)])
 def test_a_leader_with_an_entry_of_its_own_must_not_commit_by_counting(
     tmp_path, counts_old_terms, kind
@@ -208,11 +214,13 @@ def test_a_leader_with_an_entry_of_its_own_must_not_commit_by_counting(
     assert (failure and failure.kind) == kind
 
 
+@pytest.mark.slow
 def test_a_raft_that_transfers_leadership_is_tested_on_slow_repairs(tmp_path: Path) -> None:
     result = run("TestSlowRepairAfterTransferChaos", IMPLS / "sound/hands_over_its_office.py", tmp_path)
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+@pytest.mark.slow
 def test_a_term_from_a_snapshot_passed_under_the_older_schedule(tmp_path: Path) -> None:
     """A recorded run repeats; under today's schedule, the reply to the snapshot ends it."""
     mutant, test = IMPLS / "mutants/takes_the_term_of_a_snapshot.py", "TestLateSnapshotsChaos"

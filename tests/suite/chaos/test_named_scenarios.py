@@ -70,6 +70,7 @@ def run(test: Test, implementation: str, seed: int = 1) -> Result:
 
 
 @pytest.mark.parametrize("test", SCENARIOS)
+@pytest.mark.sweep(by=[lambda test: SCENARIOS[test].suite, lambda test: SCENARIOS[test].servers])
 def test_a_sound_implementation_comes_through_and_is_struck(test: str) -> None:
     """A pass counts: every fault bit, and what the scenario is about happened."""
     result = run(SCENARIOS[test], "reference")

@@ -16,6 +16,8 @@ from raftkit.trace.layouts import Layouts
 from raftkit.trace.meanings import learn
 from raftkit.trace.messages import ENTRY_FIELDS, REPLY_FIELDS, REQUEST_FIELDS, MessageKind, kind_of
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(60)
 REFERENCE = Path(__file__).parents[3] / "impls/reference/raft.py"
 

@@ -51,6 +51,7 @@ LOAD = "self.current_term, self.voted_for, self.log = json.load"
 RESTARTS = [AGREE, "restart: all", AGREE.replace("101", "102")]
 
 
+@pytest.mark.slow
 @table({
     "no disk": (NEVER_LOADS | NEVER_SAVES, "", NO_SAVING),
     "files that are only output": (NEVER_LOADS, "", NO_SAVING),
@@ -77,6 +78,7 @@ def later(code):
 LOADS_LATE = later("node.current_term, node.voted_for, node.log = json.load(open(node.file))")
 
 
+@pytest.mark.slow
 @table({
     "sound": (LOADS_LATE, "", PASSES),
     "sound and declared": (LOADS_LATE, "saves = True", PASSES),
@@ -94,6 +96,7 @@ def test_a_restart_waits_for_a_late_load(ending, changes, adapter, expected):
     )
 
 
+@pytest.mark.slow
 @table({
     "writes": (NEVER_LOADS, "", True),
     "writes only at its start": (NEVER_LOADS | NEVER_SAVES | {"self.me = me": "self.me = me; open('pid', 'w').close()"}, "", False),
@@ -105,10 +108,12 @@ def test_files_that_are_never_loaded_get_a_warning(child, tmp_path, changes, ada
     assert any(ASKS_SAVES in each for each in result.warnings) == expected
 
 
+@pytest.mark.slow
 def test_a_pass_needs_no_question(ending):
     assert ending(NEVER_SAVES, "", ["restart: 0", "sleep: 10ms"]) == PASSES
 
 
+@pytest.mark.slow
 def test_the_first_test_of_a_process_ends_like_the_second(tmp_path):
     changed_example(tmp_path, "with_grpc", NEVER_LOADS | NEVER_SAVES)
     with closing(RunnerClient()) as fresh:
@@ -146,6 +151,7 @@ WRONG_HALF = once("self.log = self.log[2:]") | {"+ 1)\n                self.send
 BYTE_OFFSET = {"self.me = me": "self.me, self.log_offset = me, 0", "file.flush()": "file.flush(); self.log_offset += 99"}  # fmt: skip
 
 
+@pytest.mark.slow
 @table({
     "a leader compacts": (compacting("self.role == 'leader'"), "", NO_SNAPSHOTS),
     "a follower compacts": (compacting("self.role != 'leader'"), "", NO_SNAPSHOTS),
@@ -173,6 +179,7 @@ def test_a_compaction_is_confirmed_after_a_failed_step(ending):
     assert ending(compacting("self.role != 'leader'"), "", steps) == NO_SNAPSHOTS
 
 
+@pytest.mark.slow
 def test_a_recorded_run_keeps_its_guesses(ending):
     assert ending(WRONG_HALF, "", THREE_COMMANDS, schedule=5) == NO_SNAPSHOTS
     assert ending(IN_A_FOLDER, "", RESTARTS, schedule=5) == NO_SAVING
@@ -189,6 +196,7 @@ def dummy(term="self.current_term"):
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "changes", [dummy(), dummy("0"), dummy() | NO_OP], ids=["plain", "term 0", "beside no-ops"]
 )
@@ -197,6 +205,7 @@ def test_the_dummy_of_a_heartbeat_is_no_entry(ending, changes):
     assert ending(changes, "", steps) == PASSES
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", [{}, {"race": True}, {"preempt": True}], ids=str)
 def test_a_real_no_op_stays_in_the_trace(child, tmp_path, mode):
     changed_example(tmp_path, "with_grpc", NO_OP, "def log(self): return self.find('Node').log")
@@ -215,6 +224,7 @@ pb.AppendRequest = message_factory.GetMessageClass(optional.message_types_by_nam
 CALL_SECONDS ="""
 
 
+@pytest.mark.slow
 def test_a_previous_index_that_is_not_set_is_not_read_as_0(child, tmp_path):
     changes = {
         "CALL_SECONDS =": OPTIONAL_FIELDS,
@@ -238,6 +248,7 @@ def numbered(constants):
     }
 
 
+@pytest.mark.slow
 @table({
     "a status before the role": (numbered("NOT_LEADER, LEADER = 1, 2"), "", PASSES),
     "another constant before the role": (numbered("FIRST_LEADER, FOLLOWER, LEADER = 1, 0, 2"), "", PASSES),
@@ -250,6 +261,7 @@ def test_a_name_alone_makes_no_leader(ending, changes, adapter, expected):
     assert ending(changes, adapter, ["check_one_leader", AGREE, "restart: current_leader", AGREE]) == expected
 
 
+@pytest.mark.slow
 def test_a_server_that_leads_without_asking_anybody_is_a_leader(ending):
     alone = {"if peer != me": "if False", "len(addresses) // 2 + 1": "1"}
     assert ending(alone, "", ["sleep: 1s", "check_one_leader"]) == "ElectionSafetyViolated"
@@ -261,6 +273,7 @@ SLOW = {"= 0.11": "= 1.0", "(0.4, 0.8)": "(12, 18)", "sleep(0.02)": "sleep(0.4)"
 GREETING = "    for each in addresses: grpc.insecure_channel(each).unary_unary('/Raft/Hello').future(b'')\n"
 
 
+@pytest.mark.slow
 @table({
     "a greeting comes first": ({"    node.run()": f"{GREETING}    node.run()"}, "", PASSES),
     "three fixed servers": ({"sys.argv[2:]": "sys.argv[2:5]"}, "cluster_size = 3", PASSES),

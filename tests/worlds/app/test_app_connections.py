@@ -26,13 +26,14 @@ HTTPServer(("", 5000 + int(sys.argv[1])), BaseHTTPRequestHandler).serve_forever(
 STATES = ["CONNECTING", "READY", "IDLE", "TRANSIENT_FAILURE", "READY", "ready again"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "lines"),
     [
         ({}, STATES),
         ({"schedule": 5}, ["READY", "ready again"]),
-        pytest.param({"isolate": True}, STATES, marks=pytest.mark.slow),
-        pytest.param({"isolate": True, "apart": True}, STATES, marks=pytest.mark.slow),
+        ({"isolate": True}, STATES),
+        ({"isolate": True, "apart": True}, STATES),
     ],
 )
 def test_a_channel_is_ready_only_while_its_server_can_be_reached(child, tmp_path, mode, lines):

@@ -6,6 +6,8 @@ from app_runs import AGREE, changed_example, run_steps, write_adapter
 from raftkit.errors import ContractError
 from raftkit.model import Verdict
 
+pytestmark = pytest.mark.slow
+
 START = "    server.start()\n"
 
 

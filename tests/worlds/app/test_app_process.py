@@ -24,12 +24,14 @@ def run_code(child, folder, code, *steps, adapter=""):
     return printed(result, 0), printed(result, 1)
 
 
+@pytest.mark.slow
 def test_the_environment_is_the_adapters(child, tmp_path):
     code = "print(os.getenv('ID'), os.path.expandvars('$ID'), sorted(os.environ)); os.environ['X'] = ''"
     lines = run_code(child, tmp_path, code, adapter="def env(self): return {'ID': self.me}")
     assert lines == (["0 0 ['ID']"], ["1 1 ['ID']"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", ["'lib'", "os.getcwd() + '/lib'", "os.path.dirname(__file__) + '/lib'"])
 def test_modules_are_found_by_any_path_and_not_shared(child, tmp_path, folder):
     (tmp_path / "lib").mkdir()
@@ -59,6 +61,7 @@ def test_a_listing_has_the_projects_files(child, tmp_path):
     assert lines == ["a c own"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["'data/n'", "'data/empty'", "Path(__file__).resolve().parent / 'data/n'", "'/tmp/no such/n'", "'../n'"])  # fmt: skip
 def test_what_it_writes_is_its_own_and_survives_a_crash(child, tmp_path, path):
     (project := tmp_path / "project").mkdir()
@@ -75,6 +78,7 @@ with open(file, 'a') as opened: opened.write('x')
     assert list(tmp_path.iterdir()) == [project]
 
 
+@pytest.mark.slow
 def test_a_database_beside_the_source_is_its_own(child, tmp_path):
     (tmp_path / "db").write_text("what a real run has left")
     code = """

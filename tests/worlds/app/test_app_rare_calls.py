@@ -110,18 +110,21 @@ def lines_of(child, folder, *parts, steps=("sleep: 2s",)):
     return printed(result, 0), printed(result, 1)
 
 
+@pytest.mark.slow
 def test_a_future_has_the_handlers_status_until_the_server_stops(child, tmp_path):
     caller, called = lines_of(child, tmp_path, GRPC, WITH_THREADS)
     assert caller == ["S1 False", "ABORTED ABORTED for ipv4 {'leader': '2'}", "UNAVAILABLE"]
     assert called == ["True False"]
 
 
+@pytest.mark.slow
 def test_a_call_in_asyncio_has_the_handlers_status_until_the_server_stops(child, tmp_path):
     caller, called = lines_of(child, tmp_path, GRPC, WITH_ASYNCIO)
     assert caller == ["S1 True", "ABORTED for ipv4", "UNAVAILABLE"]
     assert called == ["False", "False"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HTTP_SERVERS)
 def test_an_http_server_answers_until_its_shutdown(child, tmp_path, name):
     assert lines_of(child, tmp_path, HTTP_SERVERS[name], SHUTDOWN) == (["404", "refused"], ["stopped"])
@@ -137,6 +140,7 @@ def test_flasks_logger_is_each_servers_own(child, tmp_path):
     assert lines_of(child, tmp_path, HTTP_SERVERS["flask"], code) == (["S0 ready"], ["S1 ready"])
 
 
+@pytest.mark.slow
 def test_the_mode_of_a_file_survives_a_restart(child, tmp_path):
     code = """
         if os.path.exists("state"): print(oct(os.stat("state").st_mode & 0o777))
@@ -154,6 +158,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", REFUSED)
 def test_what_is_not_simulated_is_refused_by_name(child, tmp_path, name):
     with pytest.raises(ContractError, match=f"the app uses {name}.*does not simulate"):

@@ -21,7 +21,8 @@ def test_five_servers_miss_only_the_tests_about_another_number():
     assert [test.id for test in TESTS if lacking(edition, test)] == ["TestManyElections2A", "TestCount2B"]
 
 
-@pytest.mark.parametrize("size", [pytest.param(4, marks=pytest.mark.slow), 5])
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [4, 5])
 @pytest.mark.parametrize(
     "test", [test for test in TESTS if test.other_steps not in ((), test.steps)], ids=lambda test: test.id
 )
@@ -31,6 +32,7 @@ def test_a_sound_app_passes_the_steps_for_other_sizes(child, tmp_path, test, siz
     assert (result.failure, result.servers) == (None, size)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("schedule", "kind"), [(SCHEDULE, "NoLeader"), (5, OTHER_SIZE)])
 def test_five_servers_must_replace_their_leader(child, tmp_path, schedule, kind):
     never_stands_again = {"previous = request.prev": "self.deadline = 1e18; previous = request.prev"}

@@ -5,6 +5,8 @@ from app_runs import AGREE, changed_example, run_steps
 
 from raftkit.model import Verdict
 
+pytestmark = pytest.mark.slow
+
 NEW_LEADER = [
     AGREE,
     "check_one_leader: {save: old}",
@@ -30,13 +32,9 @@ STYLES = {
     "a sleep between term and role": ({STEP_DOWN: f"            self.current_term = term\n            time.sleep(0.1 * (self.role == 'leader'))\n{STEP_DOWN}"}, ""),
     "a commit index that is too high during a save": ({"            self.advance_commit()\n            self.deadline": "            self.commit_index += 9\n            for _ in range(20): self.save()\n            self.commit_index -= 9\n            self.deadline"}, ""),
 }  # fmt: skip
-QUICK = ("numbers as roles", "a sleep between term and role", "a commit index that is too high during a save")
-"""A wrong reading of these would accuse a sound app, so ``make test`` has them."""
 
 
-@pytest.mark.parametrize(
-    "style", [pytest.param(style, marks=() if style in QUICK else pytest.mark.slow) for style in STYLES]
-)
+@pytest.mark.parametrize("style", STYLES)
 def test_a_sound_app_passes(child, tmp_path, style):
     changed_example(tmp_path, "with_grpc", *STYLES[style])
     ask_often = ["start: {server: old, command: 5}", "sleep: 20ms"] * 15

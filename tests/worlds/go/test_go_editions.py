@@ -13,6 +13,7 @@ from raftkit.model import Verdict
 pytestmark = needs_go
 
 
+@pytest.mark.slow
 def test_the_edition_of_2026_runs_as_it_is(tmp_path: Path, run: Run) -> None:
     """Scripts and binaries in its folders do not matter, and nothing is said about its own harness."""
     lab = edition_2026(tmp_path)

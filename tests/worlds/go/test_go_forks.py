@@ -57,6 +57,7 @@ def make_fork(root, fork, *, has_module=False, has_helpers=True):
     return root / "raft"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fork", [MIT, CMU, OWN])
 @pytest.mark.parametrize(
     ("place", "has_module"), [("src/example.org/school", False), ("lab", False), ("lab", True)]
@@ -68,6 +69,7 @@ def test_a_fork_is_found_with_its_names(fork, place, has_module, tmp_path):
     assert edition_of(found) == edition_of(locate(str(LAB)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "names",
     [
@@ -96,6 +98,7 @@ def test_a_method_stop_alone_is_not_taken_for_kill(tmp_path):
     assert fork_of(make_fork(tmp_path, replace(MIT, kill="Stop"), has_helpers=False)) == MIT
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_state_whose_term_comes_first_is_refused_and_not_misread(tmp_path, child):
     file = make_fork(tmp_path, replace(MIT, state_has_number=True), has_helpers=False) / "raft.go"
@@ -121,12 +124,14 @@ def test_a_mixed_fork_runs_and_loops_after_kill_count_as_its_handout_says(fork, 
     assert any("still runs after" in warning for warning in result.warnings) is is_warned
 
 
+@pytest.mark.slow
 def test_a_lab_of_mits_may_use_a_forks_names_for_other_things(tmp_path):
     package = make_fork(tmp_path, MIT)
     append(package / "raft.go", "func NewPeer() {}\nfunc (rf *Raft) Stop() {}\ntype ApplyCommand struct{}\n")
     assert fork_of(package) == MIT
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pair", "said"), [("a();b=Make", "is not a name in Go"), ("Launch=Mke", "did you mean Make")]
 )
@@ -143,6 +148,7 @@ def test_advice_has_the_forks_names():
     assert go_text(advice, CMU) == "PutCommand() and GetState() send no ApplyCommand after Stop(), unlike timer.Start()"  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fork", [CMU, OWN])
 def test_a_forks_network_is_the_courses_and_not_the_students(fork, tmp_path):
     root = make_fork(tmp_path / "src/example.org/school", fork).parent

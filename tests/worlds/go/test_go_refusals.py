@@ -74,6 +74,7 @@ def test_the_compiler_is_quoted(
         assert phrase in text
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_lab_for_a_newer_go_is_led_to_one_that_raftkit_knows(tmp_path: Path, child: RunnerClient) -> None:
     """Go would fetch it by itself, and raftkit downloads nothing."""
@@ -84,6 +85,7 @@ def test_a_lab_for_a_newer_go_is_led_to_one_that_raftkit_knows(tmp_path: Path, c
     assert f"at most `go {PINNED_GO}`" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("needed", "setting", "has_package", "named"),
     [
@@ -103,6 +105,7 @@ def test_the_way_to_a_known_go_installs_nothing_twice(needed, setting, has_packa
     ] == named
 
 
+@pytest.mark.slow
 def test_a_lab_is_found_from_its_folder_or_one_above() -> None:
     """Whichever a student names: the package, src, or the repository."""
     found = {
@@ -113,6 +116,7 @@ def test_a_lab_is_found_from_its_folder_or_one_above() -> None:
     assert locate(location.spec) == location
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("named", ["", "src", "src/raft"])
 def test_a_lab_without_raft_go_is_told_so(named: str, tmp_path: Path) -> None:
     """The folder is there, and the type Raft is not; whichever folder was named, the package's is told."""
@@ -150,6 +154,7 @@ def test_ways_to_run_that_go_lacks_are_refused(option: str, tmp_path: Path) -> N
     assert f"a Go lab cannot be run with {option}" in done.stderr
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_missing_module_is_a_refusal_that_a_grading_tries_again(
     tmp_path: Path, child: RunnerClient

@@ -124,6 +124,7 @@ class TestRuns:
     @pytest.mark.parametrize(
         ("family", "bug"), [(name, bug) for name in FAMILIES for bug in FAMILIES[name][2]]
     )
+    @pytest.mark.sweep(by=["family", lambda family, bug: FAMILIES[family][2][bug].kind])
     def test_a_bug_is_convicted(
         self, family: str, bug: str, mutants: Callable[[str], Path], child: RunnerClient
     ) -> None:
@@ -204,6 +205,7 @@ def _with_getter(body: str) -> _Changes:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changes", "needs"),
     [
@@ -234,6 +236,7 @@ def test_a_service_that_needs_more_than_the_reference_has_is_refused(
         assert "return &Raft{me: me, persister: persister, peers: peers, " in seen.read(location.path)
 
 
+@pytest.mark.slow
 def test_a_raft_whose_start_cannot_be_observed_is_refused(tmp_path: Path) -> None:
     lab = changed(LAB, {"raft/raft.go": ("(rf *Raft) Start(", "(rf *Raft) Propose(")}, tmp_path)
     with pytest.raises(ContractError, match="cannot see what passes between the service and raft/"):

@@ -98,6 +98,7 @@ def survey_with(folder, lines, work=""):
     return replace(survey, toolchain=find_toolchain())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "work"),
     [

@@ -55,6 +55,7 @@ def test_a_test_is_never_reported_as_part_of_project_3(name: str) -> None:
     assert shown_part("2B") == "2B"
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_checkout_without_its_raw_node_is_told_so(tmp_path: Path) -> None:
     checkout = changed(

@@ -21,6 +21,7 @@ def replace_in(files, old, new):
         file.write_text(file.read_text().replace(old, new))
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_second_package_in_the_folder_does_not_compile(tmp_path, child):
     lab = copy_lab(tmp_path)
@@ -37,6 +38,7 @@ def test_a_lab_that_compiles_with_its_own_labrpc_is_told_what_was_replaced(tmp_p
     assert "raft/ compiles only with its own labrpc, Persister and tester" in refusal(lab, child)
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_compile_error_shows_little_else(tmp_path, child):
     lab = copy_lab(tmp_path)
@@ -68,6 +70,7 @@ def test_a_fork_in_a_gopath_runs_its_own_tests(tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("copies", "suggested"), [(["week1", "week9", "week10"], "week10"), (["lab", "old2"], "lab")]
 )

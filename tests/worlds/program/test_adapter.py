@@ -30,6 +30,7 @@ def test_a_library_without_threads_and_clock_passes(run_lab: Callable[..., Resul
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["race", "preempt"])
 def test_an_adapter_runs_with_interrupted_threads(option: str) -> None:
     """Its own threads send messages without any frame of the implementation."""
@@ -62,6 +63,7 @@ def test_declared_replies_may_come_later(run_lab: Callable[..., Result], adapter
     assert result.not_judged == ()
 
 
+@pytest.mark.slow
 def test_a_server_that_goes_down_after_a_disk_fault_is_restarted() -> None:
     """The exception of its task is reported a second after the failed save, when the fault is over."""
     result = run_test(
@@ -222,6 +224,7 @@ def test_overtaken_messages_are_lost_unless_later_ones_wait(
     assert result.verdict is verdict, result.reason
 
 
+@pytest.mark.slow
 def test_a_call_returns_the_reply_or_nothing_after_its_timeout(run_lab: Callable[..., Result]) -> None:
     """The test disconnects a follower, whose calls the network holds for seconds."""
     result = run_lab(LIBRARY / "with_calls.py", "TestFailAgree2B")

@@ -9,6 +9,8 @@ import pytest
 
 from raftkit.model import Result, Verdict
 
+pytestmark = pytest.mark.slow
+
 LIBRARY = Path(__file__).parent / "library"
 FIXED_LEADER = """
 from raftkit.contract.adapter import Adapter
@@ -82,7 +84,6 @@ def test_applied_may_be_the_subclasss_own(
     assert result.verdict is Verdict.PASSED, result.reason
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("file", "a", "w"), [("raft.py", "", ""), ("with_asyncio.py", "async ", "await ")])
 def test_other_names_are_free(
     run_lab: Callable[..., Result], tmp_path: Path, file: str, a: str, w: str

@@ -2,12 +2,15 @@
 
 import re
 
+import pytest
+
 from raftkit.model import Limits, Verdict
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.support.paths import docs_dir, impls_dir, suites_dir
 
 
+@pytest.mark.slow
 def test_a_task_awaits_the_reply_to_its_call(tmp_path):
     text = (impls_dir() / "adapters/with_calls.py").read_text()
     for old, new in (

@@ -65,6 +65,7 @@ def test_a_go_comment_without_an_index_is_refused(tmp_path, value):
     assert refused.value.where.endswith("raft.go:2")
 
 
+@pytest.mark.slow
 def test_a_log_that_begins_elsewhere_is_told_of_first_index(run_lab, tmp_path):
     failure = run_lab(library(tmp_path / "raft", "", BEGINS_AT_6), "TestBasicAgree2B").failure
     assert failure.kind == "AcceptedOnAnotherLog"

@@ -426,6 +426,7 @@ def test_a_lock_that_no_thread_wants_is_not_reported(watch: Watch) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_recording_ends_at_its_limit(watch: Watch, monkeypatch: pytest.MonkeyPatch) -> None:
     methods = in_begin("for self.n in range(1000):", "    print(self.n)")
     assert watch(methods).recording.is_complete

@@ -24,6 +24,7 @@ def write(folder: Path, files: dict[str, str]) -> None:
         (folder / name).write_text(text)
 
 
+@pytest.mark.slow
 def test_a_file_is_ready_with_all_that_it_imports(tmp_path: Path) -> None:
     """Each server has a process of its own, and would compile them again."""
     files = {

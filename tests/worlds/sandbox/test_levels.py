@@ -55,6 +55,7 @@ def what_it_says(name: str) -> list[str]:
         world.close()
 
 
+@pytest.mark.slow
 def test_sockets_and_processes(level):
     """Refused by the filter wherever there is one; processes by a limit of their own as well."""
     lines = what_it_says("opens_sockets.py")
@@ -63,6 +64,7 @@ def test_sockets_and_processes(level):
         assert [line for line in lines if "ESCAPED" in line] == []
 
 
+@pytest.mark.slow
 def test_files(level):
     """A root of its own or Landlock; without either, files are open, and the warning says so."""
     lines = what_it_says("reads_suites.py")
@@ -143,6 +145,7 @@ def test_shape_is_looked_at_in_there(tmp_path):
     assert caught.value.wanted
 
 
+@pytest.mark.slow
 def test_both_halves_of_a_service_can_be_loaded(level, tmp_path):
     """The service lies in the user's folder, and the Raft below it in raftkit's."""
     (tmp_path / "kv.py").write_text((REFERENCE.parents[1] / "kv/kv.py").read_text())

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from waiting import is_alive, wait_until_ended
 
+pytestmark = pytest.mark.slow
+
 HOSTILE = Path(__file__).parent / "hostile"
 SCRIPT = """
 import sys, time
@@ -65,7 +67,6 @@ print("runs")
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("keeper", "printed"), [("alive", b"runs\n"), ("dead", b"")])
 def test_a_world_whose_keeper_died_during_the_lock_down_runs_no_code(keeper, printed):
     assert subprocess.check_output([sys.executable, "-c", LOCKED_IN_LATE, keeper]) == printed

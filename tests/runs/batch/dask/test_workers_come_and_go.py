@@ -108,6 +108,7 @@ def test_a_task_that_cannot_be_packed_is_refused_and_others_are_made(monkeypatch
     assert not made.refused
 
 
+@pytest.mark.slow
 def test_an_adaptive_cluster_at_rest_starts_a_worker_for_us(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
