@@ -167,5 +167,7 @@ def test_a_hunt_keeps_its_finding(raftkit: Command) -> None:
 @pytest.mark.parametrize("release", ["v9"])
 def test_a_finding_on_fields_stays_in_its_batch_and_on_the_list(raftkit: Command) -> None:
     assert "10 runs, 1 finding" in raftkit("stress", "--resume", "fields", "-j", "1")
-    screen = raftkit("test", "--last-failed", "--fail-on-remarks", "-j", "1", code=1)
+    screen = raftkit(
+        "test", "--last-failed", "--impl", "clears_its_vote.py", "--fail-on-remarks", "-j", "1", code=1
+    )
     assert "forgot its vote within a term" in screen
