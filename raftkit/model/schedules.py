@@ -152,3 +152,5 @@ BUSY_KILLS = ScheduleChange(7)
 """With slow places, ``gotest`` holds goroutines over the tester's ``Kill``, and requests until a restart."""
 HUNTS_CRASH_AFTER_SAVES = ScheduleChange(7)
 """A hunt crashes servers after each kind of save. With ``--fail-on-remarks``, its finding fails the command."""
+EARLY_FINDINGS = ScheduleChange(7)
+"""A finding is shown by a run in which it comes early. In ``gotest``, its trace ends soon after its wrong step."""

@@ -58,7 +58,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
             functions=functions,
             shape="" if place else without_numbers(failure.variant),
             summary=failure.summary,
-            moment_ns=moment_ns,
+            moment_ns=failure.any_evidence.rule_broken_ns or moment_ns,
             version=VERSION,
         )
 

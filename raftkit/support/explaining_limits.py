@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
-from raftkit.model import Limits
+from raftkit.model import SECOND, Limits
 from raftkit.support.option_values import size_text
 from raftkit.support.processes.stats import own_resident_bytes
 
@@ -21,6 +21,9 @@ MOST_FIELD_EVENTS = 20_000
 """The fields of a run are checked up to this event. A wrong step recurs, so the rest of a long run adds little."""
 MOST_FIELD_CALLS = MOST_FIELD_EVENTS // 4
 """The same in a lab's own test. The run that explains a step has more events than its check, but no more calls."""
+AFTER_STEP_NS = (SECOND, 10 * SECOND)
+"""How long the run that explains a wrong step goes on after it. Only the reply shows that a vote was granted, and only
+later messages may show which field is the log. If neither time is enough, the run goes as far as its check did."""
 LOOK_SECONDS = 0.2
 
 _Found = TypeVar("_Found")

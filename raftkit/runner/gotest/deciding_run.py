@@ -22,7 +22,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from raftkit.errors import RaftkitError
-from raftkit.model import Failure, RunMode, SideFailure, Verdict, schedules
+from raftkit.model import SECOND, Failure, RunMode, SideFailure, Verdict, schedules
 from raftkit.model.slow_places import LONGEST_PAUSE_NS, LastPause
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.go_test_output import GoTestOutput, read_output
@@ -30,6 +30,7 @@ from raftkit.runner.gotest.harsh import excused, proves_bug
 from raftkit.runner.gotest.history_pages import find_histories, with_kept_names
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
 from raftkit.runner.gotest.verdict import Ending, judge
+from raftkit.support.explaining_limits import AFTER_STEP_NS
 from raftkit.worlds.go import FIELDS_OF_ALL, NO_SERVERS
 
 if TYPE_CHECKING:
@@ -99,14 +100,27 @@ class SeedRunner:
             yield start
 
     def decide(
-        self, start: Start, mode: RunMode, *, has_passed: bool = False, checks_fields: bool = True
+        self,
+        start: Start,
+        mode: RunMode,
+        *,
+        has_passed: bool = False,
+        checks_fields: bool = True,
+        found_ns: int | None = None,
     ) -> GoTestRun:
-        """Return the run that decides. ``has_passed`` says that the seed is known to pass without pauses."""
+        """Return the run that decides. ``has_passed`` says that the seed is known to pass without pauses.
+
+        ``found_ns`` says when an earlier check of this run has found what is sought, so that the rest need not be read.
+        """
+        if found_ns and not mode.sought_step:
+            checks_fields = False  # an oracle or the tester has found it
         program, tapped = replace(self.program, has_pauses=mode.harsh), None
         if mode.checks_rules and program.tapped:
             has_fields = checks_fields and schedules.GOTEST_CHECKS_FIELDS.is_in(mode.schedule)
             tapped = start(with_taps(program, has_fields=has_fields))
         if tapped and mode.sought_step:
+            if found_ns and (early := self._step_at(found_ns, mode.sought_step, tapped)):
+                return replace(tapped, ending=Ending(Verdict.FAILED, early))
             check = self.check(tapped)
             if step := check.find_step(mode.sought_step):
                 return replace(tapped, check=check, ending=Ending(Verdict.FAILED, step))
@@ -114,6 +128,14 @@ class SeedRunner:
         if run.check and run.check.wrong_steps and not (run.failure or mode.sought_step):
             return replace(run, ending=Ending(Verdict.FAILED, run.check.wrong_steps[0]))
         return run
+
+    def _step_at(self, found_ns: int, variant: str, whole: GoTestRun) -> Failure | None:
+        """Return the wrong step at a time, if a run that ends soon after it shows it."""
+        stop_ns = found_ns + AFTER_STEP_NS[0]
+        if whole.repeat is None or stop_ns + SECOND >= whole.ended.lab_ns:
+            return None
+        step = self.check(replace(whole, ended=whole.repeat(stop_ns=stop_ns))).find_step(variant)
+        return step if step and step.any_evidence.rule_broken_ns == found_ns else None
 
     def _decide_without_fields(
         self, start: Start, mode: RunMode, program: GoTestProgram, tapped: GoTestRun | None, has_passed: bool

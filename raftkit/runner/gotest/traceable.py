@@ -8,10 +8,11 @@ the tester's last change to the network. A call counts as stuck if, at the test'
 least 2 s and twice as long as any call that returned.
 """
 
-from raftkit.model import MS, SECOND, Clock, Result
+from raftkit.model import MS, SECOND, WRONG_STEP, Clock, Result
 from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 from raftkit.runner.gotest.complaints import kind_meant
+from raftkit.support.explaining_limits import AFTER_STEP_NS
 
 TRACED_KINDS = ("TestFailed", "Panic", "FatalError", "ProcessDied", "TestLimitExceeded")
 """Other failures name their line themselves, or end at a moment of real time."""
@@ -50,6 +51,14 @@ def early_stops(result: Result) -> list[int]:
     return [stop for after in AFTER_HANG_NS if (stop := progress.settled_ns + after) < result.lab_ns]
 
 
+def stops_after_step(result: Result) -> list[int]:
+    """Return the times at which the second run of a wrong step may end. They are tried before its ``early_stops``."""
+    if result.failure is None or result.failure.kind != WRONG_STEP:
+        return []
+    stops = ((result.failure.any_evidence.rule_broken_ns or 0) + after for after in AFTER_STEP_NS)
+    return [stop for stop in stops if stop + SECOND < result.lab_ns]
+
+
 def explaining_flood(result: Result) -> Flood | None:
     """Return the flood of RPCs in which a test has failed, if that can be the reason.
 
@@ -68,5 +77,5 @@ def tracing_seconds(result: Result) -> float:
         return TRACE_FACTOR * result.cpu_seconds * flood.rpcs_before / flood.rpcs
     if result.failure and result.failure.any_evidence.flood:
         return FLOOD_FACTOR * result.cpu_seconds
-    stops = early_stops(result)
+    stops = stops_after_step(result) or early_stops(result)
     return TRACE_FACTOR * result.cpu_seconds * (stops[0] / result.lab_ns if stops else 1)

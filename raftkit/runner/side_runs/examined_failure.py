@@ -1,6 +1,8 @@
 """Examines a run that has failed, and adds the line that took the wrong step to its failure."""
 
+from collections.abc import Iterator
 from dataclasses import replace
+from itertools import islice
 
 from raftkit.model import WRONG_STEP, Result
 from raftkit.runner.examining_limits import is_above_raft, without_line
@@ -9,6 +11,8 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.collector import RecordCollector
 from raftkit.runner.side_runs.instrumented_run import record, record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
+from raftkit.support.explaining_limits import AFTER_STEP_NS, MOST_FIELD_EVENTS
+from raftkit.trace import read_trace
 
 
 def examine_failure(request: RunRequest, result: Result) -> Result:
@@ -21,11 +25,8 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
     request = replace(request, records_service=is_above_raft(result.failure))
     collector = RecordCollector()
     try:
-        if (
-            result.failure.kind == WRONG_STEP
-        ):  # the explainer must see the same stretch of the run as the check did
-            recording, collector = record_passed(replace(request, first_trace_file=result.trace_file), result)
-            return explained(result, request, recording=recording, events=collector.events)
+        if result.failure.kind == WRONG_STEP:
+            return _examine_step(replace(request, first_trace_file=result.trace_file), result)
         again, recording = record(
             replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False), collector
         )
@@ -33,3 +34,22 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
         return without_line(result, "left a recording that cannot be read")
     is_same_run = again.trace_digest == result.trace_digest or collector.digest.matches(result.trace_file)
     return explained(result, request, recording=recording) if is_same_run else again
+
+
+def _examine_step(request: RunRequest, result: Result) -> Result:
+    """Record the run until soon after its wrong step. If that does not show it, record as much as the check did."""
+    for most_events in (*_lengths_after_step(result), request.most_events):
+        recording, collector = record_passed(replace(request, most_events=most_events), result)
+        examined = explained(result, request, recording=recording, events=collector.events)
+        if examined.failure and examined.failure.code:
+            break
+    return examined
+
+
+def _lengths_after_step(result: Result) -> Iterator[int]:
+    assert result.failure is not None
+    stops = [(result.failure.any_evidence.rule_broken_ns or 0) + after for after in AFTER_STEP_NS]
+    for length, event in enumerate(islice(read_trace(result.trace_file), MOST_FIELD_EVENTS)):
+        if stops and event.at_ns > stops[0]:
+            del stops[0]
+            yield length

@@ -1,5 +1,6 @@
 """Stores and explains the findings of checked runs on this machine, while a batch goes on."""
 
+import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import closing
@@ -21,6 +22,10 @@ from raftkit.support.paths import RESULT_FILE
 
 Worker = TypeVar("Worker", bound=TaskWorker[BatchTask])
 
+PATIENCE_SECONDS = 20.0
+"""A mistake that came late in its run waits so long for a run in which it comes earlier, and is cheaper to explain.
+This decides only when a finding is first shown, and not which run the last screen has."""
+
 
 class FindingSearch(BatchReporter, Generic[Worker]):
     """Takes up to ``jobs`` findings at a time, in threads of its own.
@@ -40,13 +45,14 @@ class FindingSearch(BatchReporter, Generic[Worker]):
         self._findings, self._explain, self._warn = findings, explain, warn
         self._pool = LocalPool(jobs, make_worker)
         self._searches: dict[str, Future[None]] = {}  # by folder
+        self._seen_at: dict[str, float] = {}
         self._ended: set[str] = set()
         self._shown: set[tuple[str, ...]] = set()
         self.close = self._pool.close
 
     def show(self, progress: RunProgress) -> None:
         """Begin with the new kinds of finding, and hand those that have their cause to the view."""
-        self._begin_new()
+        self._begin_new(PATIENCE_SECONDS)
         ended = {folder for folder, search in self._searches.items() if search.done()}
         if ended == self._ended:
             return
@@ -62,7 +68,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
 
     def wait(self) -> None:
         """Wait for all searches, and raise what one has raised."""
-        self._begin_new()
+        self._begin_new(0.0)
         if not self._searches:
             return
         with closing(open_screen()) as screen:
@@ -70,9 +76,12 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             for search in self._searches.values():
                 search.result()
 
-    def _begin_new(self) -> None:
+    def _begin_new(self, patience_seconds: float) -> None:
+        now = time.monotonic()
         for number, run in enumerate(self._findings.first_runs):
-            if run.entry.folder not in self._searches:
+            waited = now - self._seen_at.setdefault(run.entry.folder, now)
+            is_due = not run.lateness or waited >= patience_seconds
+            if is_due and run.entry.folder not in self._searches:
                 self._searches[run.entry.folder] = self._pool.submit(
                     self._search, run, seconds_for_finding(number)
                 )
@@ -89,6 +98,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             limits=spec.limits,
             mode=spec.mode,
             folder=str(folder),
+            found_ns=run.found_ns,
         )
         result = result_of(worker.make(task))
         if not result.verdict.is_failure:

@@ -1,13 +1,14 @@
 """Counts the checked runs of a command, and groups what they have found, in constant memory."""
 
 import re
+from bisect import bisect_left
 from collections import Counter
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 import msgspec
 
-from raftkit.model import WRONG_STEP, Verdict
+from raftkit.model import SECOND, WRONG_STEP, Verdict, schedules
 from raftkit.report.check_extent import CheckExtent
 from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
@@ -23,6 +24,9 @@ from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.run_folder import case_folder
 from raftkit.runs.batch.spec import BatchSpec
 
+LATENESS_NS = (5 * SECOND, 15 * SECOND, 45 * SECOND)
+"""A mistake that comes early in its run is cheap to explain, and has a short story. Times are compared only by these
+bounds, so that a finding is not explained again for each run in which it comes a little earlier."""
 _NONE_CHOSEN = "none of the runs that are chosen for checks has passed"
 
 
@@ -39,6 +43,17 @@ class FindingRun:
     spec: BatchSpec
     entry: Entry
     place: tuple[int, ...]
+
+    @property
+    def found_ns(self) -> int:
+        """When the mistake was seen; 0 under a schedule that takes no account of that."""
+        is_known = schedules.EARLY_FINDINGS.is_in(self.spec.mode.schedule)
+        return self.entry.broke.moment_ns if self.entry.broke and is_known else 0
+
+    @property
+    def lateness(self) -> int:
+        """0 for a mistake that is as early as it needs to be."""
+        return bisect_left(LATENESS_NS, self.found_ns)
 
 
 class Findings:
@@ -70,7 +85,7 @@ class Findings:
             for rank, broke in enumerate(found):
                 run = self._as_failure(entry, check, broke, (number, rank))
                 self._first[broke.key] = min(
-                    self._first.get(broke.key, run), run, key=lambda each: each.place
+                    self._first.get(broke.key, run), run, key=lambda each: (each.lateness, each.place)
                 )
 
     def _count(self, check: CheckedRun) -> None:
@@ -116,7 +131,7 @@ class Findings:
 
     @property
     def first_runs(self) -> list[FindingRun]:
-        """Of each kind, the run that a hunt with one job makes first."""
+        """Of each kind, the run in which it comes early; of several, the one that a hunt with one job makes first."""
         return sorted(self._first.values(), key=lambda run: run.place)[:GROUPS_IN_SUMMARY]
 
     def summary(self, *, is_kept: bool) -> CheckSummary:

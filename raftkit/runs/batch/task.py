@@ -63,10 +63,12 @@ class BatchTask(RunTask, frozen=True, kw_only=True):
     Attributes:
         version: The place of the implementation among those of the batch.
         salt: Which neighbour of the seed; 0 for the seed itself.
+        found_ns: If the run is made again for a finding, when its check has seen that. No further checks follow.
     """
 
     version: int = 0
     salt: int = 0
+    found_ns: int | None = None
 
     def keeps_trace(self, verdict: Verdict) -> bool:
         """Return whether the run leaves a folder, at least until its group has enough. Neighbours are only counted."""

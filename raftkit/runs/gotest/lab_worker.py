@@ -27,9 +27,9 @@ class LabWorker:
         """Return one like it for another thread or process."""
         return replace(self, runs=replace(self.runs, should_stop=should_stop))
 
-    def make(self, task: BatchTask, has_checks: bool) -> TaskOutcome[BatchTask]:
+    def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make one run."""
-        return self.runs.make(task, has_checks=has_checks)
+        return self.runs.make(task)
 
     def explain(self, result: Result, folder: Path) -> Result:
         """Return a failed result with its cause."""
@@ -44,7 +44,6 @@ class LabWorkerClient:
     """The worker of one thread. It hands its work to the worker processes, if these are started.
 
     Args:
-        has_checks: Whether the checked runs of a hunt follow a run that passes.
         on_begin: Called with the name of each test as it begins.
     """
 
@@ -53,18 +52,17 @@ class LabWorkerClient:
         processes: WorkerProcesses[LabWorker],
         should_stop: ShouldStop,
         *,
-        has_checks: bool = False,
         on_begin: Callable[[str], None] | None = None,
     ) -> None:
         self._processes, self._should_stop = processes, should_stop
-        self._has_checks, self._on_begin = has_checks, on_begin
+        self._on_begin = on_begin
         self._own = processes.make_worker(should_stop)
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make one run."""
         if self._on_begin and task.test:
             self._on_begin(task.test.name)
-        return self._call(partial(LabWorker.make, task=task, has_checks=self._has_checks))
+        return self._call(partial(LabWorker.make, task=task))
 
     def explain(self, result: Result, folder: Path) -> Result:
         """Return a failed result with its cause, or with a warning that says why it has none."""

@@ -71,7 +71,7 @@ class GoTestWorker:
         while self._crashes:
             self._crashes.pop().close()
 
-    def make(self, task: BatchTask, *, has_checks: bool = True) -> TaskOutcome[BatchTask]:
+    def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make one run. Its folder is made if it failed, if all are kept, or if the tester has drawn a history."""
         assert task.test is not None
         if task.test.suite:
@@ -88,7 +88,7 @@ class GoTestWorker:
             result = as_error(result, fault)  # testers write files, too
         if result.failure is not None and result.verdict is Verdict.ERROR:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
-        if has_checks and self.check_plan and result.verdict is Verdict.PASSED:
+        if self.check_plan and task.found_ns is None and result.verdict is Verdict.PASSED:
             checks = tuple(check_seed(self._runner(task.mode), self.check_plan, result))
             outcome = msgspec.structs.replace(outcome, checks=(*checks, *outcome.checks))
         if side := self._runner(task.mode).find_side_failure():
@@ -102,7 +102,7 @@ class GoTestWorker:
 
     def _crash_checks(self, task: BatchTask, test: str, run: GoTestRun) -> Iterator[CheckedRun]:
         """The run that has passed shows what the lab may be asked for: restarts, and perhaps snapshots."""
-        if not self.check_plan or Note.RESTART not in run.ended.notes:
+        if not self.check_plan or task.found_ns is not None or Note.RESTART not in run.ended.notes:
             return
         for seed in self.check_plan.busy_kill_seeds(task.seed):
             yield kill_while_busy(self._runner(task.mode), test, seed)
@@ -125,7 +125,7 @@ class GoTestWorker:
         test = task.test.id
         runner = self._runner(task.mode)
         with runner.starting(test, task.seed) as start:
-            run = runner.decide(start, task.mode)
+            run = runner.decide(start, task.mode, found_ns=task.found_ns)
             ended, output, ending, histories = run.ended, run.output, run.ending, run.histories
             remarks = remarks_on(ended, output, self.program.remarks)
             if ending is None and remarks and task.mode.fail_on_remarks:

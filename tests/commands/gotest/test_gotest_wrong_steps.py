@@ -1,11 +1,15 @@
 """A lab's own tests show what no message does: a wrong step in the fields, and what a killed Raft applies."""
 
+import json
 import shutil
 from pathlib import Path
 
 import pytest
 from packages import LAB, needs_go, results
 from raftkit_command import run_raftkit
+
+from raftkit.model import SECOND
+from raftkit.trace import read_trace
 
 pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
@@ -71,3 +75,21 @@ def test_what_a_killed_raft_applies_to_its_successors_log_is_the_cause(tmp_path)
         "applied_after_kill",
         "applyCh <- message",
     )
+
+
+def test_the_trace_of_a_finding_ends_soon_after_its_step_unless_its_schedule_is_older(tmp_path):
+    lab = shutil.copytree(LAB, tmp_path / "lab")
+    edit(lab, "raft/election.go", "rf.role = leader", "rf.role = leader\nrf.votedFor = -1\nrf.persist()")
+
+    def seconds_after_step(folder):
+        failure = json.loads((folder / "result.json").read_text())["failure"]
+        assert marked_line(failure) == "rf.votedFor = -1"
+        *_, last = read_trace(folder / "trace.jsonl")
+        return (last.at_ns - failure["evidence"]["rule_broken_ns"]) / SECOND
+
+    test = ("gotest", "TestReElection2A", "--seed", "1", "--calm")
+    run_raftkit(*test, "-n", "10", "-j", "2", "-o", "hunt", cwd=lab)
+    assert seconds_after_step(lab / "hunt/TestReElection2A-1+checked+vote_cleared") < 1.1
+    assert "\nREPEATED" in run_raftkit("replay", "hunt", cwd=lab).stdout
+    run_raftkit(*test, "--oracles", "all", "--schedule", "6", "-o", "old", cwd=lab)
+    assert seconds_after_step(lab / "old/TestReElection2A-1") > 2

@@ -37,6 +37,7 @@ from raftkit.runner.gotest.complaints import (
     server_meant,
     without_suite,
 )
+from raftkit.runner.gotest.traceable import AFTER_RULE_NS
 from raftkit.runner.gotest.tracing.broken_rules import bears_on_complaint
 from raftkit.runner.gotest.tracing.judging import Objection
 from raftkit.runner.gotest.tracing.killed_applies import find_killed_apply, with_killed_apply
@@ -168,10 +169,11 @@ def explained_rule(
             replace(result, failure=failure), written, events, recording_until(len(events) - 1)
         )
     seen = [*events[: objection.line], TestEnded(events[objection.line - 1].at_ns, "failed", result.reason)]
-    explained, states = explain(
-        replace(result, failure=failure), seen, recording_until(objection.line), go_package=package
-    )
-    write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
+    recording = recording_until(objection.line)
+    explained, states = explain(replace(result, failure=failure), seen, recording, go_package=package)
+    if events[-1].at_ns > seen[-1].at_ns + AFTER_RULE_NS:  # else a second reading would add next to nothing
+        recording = recording_until(len(events) - 1)
+    write_states(result.trace_file, states, changes_of(recording, events))
     return replace(explained, reason=result.reason)
 
 

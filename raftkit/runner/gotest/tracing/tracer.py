@@ -30,6 +30,7 @@ from raftkit.model import (
     Limits,
     Result,
     RunMode,
+    schedules,
     seconds,
 )
 from raftkit.runner.child.client import RunCancelled
@@ -41,7 +42,7 @@ from raftkit.runner.gotest.nil_raft import NIL_RAFT
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
 from raftkit.runner.gotest.tapped_build import build_with_taps
-from raftkit.runner.gotest.traceable import early_stops, explaining_flood, is_broken_rule
+from raftkit.runner.gotest.traceable import early_stops, explaining_flood, is_broken_rule, stops_after_step
 from raftkit.runner.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft, explained_rule
 from raftkit.runner.gotest.tracing.fewer_pauses import with_pause
 from raftkit.runner.gotest.tracing.field_check import has_step
@@ -195,9 +196,18 @@ class Tracer:
         return self._explained_by(run, result, file, repeat)
 
     def _explain_step(self, result: Result, file: Path, repeat: _Repeat) -> Result:
-        """Record the statements of the stretch in whose fields a check has found a wrong step."""
+        """Record the statements up to a wrong step that a check has found, or as far beyond as it takes to see it."""
+        ends_early = schedules.EARLY_FINDINGS.is_in(self._mode.schedule)
+        for stop_ns in stops_after_step(result) if ends_early else ():
+            explained = self._step_until(stop_ns, result, file, repeat)
+            if explained and explained.failure and explained.failure.code:
+                return explained
+        if explained := self._step_until(next(iter(early_stops(result)), None), result, file, repeat):
+            return explained
+        raise NoTrace("a second run of its seed did not take the same wrong step")
+
+    def _step_until(self, stop_ns: int | None, result: Result, file: Path, repeat: _Repeat) -> Result | None:
         assert result.failure is not None
-        stop_ns = next(iter(early_stops(result)), None)
         tapped, stack = repeat("all", stop_ns)
         for group in tapped.layout.groups:
             written = tapped.write_group(file, group)
@@ -207,7 +217,7 @@ class Tracer:
                 result.failure, written, run.events, recording_until
             ):
                 return self._explained_rule(result, run, file)
-        raise NoTrace("a second run of its seed did not take the same wrong step")
+        return None
 
     def _explain_rule(self, result: Result, file: Path, repeat: _Repeat) -> Result:
         """Trace a run up to its broken rule; or to its end, if only later events show how to read that step."""
