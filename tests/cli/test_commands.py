@@ -71,6 +71,7 @@ def test_a_test_is_shown_step_by_step(lab, raftkit) -> None:
     assert "sleep" in output.stdout
 
 
+@pytest.mark.slow
 def test_suites_are_checked_all_of_them_and_what_is_wrong_says_where(lab, raftkit) -> None:
     folder = lab()
     (folder / "bad.yaml").write_text(

@@ -184,6 +184,7 @@ def test_a_scan_leaves_out_venvs_and_hidden_folders(tmp_path):
     assert set(files) == {str(tmp_path / "go.mod"), str(tmp_path / "raft/raft.go")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "said"), [(["-s"], "does not work with -s"), (["2Z"], "no test or suite")]
 )

@@ -249,6 +249,7 @@ def test_a_restart_is_not_blamed_for_members_that_went_wrong_later(tmp_path: Pat
     assert cause_of(result) == "members_not_from_log"
 
 
+@pytest.mark.slow
 def test_logs_show_members_only_when_they_change(tmp_path: Path) -> None:
     run_steps(tmp_path, "{change_members: {voters: [0, 1, 2, 3]}}, {sleep: 1s}")
     lines = [line.text for line in events_to_lines(read_trace(tmp_path / "trace.jsonl"))]
@@ -337,6 +338,7 @@ def test_only_a_leader_that_refuses_its_removal_is_asked_for_a_transfer(
     assert any(type(each) is TransferAsked for each in read_trace(tmp_path / "trace.jsonl")) is is_transferred
 
 
+@pytest.mark.slow
 def test_a_raft_without_changes_is_not_tested() -> None:
     assert run("reference/raft.py", "TestGrowAndShrinkMembers").verdict is Verdict.NOT_APPLICABLE
 

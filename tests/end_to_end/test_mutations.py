@@ -85,6 +85,7 @@ def test_a_seed_gives_one_draw_of_bugs_that_compile_and_change_one_line(mutation
         assert [number for number, (old, new) in pairs if old != new] == [each.line]
 
 
+@pytest.mark.slow
 def test_a_command_runs_on_each_bug_in_a_copy_and_goes_on_where_it_stopped(mutations):
     command = ["-o", "out", "--", sys.executable, "-Sc", "import lab; assert lab.count(1, 2) == 2"]
     mutations.main(["lab", "lab.py:6-7", "-n", "1", *command])

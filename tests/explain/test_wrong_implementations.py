@@ -146,6 +146,7 @@ def test_a_vote_that_a_restart_forgot(tmp_path):
     )
 
 
+@pytest.mark.slow
 def test_a_deadlock_between_the_applier_and_the_service(tmp_path):
     """What the server did last, whose call never returned, and who has waited for it since."""
     seen = told(tmp_path, MUTANTS / "holds_lock_over_put.py", "TestSnapshotBasic2D")
@@ -201,6 +202,7 @@ def test_too_many_rpcs(tmp_path):
     assert "immediately after" not in seen.moments[0].text
 
 
+@pytest.mark.slow
 def test_an_exception_is_told_with_the_message_that_led_to_it(tmp_path):
     """The request whose handler raised, and what it carried."""
     seen = told(tmp_path, MUTANTS / "raises_in_a_handler.py", "TestFailAgree2B")

@@ -146,6 +146,7 @@ def test_a_folder_can_be_removed_and_made_again(outputs_of: Run) -> None:
     assert [each.text for each in outputs if type(each) is LogLine] == ["False", "['b']"]
 
 
+@pytest.mark.slow
 def test_a_folder_may_be_full_and_locked(outputs_of: Run) -> None:
     code = "import fcntl\nfor _ in 'ab':\n f = open('x', 'w'); fcntl.flock(f, 2); f.truncate(32 * 2**20)"
     assert [each for each in outputs_of(code) if type(each) is ServerRaised] == []

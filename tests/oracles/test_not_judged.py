@@ -78,6 +78,7 @@ def test_names_that_nobody_knows_are_not_judged(tmp_path: Path) -> None:
     assert {"elected", "one_vote"} <= set(result.not_judged[1].oracles)
 
 
+@pytest.mark.slow
 def test_what_there_was_not_to_judge_is_not_missed(tmp_path: Path) -> None:
     """Without commands logs stay empty: who has written 2A alone is not told of fields that 2B brings."""
     text = REFERENCE
@@ -98,6 +99,7 @@ def test_all_who_see_no_entries_are_named(tmp_path: Path) -> None:
     ) == set(blind.oracles)
 
 
+@pytest.mark.slow
 def test_a_bug_is_seen_once_the_names_are_told(tmp_path: Path) -> None:
     assert "voted twice" not in run(tmp_path, source(votes_twice=True)).reason
     result = run(tmp_path, source(votes_twice=True, says_what_it_means=True))

@@ -9,6 +9,7 @@ pytest_plugins = "pytester"
 FAIL_SECOND = 'return failed(request) if "Second" in request.test else None'
 
 
+@pytest.mark.slow
 def test_a_suite_is_collected_one_item_a_test(pytester: pytest.Pytester, write) -> None:
     folder = write()
     (folder / "other.yaml").write_text("part: of something else\n")

@@ -194,6 +194,7 @@ def test_a_damaged_list_is_replaced_with_one_warning():
     assert (len(warnings), still_open()) == (1, "A1")
 
 
+@pytest.mark.slow
 def test_any_damage_gives_a_list_or_a_refusal():
     command("A1- B1t A2f")
     whole, refused = FILE.read_bytes(), 0

@@ -51,6 +51,7 @@ def preempted(lab: Any, source: str, seed: str) -> tuple[str, ThreadMonitor, Ker
     return "".join(lab.printed[before:]), watch, kernel
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("add", ADDS.values(), ids=ADDS)
 def test_an_update_is_lost_only_when_threads_are_interrupted(lab: Any, add: str) -> None:
     """A counter without a lock: no seed shows it where threads switch only when they wait."""

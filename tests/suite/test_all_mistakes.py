@@ -85,6 +85,7 @@ def test_a_wrong_step_makes_no_right_step_look_wrong(suite):
     assert {text.split("\n")[line - 1] for line in lines_of_mistakes(text)} == {"      - nothing"}
 
 
+@pytest.mark.slow
 def test_the_list_ends_at_its_limit():
     steps = "      - nothing\n" * 5000
     assert len(lines_of_mistakes(f"part: x\ntests:\n  T:\n    servers: 3\n    steps:\n{steps}")) == 100

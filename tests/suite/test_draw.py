@@ -112,6 +112,7 @@ def test_a_damaged_suite_loads_or_is_refused():
     assert ends.keys() == {True, "refused"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "numbers"), [("TestSwarm", "12345678"), ("swarm::TestSwarm2", "2")])
 def test_the_name_without_a_number_means_all_drawn_tests(name, numbers):
     assert [test.id for test in find_tests([name], suites_dir=suites_dir())] == [

@@ -218,6 +218,7 @@ def test_what_has_no_value_says_so_with_its_place(text: str, says: str) -> None:
     assert caught.value.file == "x.yaml"
 
 
+@pytest.mark.slow
 @given(low=st.integers(0, 100), size=st.integers(0, 20), seed=st.integers(0, 1000))
 def test_a_draw_stays_in_its_range(low: int, size: int, seed: int) -> None:
     """Both ends included."""

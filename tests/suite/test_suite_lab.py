@@ -6,6 +6,8 @@ from suite_fakes import run_test
 
 from raftkit.suite import Test, find_tests, suites_dir
 
+pytestmark = pytest.mark.slow
+
 TESTS = find_tests([], suites_dir=suites_dir())
 
 

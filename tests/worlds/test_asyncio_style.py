@@ -437,6 +437,7 @@ def test_a_crash_is_reported_with_its_line(run: Any) -> None:
     assert "self.log.add(command)" in result.failure.details
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_trace(run: Any) -> None:
     """Coroutines, sets of tasks and names included."""
     assert run(LEADER).trace_digest == run(LEADER).trace_digest

@@ -135,6 +135,7 @@ def test_contract_errors_say_what_is_there_and_what_is_wanted(
     assert "\n".join(blocks).split("\n\n") == GOLDEN.read_text().split("\n\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BROKEN)
 def test_whatever_is_wrong_is_a_contract_error(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

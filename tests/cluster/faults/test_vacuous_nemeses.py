@@ -138,6 +138,7 @@ def test_healing_one_sort_leaves_the_others(run: Run, tmp_path: Path) -> None:
     assert ended == pytest.approx(1, abs=0.05)
 
 
+@pytest.mark.slow
 def test_a_nemesis_finds_the_leader_of_the_moment(run: Run, tmp_path: Path) -> None:
     """Before there is one it strikes nobody, and looks again."""
     background = "{partition: {shape: isolate, around: current_leader, for: 2s}, pause: 0s..1s}"

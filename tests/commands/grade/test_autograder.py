@@ -197,6 +197,7 @@ def test_the_folder_needs_no_index_to_have_raftkit(root):
         subprocess.run(["bash", "-n", root / "source" / script], check=True)
 
 
+@pytest.mark.slow
 def test_the_rubric_to_start_from_is_the_labs(tmp_path, capsys):
     """All four parts, a hundred points, and fewer runs than half a core makes in ten minutes."""
     assert run(["grade", "init-gradescope", str(tmp_path / "new")]) == 0

@@ -302,6 +302,7 @@ def test_an_own_raft_hides_no_copy_of_a_graded_service(tmp_path: Path, part: str
     assert named(tmp_path, rubric, a=a, b=b) == found
 
 
+@pytest.mark.slow
 def test_a_large_ring_is_named_whole_and_starter_code_is_not() -> None:
     """The number of pairs stays in proportion to the ring."""
     draw, index = random.Random(1), similar_structures.StructureIndex()

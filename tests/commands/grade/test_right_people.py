@@ -167,6 +167,7 @@ def test_anonymous_files_of_canvas_are_one_student_for_each_id(
     assert said.count("raft.py   late") == 1
 
 
+@pytest.mark.slow
 def test_no_numbers_give_somebody_the_work_of_another_name(tmp_path: Path) -> None:
     """Random numbers in the download and in the roster, for each kind of roster."""
     names = ["Ann One", "Bo Two", "Cy Three", "Di Four", "Ed Five"]

@@ -65,6 +65,7 @@ def test_it_keeps_the_lines_before_and_follows_from_its_number(tmp_path: Path, m
     assert lines(Continuation(line=len(usual), number=0)) == lines(None) == usual
 
 
+@pytest.mark.slow
 def test_an_implementation_gets_other_numbers_unless_it_chose_their_seed(tmp_path: Path) -> None:
     request = with_start(
         tmp_path,

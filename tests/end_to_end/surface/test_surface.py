@@ -37,6 +37,8 @@ def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
 )
 def test_all_that_a_release_offered_is_still_there(file: str) -> None:
     """Left out of the help is fine, gone from the parser is not."""
-    stored = yaml.load((HERE / file).read_text(), yaml.BaseLoader)  # all words are texts, also `on` and `1`
+    stored = yaml.load(
+        (HERE / file).read_text(), getattr(yaml, "CBaseLoader", yaml.BaseLoader)
+    )  # all words are texts, also `on` and `1`
     missing = list(gone(stored, surface()))
     assert not missing, "no longer there:\n" + "\n".join(missing)

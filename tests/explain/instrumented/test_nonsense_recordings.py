@@ -174,6 +174,7 @@ def test_a_recording_that_is_cut_off_before_the_failure_says_so(run: WatchedRun)
     assert run.blamed().watch_note == ""
 
 
+@pytest.mark.slow
 def test_a_recording_without_constructors_is_judged(run: WatchedRun) -> None:
     births = {life.born.position for life in run.history().lives}
     records = [each for position, each in enumerate(run.recording.records) if position not in births]

@@ -108,6 +108,7 @@ def test_a_watched_failure_has_its_line_and_its_states(
     assert not states_file(request.trace_file).exists(), "they were those of the trace that was replaced"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "why"),
     [

@@ -27,6 +27,7 @@ def version_in(folder: Path, *, service: bool) -> Implementation:
     return implementation(str(folder), locate(str(folder), service=service).spec)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "service", "counts"),
     [

@@ -168,6 +168,7 @@ def test_the_reference_passes_harsh_scenarios(tmp_path, seed):
     assert run_test(request).verdict is Verdict.PASSED
 
 
+@pytest.mark.slow
 def test_optional_parts_are_drawn_beside_the_same_cluster_and_faults():
     options = ChaosOptions(parts=("reads", "members", "transfer"))
     needs = set()

@@ -165,6 +165,7 @@ def test_a_raft_with_pre_vote_passes(tmp_path: Path, test: str) -> None:
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+@pytest.mark.slow
 def test_a_leader_with_pre_vote_must_keep_its_vote_when_it_steps_down(tmp_path: Path) -> None:
     """TestLostQuorumChaos is not applicable to it."""
     code = """

@@ -17,6 +17,7 @@ Slotted = make_dataclass("Slotted", ["term", "op"], slots=True)
 WORD = word_of(101, 7)
 
 
+@pytest.mark.slow
 @given(
     st.integers(-(2**63), 2**63) | st.text() | st.lists(st.text(), max_size=3),
     st.sampled_from(["", "9", "rk", " "]),

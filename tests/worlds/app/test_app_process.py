@@ -40,6 +40,7 @@ def test_modules_are_found_by_any_path_and_not_shared(child, tmp_path, folder):
     assert run_code(child, tmp_path, code) == (["[0]"], ["[1]"])
 
 
+@pytest.mark.slow
 def test_config_files_come_from_the_project_or_the_adapter(child, tmp_path):
     for name in "abc":
         (tmp_path / name).write_text("real")

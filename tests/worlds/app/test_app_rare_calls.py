@@ -130,6 +130,7 @@ def test_an_http_server_answers_until_its_shutdown(child, tmp_path, name):
     assert lines_of(child, tmp_path, HTTP_SERVERS[name], SHUTDOWN) == (["404", "refused"], ["stopped"])
 
 
+@pytest.mark.slow
 def test_flasks_logger_is_each_servers_own(child, tmp_path):
     code = """
         import logging

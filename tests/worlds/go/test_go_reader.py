@@ -12,6 +12,7 @@ from raftkit.worlds.sandbox import Level, isolation_here
 pytestmark = needs_go
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
 def test_a_text_is_parsed_once_and_isolated_like_its_build(
     isolate: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -56,6 +56,7 @@ def test_an_exported_godebug_is_named(tmp_path, store, monkeypatch):
     assert ["GODEBUG" in note for note in setting_notes(tmp_path)] == [True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stored", "line"), [("GOTOOLCHAIN={}", ""), ("", "toolchain {}")])
 def test_an_installed_go_is_chosen_by_go_env_or_by_go_mod(tmp_path, store, monkeypatch, stored, line):
     version = f"go{_toolchain.PINNED_GO}99"

@@ -21,6 +21,7 @@ LIBRARY = Path(__file__).parent / "library"
 PYSYNCOBJ = ROOT / "impls/guests/pysyncobj"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "test", ["TestReElection2A", "TestBasicAgree2B", "TestSnapshotInstall2D", "TestSnapshotAllCrash2D"]
 )
@@ -86,6 +87,7 @@ def changed_library(folder: Path, file: str, old: str, new: str) -> Path:
     return copy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("adapter", ["with_asyncio.py", "with_late_replies.py"])
 def test_checks_see_a_bug_in_declared_replies(
     run_lab: Callable[..., Result], adapter: str, tmp_path: Path
@@ -95,6 +97,7 @@ def test_checks_see_a_bug_in_declared_replies(
     assert run_lab(library / adapter, "TestFailNoAgree2B").failure.kind == "CommittedWithoutMajority"
 
 
+@pytest.mark.slow
 def test_late_replies_that_are_not_declared_cannot_be_read(
     run_lab: Callable[..., Result], tmp_path: Path
 ) -> None:
@@ -171,6 +174,7 @@ def test_pysyncobj_alone_applies_different_commands() -> None:
     assert applied == [*"yzzyz", "x", "vwyz", "vwyz", "xy", "xz", "x", "y"]
 
 
+@pytest.mark.slow
 def test_entries_that_are_no_list_do_not_break_raftkit(
     run_lab: Callable[..., Result], tmp_path: Path
 ) -> None:
@@ -212,6 +216,7 @@ class Raft({base}):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seconds", "verdict"), [(0, Verdict.CRASHED), (0.2, Verdict.PASSED)])
 @pytest.mark.parametrize(
     ("module", "base", "a"), [("adapter", "Adapter", ""), ("async_adapter", "AsyncAdapter", "async ")]

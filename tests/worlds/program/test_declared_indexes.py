@@ -26,12 +26,14 @@ def library(folder, declared, *changes):
     return copy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("index", "verdict"), [(6, Verdict.PASSED), (1, Verdict.FAILED)])
 def test_checks_believe_the_declared_first_index(run_lab, tmp_path, index, verdict):
     result = run_lab(library(tmp_path / "raft", f"rpc_first_index = {index}", BEGINS_AT_6), "TestPersist12C")
     assert result.verdict is verdict, result.reason
 
 
+@pytest.mark.slow
 def test_only_the_declared_match_index_counts(run_lab, tmp_path):
     """Otherwise any number of a reply may be the one that the leader counts."""
     declared, test = 'rpc_names = {"has": "match_index"}', "TestConcurrentStarts2B"

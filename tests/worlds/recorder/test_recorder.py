@@ -341,6 +341,7 @@ TASKS = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("methods", [THREADS, TASKS], ids=["threads", "asyncio"])
 def test_a_call_is_sent_and_received_by_the_thread_that_makes_it(watch: Watch, methods: str) -> None:
     seen, turn, story = watch(methods), None, []

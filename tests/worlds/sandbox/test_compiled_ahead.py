@@ -48,6 +48,7 @@ def test_a_file_that_does_not_compile_is_left_to_the_world(tmp_path: Path, helpe
     assert ready(tmp_path) == {"raft.py"}
 
 
+@pytest.mark.slow
 def test_nothing_of_one_submission_is_there_when_the_next_is_run(tmp_path: Path) -> None:
     """A world begins as a copy of the process that has compiled them."""
     compiler = Compiler()

@@ -88,6 +88,7 @@ def test_what_is_missing_is_said(level_name):
     assert "unshare: Operation not permitted" in warning
 
 
+@pytest.mark.slow
 def test_an_implementation_may_load_slowly(tmp_path, monkeypatch):
     """The process that waits for it makes progress, so that its own watchdog does not end it as hung."""
     from raftkit.runner import isolation, progress
