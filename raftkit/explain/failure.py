@@ -87,7 +87,7 @@ def explain(
 
 def _unseen(recorded: "History", failure: Failure) -> str:
     """Say why an instrumented run has found no line."""
-    if not recorded.recording.is_complete:
+    if not recorded.recording.is_complete and failure.kind != WRONG_STEP:
         return "the recording reached its size limit before the failure, so later statements are unknown"
     if recorded.trace.starts and not recorded.layout.reads_log:
         if recorded.trace.is_app:

@@ -77,7 +77,7 @@ def notes_on(stored: FieldChanges, histories: Sequence[FieldHistory]) -> list[st
         )
     if stored.cut_ns is not None:
         notes.append(
-            f"The recording reached its size limit at t={seconds(stored.cut_ns)}. Later changes are not known."
+            f"The recording ends at t={seconds(stored.cut_ns)}, before the run does. Later changes are not known."
         )
     if any(change.new == "none" for each in histories for change in each.changes[-1:]):
         notes.append(_NONE)

@@ -23,7 +23,7 @@ MOST_FIELD_CALLS = MOST_FIELD_EVENTS // 4
 """The same in a lab's own test. The run that explains a step has more events than its check, but no more calls."""
 AFTER_STEP_NS = (SECOND, 10 * SECOND)
 """How long the run that explains a wrong step goes on after it. Only the reply shows that a vote was granted, and only
-later messages may show which field is the log. If neither time is enough, the run goes as far as its check did."""
+later messages may show which field is the log. If neither time is enough, the run goes on."""
 LOOK_SECONDS = 0.2
 
 _Found = TypeVar("_Found")

@@ -1,6 +1,7 @@
 """``test`` and ``stress`` check the fields of runs that pass. A wrong step is a finding, and fails nothing."""
 
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -51,6 +52,12 @@ def test_stress_names_the_line_once_and_passes(stress):
     assert (done.returncode, report["counts"]["passed"], lines_of(report)) == (0, 10, [LINE])
     assert report["findings"][0]["count"] == report["checked"]["runs"] > 1
     assert done.stdout.splitlines()[-1].startswith("PASS  10 runs, 1 finding")
+
+
+def test_fields_are_recorded_until_soon_after_the_step_and_why_says_so(lab, stress):
+    step_seconds = stress[1]["findings"][0]["failure"]["evidence"]["rule_broken_ns"] / 1e9
+    listing = run_raftkit("why", "batch", "--field", "current_term", cwd=lab).stdout
+    assert step_seconds < float(re.search(r"recording ends at t=([\d.]+)s", listing)[1]) < step_seconds + 1.2
 
 
 @pytest.mark.parametrize(("options", "code", "word"), [((), 0, "PASS"), (("--fail-on-remarks",), 1, "FAIL")])

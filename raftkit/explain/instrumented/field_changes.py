@@ -91,7 +91,7 @@ class FieldChanges(msgspec.Struct, frozen=True):
     """The histories of all recorded fields.
 
     Attributes:
-        cut_ns: When the recording reached the limit of its size, if it did. Nothing later is known.
+        cut_ns: When the recording ends, if the run went on. Nothing later is known.
         dropped_names: How many fields were over the limit.
     """
 

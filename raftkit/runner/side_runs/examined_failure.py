@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice
 
+from msgspec import structs
+
 from raftkit.model import WRONG_STEP, Result
 from raftkit.runner.examining_limits import is_above_raft, without_line
 from raftkit.runner.explained import explained
@@ -40,6 +42,8 @@ def _examine_step(request: RunRequest, result: Result) -> Result:
     """Record the run until soon after its wrong step. If that does not show it, record as much as the check did."""
     for most_events in (*_lengths_after_step(result), request.most_events):
         recording, collector = record_passed(replace(request, most_events=most_events), result)
+        if collector.events[-1].at_ns < result.lab_ns:
+            recording = structs.replace(recording, is_complete=False)
         examined = explained(result, request, recording=recording, events=collector.events)
         if examined.failure and examined.failure.code:
             break

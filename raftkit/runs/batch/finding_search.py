@@ -1,5 +1,6 @@
 """Stores and explains the findings of checked runs on this machine, while a batch goes on."""
 
+import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -23,7 +24,7 @@ from raftkit.support.paths import RESULT_FILE
 Worker = TypeVar("Worker", bound=TaskWorker[BatchTask])
 
 PATIENCE_SECONDS = 20.0
-"""A mistake that came late in its run waits so long for a run in which it comes earlier, and is cheaper to explain.
+"""A mistake that came late in its run is stored at once. Its explanation waits so long for a cheaper run.
 This decides only when a finding is first shown, and not which run the last screen has."""
 
 
@@ -45,14 +46,20 @@ class FindingSearch(BatchReporter, Generic[Worker]):
         self._findings, self._explain, self._warn = findings, explain, warn
         self._pool = LocalPool(jobs, make_worker)
         self._searches: dict[str, Future[None]] = {}  # by folder
-        self._seen_at: dict[str, float] = {}
+        self._chosen: set[str] = set()
+        self._batch_end = threading.Event()
         self._ended: set[str] = set()
         self._shown: set[tuple[str, ...]] = set()
-        self.close = self._pool.close
+
+    def close(self) -> None:
+        """End all searches at once."""
+        self._chosen = set()
+        self._batch_end.set()
+        self._pool.close()
 
     def show(self, progress: RunProgress) -> None:
         """Begin with the new kinds of finding, and hand those that have their cause to the view."""
-        self._begin_new(PATIENCE_SECONDS)
+        self._begin_new()
         ended = {folder for folder, search in self._searches.items() if search.done()}
         if ended == self._ended:
             return
@@ -68,7 +75,8 @@ class FindingSearch(BatchReporter, Generic[Worker]):
 
     def wait(self) -> None:
         """Wait for all searches, and raise what one has raised."""
-        self._begin_new(0.0)
+        self._begin_new()
+        self._batch_end.set()
         if not self._searches:
             return
         with closing(open_screen()) as screen:
@@ -76,17 +84,19 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             for search in self._searches.values():
                 search.result()
 
-    def _begin_new(self, patience_seconds: float) -> None:
-        now = time.monotonic()
-        for number, run in enumerate(self._findings.first_runs):
-            waited = now - self._seen_at.setdefault(run.entry.folder, now)
-            is_due = not run.lateness or waited >= patience_seconds
-            if is_due and run.entry.folder not in self._searches:
+    def _begin_new(self) -> None:
+        runs = self._findings.first_runs
+        self._chosen = {run.entry.folder for run in runs}
+        for number, run in enumerate(runs):
+            if run.entry.folder not in self._searches:
+                due = time.monotonic() + (PATIENCE_SECONDS if run.lateness else 0.0)
                 self._searches[run.entry.folder] = self._pool.submit(
-                    self._search, run, seconds_for_finding(number)
+                    self._search, run, seconds_for_finding(number), due
                 )
 
-    def _search(self, run: FindingRun, seconds: float) -> None:
+    def _search(self, run: FindingRun, seconds: float, due: float) -> None:
+        if run.entry.folder not in self._chosen:  # a better run has come meanwhile
+            return
         spec, worker = run.spec, self._pool.worker
         folder = (self._findings.folder / run.entry.folder).absolute()
         if (folder / RESULT_FILE).exists():  # from before --resume
@@ -106,5 +116,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             return
         entry = msgspec.structs.replace(run.entry, result=result)
         complete_folder(folder, spec, entry, result)  # after Ctrl-C, `raftkit why` goes on from here
-        if entry.lacks_cause and (explained := self._explain(worker, task, result, seconds)) != result:
+        self._batch_end.wait(due - time.monotonic())
+        is_wanted = entry.lacks_cause and run.entry.folder in self._chosen
+        if is_wanted and (explained := self._explain(worker, task, result, seconds)) != result:
             complete_folder(folder, spec, run.entry, explained)

@@ -67,6 +67,8 @@ class Findings:
     def __init__(self, folder: Path, spec: BatchSpec) -> None:
         self.folder, self._spec = folder, spec
         self._first: dict[tuple[str, ...], FindingRun] = {}
+        self._places: dict[tuple[str, ...], tuple[int, ...]] = {}
+        """Where each kind was first seen. A better run for one kind so changes the rank of no other."""
         self._counts = Counter[frozenset[tuple[str, ...]]]()
         """How many runs have had exactly these kinds."""
         self._extent = CheckExtent()
@@ -84,6 +86,7 @@ class Findings:
             self._counts[frozenset(broke.key for broke in found)] += 1
             for rank, broke in enumerate(found):
                 run = self._as_failure(entry, check, broke, (number, rank))
+                self._places[broke.key] = min(self._places.get(broke.key, run.place), run.place)
                 self._first[broke.key] = min(
                     self._first.get(broke.key, run), run, key=lambda each: (each.lateness, each.place)
                 )
@@ -132,7 +135,10 @@ class Findings:
     @property
     def first_runs(self) -> list[FindingRun]:
         """Of each kind, the run in which it comes early; of several, the one that a hunt with one job makes first."""
-        return sorted(self._first.values(), key=lambda run: run.place)[:GROUPS_IN_SUMMARY]
+        return [
+            self._first[kind]
+            for kind in sorted(self._places, key=self._places.__getitem__)[:GROUPS_IN_SUMMARY]
+        ]
 
     def summary(self, *, is_kept: bool) -> CheckSummary:
         """Return all of it for a report, which names folders only if they are kept."""

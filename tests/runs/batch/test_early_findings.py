@@ -2,17 +2,20 @@
 
 from contextlib import closing
 from itertools import permutations
+from types import SimpleNamespace
 
 import pytest
+from waiting import wait_for
 
-from raftkit.model import SECOND, WRONG_STEP, Limits, RunMode, Verdict
+from raftkit.model import SECOND, WRONG_STEP, Failure, Limits, Result, RunMode, Verdict
 from raftkit.runner.failure_signature import VERSION, FailureSignature
+from raftkit.runs.batch import finding_search
 from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.finding_search import PATIENCE_SECONDS, FindingSearch
 from raftkit.runs.batch.findings import Findings
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.task import TaskOutcome
 
 TEST = PlannedTest(name="T", id="T", command="T", suite="", part="", title="", servers=3, cost=1.0)
 
@@ -20,14 +23,25 @@ TEST = PlannedTest(name="T", id="T", command="T", suite="", part="", title="", s
 def findings_of(folder, seconds_by_seed, **mode):
     seeds = Seeds(first=1, count=10)
     findings = Findings(
-        folder, BatchSpec(versions=(), tests=(TEST,), seeds=seeds, limits=Limits(), mode=RunMode(**mode))
+        folder,
+        BatchSpec(
+            versions=(SimpleNamespace(spec=""),),
+            tests=(TEST,),
+            seeds=seeds,
+            limits=Limits(),
+            mode=RunMode(**mode),
+        ),
     )
+    add_runs(findings, seconds_by_seed)
+    return findings
+
+
+def add_runs(findings, seconds_by_seed):
     for seed, seconds in seconds_by_seed:
         step = FailureSignature(kind=WRONG_STEP, shape="a", moment_ns=seconds * SECOND, version=VERSION)
         findings.add(
             Entry(test="T", seed=seed, verdict=Verdict.PASSED, checks=(CheckedRun(wrong_steps=(step,)),))
         )
-    return findings
 
 
 @pytest.mark.parametrize(("mode", "seed"), [({}, 3), ({"schedule": 6}, 1)])
@@ -36,12 +50,27 @@ def test_the_choice_does_not_depend_on_the_order_in_which_runs_end(tmp_path, mod
         assert [run.entry.seed for run in findings_of(tmp_path, runs, **mode).first_runs] == [seed]
 
 
-@pytest.mark.parametrize(("seconds", "begins_at_once"), [(1, True), (60, False)])
-def test_only_a_late_mistake_waits_and_not_beyond_the_batch(tmp_path, monkeypatch, seconds, begins_at_once):
-    explained = []
-    monkeypatch.setattr(FindingSearch, "_search", lambda self, run, _: explained.append(run.entry.seed))
-    with closing(FindingSearch(findings_of(tmp_path, [(1, seconds)]), 1, None, None, print)) as search:
-        search._begin_new(PATIENCE_SECONDS)
-        assert bool(search._searches) is begins_at_once
+@pytest.mark.parametrize(("later_runs", "seed"), [([], 1), ([(2, 1)], 2)])
+def test_a_late_mistake_is_stored_at_once_and_explained_unless_an_earlier_one_comes(
+    tmp_path, monkeypatch, later_runs, seed
+):
+    stored, explained = [], []
+    monkeypatch.setattr(finding_search, "PATIENCE_SECONDS", 600)
+    monkeypatch.setattr(finding_search, "complete_folder", lambda folder, *_: stored.append(folder))
+
+    def make(task):
+        failure = Failure(kind=WRONG_STEP, summary="", is_watch_deferred=True)
+        result = Result(id="T", part="", title="", seed=task.seed, verdict=Verdict.FAILED, failure=failure)
+        return TaskOutcome(task=task, result=result)
+
+    def explain(worker, task, result, seconds):
+        explained.append(task.seed)
+        return result
+
+    findings, worker = findings_of(tmp_path, [(1, 60)]), SimpleNamespace(make=make, close=list)
+    with closing(finding_search.FindingSearch(findings, 1, lambda _: worker, explain, print)) as search:
+        search.show(None)
+        wait_for(lambda: stored)
+        add_runs(findings, later_runs)
         search.wait()
-    assert explained == [1]
+    assert explained == [seed]

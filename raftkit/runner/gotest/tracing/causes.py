@@ -4,6 +4,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 
+from msgspec import structs
+
 from raftkit.course.go.syntax import GoFile
 from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.failure import explain
@@ -173,6 +175,8 @@ def explained_rule(
     explained, states = explain(replace(result, failure=failure), seen, recording, go_package=package)
     if events[-1].at_ns > seen[-1].at_ns + AFTER_RULE_NS:  # else a second reading would add next to nothing
         recording = recording_until(len(events) - 1)
+    if recording and events[-1].at_ns + AFTER_RULE_NS < result.lab_ns:  # the test itself went on
+        recording = structs.replace(recording, is_complete=False)
     write_states(result.trace_file, states, changes_of(recording, events))
     return replace(explained, reason=result.reason)
 

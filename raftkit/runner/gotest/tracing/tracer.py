@@ -197,12 +197,12 @@ class Tracer:
 
     def _explain_step(self, result: Result, file: Path, repeat: _Repeat) -> Result:
         """Record the statements up to a wrong step that a check has found, or as far beyond as it takes to see it."""
-        ends_early = schedules.EARLY_FINDINGS.is_in(self._mode.schedule)
-        for stop_ns in stops_after_step(result) if ends_early else ():
+        is_early = schedules.EARLY_FINDINGS.is_in(self._mode.schedule)
+        for stop_ns in stops_after_step(result) if is_early else early_stops(result):
             explained = self._step_until(stop_ns, result, file, repeat)
-            if explained and explained.failure and explained.failure.code:
+            if explained and explained.failure and (explained.failure.code or not is_early):
                 return explained
-        if explained := self._step_until(next(iter(early_stops(result)), None), result, file, repeat):
+        if explained := self._step_until(None, result, file, repeat):
             return explained
         raise NoTrace("a second run of its seed did not take the same wrong step")
 
