@@ -9,6 +9,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import package_code
 from raftkit.course.names import name_among
 from raftkit.errors import ContractError, MachineFault, SuiteError
 from raftkit.model import SECOND, Limits
@@ -80,26 +81,29 @@ def select_tests(tests: Sequence[str], names: Sequence[str], package: Package | 
 
 
 def lab_with_tests(names: Sequence[str], raft: Package) -> Package | None:
-    """Return the other lab to which the names belong, if Raft has none of its tests or parts under one of them.
+    """Return the one other lab that has all these names, if Raft has none of them, and the student has begun that lab.
 
-    A lab's own name goes before that of another edition: in 2023, 3A is a part of kvraft, and not Raft's 2A.
+    In 2023, 3A is a part of kvraft, and also the later name of Raft's 2A. It means Raft's while kvraft is the handout,
+    which never calls Raft's ``Start``, and in ``3A 3B 3C``, since kvraft has no 3C.
 
     Raises:
-        SuiteError: The names belong to several labs.
+        SuiteError: The names belong to several labs, as ``2A 3A`` does.
     """
-    own = WITHOUT_GO.tests(raft.folder) if names else []
-    foreign = [name for name in names if not _called(own, name)]
-    beside = labs_beside(raft) if foreign else {}
-    tests = {lab: WITHOUT_GO.tests(package.folder) for lab, package in beside.items()}
-    known = {lab: [name for name in foreign if _called(tests[lab], name)] for lab in beside}
-    owners = [lab for lab in known if known[lab]]
-    if not owners:
-        return None
-    if len(owners) == 1 and len(known[owners[0]]) == len(names):
-        return beside[owners[0]]
-    commands = [shlex.join(["raftkit", "gotest", lab, *known[lab]]) for lab in owners]
+    foreign = [name for name in names if not _has_name(raft, name)]
+    owners = {
+        lab: package
+        for lab, package in (labs_beside(raft) if foreign else {}).items()
+        if all(_has_name(package, name) for name in foreign) and ".Start(" in package_code(package.folder)
+    }
+    if not owners or (len(owners) == 1 and len(foreign) == len(names)):
+        return next(iter(owners.values()), None)
+    commands = [shlex.join(["raftkit", "gotest", lab, *foreign]) for lab in owners]
     advice = f"name one lab first, as in {' or '.join(commands)}"
     raise SuiteError(f"`{' '.join(names)}` does not name the tests of one lab", file="", advice=advice)
+
+
+def _has_name(package: Package, name: str) -> bool:
+    return bool(_called(WITHOUT_GO.tests(package.folder), name))
 
 
 def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str]:
@@ -116,7 +120,7 @@ def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str
             ["raftkit", "gotest", lab, name, *(["--impl", str(beside[lab].folder)] if is_elsewhere else [])]
         )
         for lab in beside
-        if _called(WITHOUT_GO.tests(beside[lab].folder), name)
+        if _has_name(beside[lab], name)
     ]
     close = get_close_matches(name, tests, n=3, cutoff=0.4)
     advice = " or ".join(commands or close) or ", ".join(tests[:8])

@@ -131,10 +131,17 @@ def test_of_two_editions_the_imported_raft_counts(service: str, raft: str, tmp_p
     assert find(source, raft, "kvraft").folder == source / service
 
 
+def raft_beside_services(root: Path, course: dict[str, str], code: str = "kv.rf.Start(op)") -> Package:
+    for folder in make_course(root, course).glob("src/kvraft*"):
+        (folder / "server.go").write_text(f"package x\nfunc Get() {{\n{code}\n}}\n")
+    return find(root, "src")
+
+
 @pytest.mark.parametrize(
     ("course", "names", "lab"),
     [
         (OLD, "3A 3B", "kvraft"),
+        (OLD, "3A 3B 3C", None),
         (OLD, "2A", None),
         (OLD, "TestElection3A", None),
         (NEW, "3A", None),
@@ -142,10 +149,14 @@ def test_of_two_editions_the_imported_raft_counts(service: str, raft: str, tmp_p
     ],
 )
 def test_a_labs_own_name_goes_before_that_of_another_edition(tmp_path, course, names, lab) -> None:
-    owner = lab_with_tests(names.split(), find(make_course(tmp_path, course), "src"))
+    owner = lab_with_tests(names.split(), raft_beside_services(tmp_path, course))
     assert (owner and owner.folder.name) == lab
 
 
 def test_parts_of_two_labs_are_refused(tmp_path: Path) -> None:
     with pytest.raises(SuiteError, match="raftkit gotest kvraft 3A"):
-        lab_with_tests(["2A", "3A"], find(make_course(tmp_path, OLD), "src"))
+        lab_with_tests(["2A", "3A"], raft_beside_services(tmp_path, OLD))
+
+
+def test_a_service_that_is_still_the_handout_takes_no_name_from_raft(tmp_path: Path) -> None:
+    assert lab_with_tests(["3A"], raft_beside_services(tmp_path, OLD, "// call rf.Start() here")) is None

@@ -28,16 +28,22 @@ def report(folder: Path, *arguments: str) -> tuple[subprocess.CompletedProcess[s
     return done, json.loads((folder / "report.json").read_text())
 
 
-def test_in_the_root_a_part_is_of_the_lab_that_has_it_and_in_a_lab_its_own(lab: Path) -> None:
-    assert "Test (3A): unreliable net, many clients ..." in gotest(lab / "src", "3A").stdout
-    assert "Test (2A): TestInitialElection2A ..." in gotest(lab / "src/raft", "3A").stdout
-    in_root = gotest(lab, "2A")
+def test_in_the_root_a_part_is_rafts_and_in_a_lab_its_own(lab: Path) -> None:
+    in_root = gotest(lab, "3A")
     assert "Test (2A): TestInitialElection2A ..." in in_root.stdout
     assert "the other labs are kvraft: raftkit gotest kvraft" in in_root.stdout
     in_lab = gotest(lab / "src/kvraft", "3A")
     assert in_lab.returncode == 0, in_lab.stdout
     assert "Test (3A): unreliable net, many clients ..." in in_lab.stdout
     assert "other labs" not in in_lab.stdout
+
+
+def test_in_the_root_a_part_is_of_a_service_that_uses_its_raft(tmp_path: Path) -> None:
+    source = shutil.copytree(OLD_LAB / "src", tmp_path / "src")
+    (source / "kvraft/submit.go").write_text(
+        "package kvraft\n\nfunc submit(rf interface{ Start(int) }) { rf.Start(1) }\n"
+    )
+    assert "Test (3A): unreliable net, many clients ..." in gotest(source, "3A").stdout
 
 
 def test_failures_at_one_place_are_a_group_whose_folders_every_command_takes(

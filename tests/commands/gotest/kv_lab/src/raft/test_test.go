@@ -2,5 +2,5 @@ package raft
 
 import "testing"
 
-// Only in this package does the part 3A mean this test. Elsewhere, it is the part of kvraft.
+// In the root, the part 3A means this test. In kvraft, it means that package's own part.
 func TestInitialElection2A(t *testing.T) {}
