@@ -17,6 +17,7 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
 from raftkit.report.check_extent import CheckExtent
+from raftkit.report.side_failure import ReportedSideFailure
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
     run_argument,
@@ -101,6 +102,8 @@ class RunReport(msgspec.Struct):
     checked_runs: int = 0
     """The further runs of a hunt. They are in none of the counts above."""
     findings: list[FindingReport] = msgspec.field(default_factory=list)
+    side_failure: ReportedSideFailure | None = None
+    excused_parts: tuple[str, ...] = ()
 
     @property
     def count(self) -> int:

@@ -76,6 +76,8 @@ def _row(run: SavedRun, last: str) -> tuple[str, ...]:
 def _first(run: SavedRun, report: RunReport) -> str:
     """The first failure, or else the first finding, and how many more there are."""
     failures, findings = report.failures, report.findings
+    if report.side_failure and not failures:
+        return report.side_failure.title
     if findings and not report.failed:
         return sanitize_line(f"finding: {findings[0].reason}{_and_more(len(findings))}")
     if not failures:
@@ -141,6 +143,8 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     if report.count > len(report.tests):
         yield f"listed   {len(report.tests)} of these runs: those whose files were kept"
     yield ""
+    yield from report.side_failure.lines() if report.side_failure else ()
+    yield from map(sanitize_line, report.excused_parts)
     for test in report.tests:
         if run.case in ("", test.name):
             yield from _test_text(run, run.load_test(test) if test.has_failed else test, width)

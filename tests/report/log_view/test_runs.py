@@ -198,6 +198,17 @@ def test_a_hunt_is_shown_with_its_findings(raftkit, verdict, reasons, first, che
     assert all(line.isprintable() for line in shown)
 
 
+def test_a_run_says_why_it_has_not_passed_although_no_test_has_failed(raftkit, runs: Path) -> None:
+    name = make_hunt([result("TestA2A", "passed")], "failed")
+    file = runs / name / "run.json"
+    side = {"failure": {"kind": "VotedTwice", "summary": "in term 2"}, "repeat": "raftkit test T"}
+    reasons = {"side_failure": side, "excused_parts": ["part 2C has not passed"]}
+    file.write_text(json.dumps(json.loads(file.read_text()) | reasons))
+    shown = set(raftkit("runs", "show", name).out.splitlines())
+    assert {"VotedTwice: in term 2", "  repeat  raftkit test T", "part 2C has not passed"} <= shown
+    assert "VotedTwice: in term 2" in raftkit("runs").out
+
+
 def test_stored_findings_come_after_the_defects(runs: Path) -> None:
     file = runs / OLD / "run.json"
     findings = [{"folder": "TestD2A-7+checked"}, {"folder": "TestB2A-7"}]
