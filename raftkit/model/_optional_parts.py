@@ -13,7 +13,10 @@ NOT_OFFERED = "NotOffered"
 OTHER_SIZE = "OtherSize"
 """The same for an app that cannot run with the test's number of servers."""
 INFERRED = "inferred"
-"""The variant of a result that is not applicable by what raftkit has concluded, and not by a declaration."""
+"""The variant of a result that is not applicable by what raftkit has concluded, and not by a declaration.
+
+Each such failure needs ``variant=INFERRED``. Without it, a part passes although a guess has excused all of its tests.
+"""
 MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots", OTHER_SIZE: "other cluster sizes"}
 """The part of Raft that each of these kinds is about."""
 

@@ -21,6 +21,7 @@ class Verdict(StrEnum):
     BUSY = "busy"  # code burned CPU without ever letting time pass
     CRASHED = "crashed"  # the implementation raised, or ended its process
     VACUOUS = "vacuous"  # nothing broke, but what the test is about never happened
+    # If raftkit has only inferred the reason, the failure needs ``variant=INFERRED``.
     NOT_APPLICABLE = "not_applicable"  # a sound design, or its language, rules out what the test is about
     ERROR = "error"  # raftkit's own fault, or the machine's
     NOT_RUN = "not_run"  # the run's total limit was crossed before

@@ -30,7 +30,7 @@ and observed, stacks, and the events before the failure.
 *Passed* means unusual but correct. *Refused* means that no test runs, and that the exit code is 4. The parts 2L, 2N, 2S
 and 2T ([2L.yaml](2L.yaml), [2N.yaml](2N.yaml), [2S.yaml](2S.yaml), [2T.yaml](2T.yaml)) do not belong to the lab. With
 some hundred seeds, the lab never got into their situations, or it has no such faults. A run ends if nothing happens for
-five seconds of real time, or for ten seconds during an import.
+five seconds of computing or sleeping, or for ten seconds during an import.
 
 | file | what is wrong | who writes it | test | verdict | message | s |
 | --- | --- | --- | --- | --- | --- | ---: |
