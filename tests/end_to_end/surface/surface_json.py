@@ -112,6 +112,8 @@ def _data(info: Any) -> Any:
             return [_data(info.item_type)]
         case inspect.TupleType():
             return [_data(each) for each in info.item_types]
+        case inspect.NamedTupleType():
+            return [_data(field.type) for field in info.fields]
         case inspect.DictType():
             return {}
         case inspect.EnumType():
