@@ -5,9 +5,10 @@ from dataclasses import replace
 
 import msgspec
 
+from raftkit.errors import ContractError
 from raftkit.model import SAVES, Limits, RunMode
 from raftkit.runner.gotest.labs import find_package, is_service, raft_beside
-from raftkit.runner.tested_source import SourceScope
+from raftkit.runner.tested_source import Implementation, SourceScope
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.support.paths import impls_dir, suites_dir
 
@@ -36,18 +37,25 @@ def spec_of_run(spec: BatchSpec, test: PlannedTest) -> BatchSpec:
     """Return the spec by which a test's run is stored and repeated. These tests run the Raft below a service."""
     if not (spec.is_gotest and test.suite):
         return spec
-    from raftkit.runs.batch.subjects import load_implementation  # slow to import
-
-    package = find_package(spec.versions[0].spec, impls=impls_dir())
-    raft = raft_beside(package)
-    folder = str(raft.path.parent if raft else package.folder)
-    named = os.path.relpath(folder, spec.started_in) if is_service(package) else spec.versions[0].named
-    version = replace(load_implementation(folder, SourceScope(isolate=spec.mode.isolate)), named=named)
     return msgspec.structs.replace(
         spec,
-        versions=(version,),
+        versions=(_raft_of(spec),),
         tests=(test,),
         limits=crash_limits(spec.limits),
         mode=crash_mode(spec.mode),
         is_gotest=False,
     )
+
+
+def _raft_of(spec: BatchSpec) -> Implementation:
+    from raftkit.runs.batch.subjects import load_implementation  # slow to import
+
+    hunted = spec.versions[0]
+    try:
+        package = find_package(hunted.spec, impls=impls_dir())
+        raft = raft_beside(package)
+        folder = str(raft.path.parent if raft else package.folder)
+        named = os.path.relpath(folder, spec.started_in) if is_service(package) else hunted.named
+        return replace(load_implementation(folder, SourceScope(isolate=spec.mode.isolate)), named=named)
+    except ContractError:  # the user may move or edit the lab during a hunt, which must still be counted
+        return hunted
