@@ -106,6 +106,8 @@ def _left_out_text(obstacles: set[RunSort | Field]) -> str:
     reasons = []
     if unknown := [words for variable, words in _SUBJECTS.items() if variable in obstacles]:
         reasons.append(f"raftkit could not tell which fields hold {listed(unknown)}")
+    if RunSort.UNREAD_VOTES in obstacles:
+        reasons.append("raftkit cannot read which replies grant a vote")
     if RunSort.FILES in obstacles:
         reasons.append("the rules on fields cannot see what a server saves in its own files")
     return "; ".join(reasons)

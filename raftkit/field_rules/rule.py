@@ -18,6 +18,8 @@ class RunSort(Enum):
     """Members change, so not every server is a voter, and not every entry is a command."""
     FILES = auto()
     """Servers have files. A save need not be whole or durable, and nothing says which one has a snapshot."""
+    UNREAD_VOTES = auto()
+    """raftkit cannot tell which replies grant a vote."""
     SERVICE = auto()
     """The trace shows when a service took a message, and not when Raft gave it. For an app, raftkit itself applies."""
 
@@ -54,6 +56,8 @@ class FieldRule:
             return RunSort.MEMBERS
         if self.not_with is RunSort.FILES and trace.has_files:
             return RunSort.FILES
+        if self.not_with is RunSort.UNREAD_VOTES and not history.reads_votes:
+            return RunSort.UNREAD_VOTES
         if self.not_with is RunSort.SERVICE and (has_service or trace.is_app):
             return RunSort.SERVICE
         return next((variable for variable in self.needs if variable not in history.variables), None)

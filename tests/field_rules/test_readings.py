@@ -2,11 +2,14 @@
 
 import pytest
 from field_runs import raft_of, run_with_fields
+from msgspec import structs
 
 from raftkit.field_rules.check import CHECKED_RULES
 from raftkit.field_rules.recording.doubts import find_doubts
 from raftkit.field_rules.recording.variables import Field
 from raftkit.model import OracleSet, Verdict
+from raftkit.support.paths import impls_dir
+from raftkit.trace import RpcReplied
 
 pytestmark = pytest.mark.slow
 
@@ -54,10 +57,22 @@ ROLES = {
 
 @pytest.mark.parametrize(("path", "edits"), ROLES.values(), ids=ROLES)
 @pytest.mark.parametrize("mistakes", [[], ["match_kept"]], ids=["right", "wrong"])
-def test_all_rules_apply_whatever_holds_the_role(path, edits, mistakes, tmp_path):
+def test_the_rules_apply_whatever_holds_the_role(path, edits, mistakes, tmp_path):
     run = run_with_fields(raft_of(edits | (KEEPS_MATCHES if mistakes else {}), tmp_path), "TestBasicAgree2B")
     assert run.history().layout.paths.get(Field.ROLE) == path
-    assert (run.mistakes(), len(run.check().rules)) == (mistakes, len(CHECKED_RULES))
+    left_out = {rule.name for rule in CHECKED_RULES} - {*run.check().rules}
+    assert (run.mistakes(), left_out) == (mistakes, set() if path else {"unelected_leaders"})
+
+
+def test_rules_on_votes_do_not_count_as_checked_if_no_vote_can_be_read():
+    run = run_with_fields(impls_dir() / "reference", "TestBasicAgree2B")
+    run.events = [
+        structs.replace(each, reply={}) if type(each) is RpcReplied and "vote_granted" in each.reply else each
+        for each in run.events
+    ]
+    check = run.check()
+    assert {rule.name for rule in CHECKED_RULES} - {*check.rules} == {"unelected_leaders", "wrong_votes"}
+    assert check.left_out.endswith("grant a vote")
 
 
 @pytest.mark.parametrize(

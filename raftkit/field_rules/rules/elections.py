@@ -7,7 +7,7 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, NOBODY, OTHER_ROLE, Field
-from raftkit.field_rules.rule import rule
+from raftkit.field_rules.rule import RunSort, rule
 from raftkit.field_rules.rules.requests import TERM
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
 from raftkit.model import BugPattern, remedies
@@ -18,7 +18,7 @@ COUNT_OF_VOTES = (
 )
 
 
-@rule(Field.TERM)
+@rule(Field.TERM, Field.ROLE, not_with=RunSort.UNREAD_VOTES)
 def unelected_leaders(history: History) -> Iterator[WrongStep]:
     """A server acts as the leader of a term only after a majority has voted for it in that term (Raft §5.2)."""
     if not history.reads_votes:

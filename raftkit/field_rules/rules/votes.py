@@ -9,7 +9,7 @@ from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import VOTE, History, Reply
 from raftkit.field_rules.recording.life import END, TraceMark, Write
 from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER, OTHER_ROLE, Field
-from raftkit.field_rules.rule import Certainty, rule
+from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
@@ -32,7 +32,7 @@ class CastVote(NamedTuple):
         return f"{self.place.who} voted for {whom} in term {self.term} {self.place.when}"
 
 
-@rule(Field.TERM)
+@rule(Field.TERM, not_with=RunSort.UNREAD_VOTES)
 def wrong_votes(history: History) -> Iterator[WrongStep]:
     """A server grants one vote in its term, to a candidate whose log is at least as up to date as its own."""
     for reply, other_vote in vote_replies(history):
