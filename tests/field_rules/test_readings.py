@@ -9,7 +9,7 @@ from raftkit.field_rules.recording.doubts import find_doubts
 from raftkit.field_rules.recording.variables import Field
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir
-from raftkit.trace import RpcReplied
+from raftkit.trace import RpcReplied, RpcSent
 
 pytestmark = pytest.mark.slow
 
@@ -124,6 +124,12 @@ def test_a_reading_that_fits_only_a_part_of_the_run_accuses_nobody(variable, tmp
     assert (run.result.verdict, run.mistakes()) == (Verdict.PASSED, [])
     assert variable in find_doubts(run.history())
     assert not [rule for rule in CHECKED_RULES if variable in rule.needs and rule.name in run.check().rules]
+
+
+def test_a_log_that_no_request_confirms_is_neither_a_finding_nor_a_cause():
+    run = run_with_fields(impls_dir() / "reference", "TestBasicAgree2B")
+    run.events = [structs.replace(each, args={}) if type(each) is RpcSent else each for each in run.events]
+    assert find_doubts(run.history())[Field.LOG] == (0, 0)
 
 
 def test_a_wrong_index_in_requests_for_votes_casts_no_doubt_on_the_log(tmp_path):

@@ -203,6 +203,25 @@ def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path
 
 
 @pytest.mark.slow
+def test_a_deposed_leader_may_cut_its_log_before_it_steps_down(tmp_path):
+    edits = {
+        "self._observe_term(reply.term)": "if reply.term > self.current_term: return",
+        "self._follow(args.term)\n            # Rule 2": "if self.role != LEADER: self._follow(args.term)\n            # Rule 2",
+        "self._store(prev, entries)": "self._store(prev, entries); self._follow(args.term)",
+        "self._observe_term(args.term)\n": """if self.role == LEADER: return RequestVoteReply(self.current_term, False)
+            self._observe_term(args.term)\n""",
+    }
+    history = run_with_fields(
+        raft_of(edits, tmp_path), "TestLateMessagesStorm", oracles=OracleSet.LAB
+    ).history()
+    assert any(
+        each.after.role == "leader" and any(old.lacking_in(new))
+        for each, old, new in logs.log_changes(history)
+    )
+    assert [*logs.wrong_entries(history)] == []
+
+
+@pytest.mark.slow
 def test_a_right_cut_is_not_blamed_for_the_loss_of_a_committed_entry(tmp_path):
     """If the votes cannot be read, this cut is the first step to which a rule objects."""
     edits = {"is_granted = is_free and is_complete": "is_granted = is_free"}

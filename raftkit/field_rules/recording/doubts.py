@@ -92,7 +92,7 @@ def _of_log(history: History) -> Iterator[Doubt]:
             by_messages.update([log] if mark.call else [])
     has_entries = any(change.after.log and change.after.log.runs for change in history.changes)
     if has_entries and not (by_messages and any(log.runs for log in confirmed)):
-        yield Doubt(0, END)
+        yield Doubt(0, END if by_messages else 0)  # if no request fits it at all, it is no cause either
     if first_cut < END and not any(log.base > 0 for log in by_messages):
         yield Doubt(first_cut, END)
     yield from (Doubt(first_cut, position) for position in _renumberings(history))

@@ -64,12 +64,23 @@ def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tu
     for index, term in old.lacking_in(new):
         if history.committed_term(index, change.position) == term:
             return index, "That entry is committed"
+        if term != change.after.term and not _leads_throughout(history, change):
+            continue
+        if _has_later_leader(change):
+            return None
         if _leads_throughout(history, change):
             return index, "A leader never deletes its own entries"
         # A late request ends earlier, but it cannot conflict with what the same leader has sent since.
-        if term == change.after.term and new.term_at(index) is None:
+        if new.term_at(index) is None:
             return index, f"That entry is from the present leader, of term {term}"
     return None
+
+
+def _has_later_leader(change: Writes) -> bool:
+    """Whether the leader of a later term has called. A server may store its entries first, and then adopt its term."""
+    write = change.write_of(Field.LOG)
+    calls = (got.delivered for got in reversed(write.life.received) if got.position < write.position)
+    return any(call and not call.is_vote_request and call.term > (change.after.term or 0) for call in calls)
 
 
 def _entry_deleted(history: History, change: Writes, index: int, why: str, old: Log, new: Log) -> WrongStep:
