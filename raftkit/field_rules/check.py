@@ -88,7 +88,10 @@ def _first_proved(history: History, steps: list[WrongStep], start_copy: StartCop
     for wrong in steps:
         if (trial := wrong.trial) is None:
             return wrong
-        kind = wrong.step.place.stack, trial.is_plain
+        # A lost vote may come back as 0, which only for S0 looks like a vote for itself, or for that candidate.
+        is_vote = Field.VOTE in wrong.rests_on
+        has_zero = is_vote and 0 in (wrong.at.server, wrong.step.place.state.vote)
+        kind = wrong.step.place.stack, trial.is_plain, has_zero
         if start_copy and kind not in cleared and len(cleared) < MOST_COPIES:
             state = restored_state(history, trial.disk, start_copy)
             is_lost = trial.is_lost(state) if state else None

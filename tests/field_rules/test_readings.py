@@ -64,6 +64,15 @@ def test_the_rules_apply_whatever_holds_the_role(path, edits, mistakes, tmp_path
     assert (run.mistakes(), left_out) == (mistakes, set() if path else {"unelected_leaders"})
 
 
+def test_a_flag_that_outlasts_a_leader_is_not_its_role(tmp_path):
+    edits = role_as(
+        "self.job()", "self.job, self.began = lambda: new, new == LEADER or vars(self).get('began', False)"
+    )
+    assert (
+        Field.ROLE not in run_with_fields(raft_of(edits, tmp_path), "TestReElection2A").history().layout.paths
+    )
+
+
 def test_rules_on_votes_do_not_count_as_checked_if_no_vote_can_be_read():
     run = run_with_fields(impls_dir() / "reference", "TestBasicAgree2B")
     run.events = [

@@ -35,7 +35,7 @@ def test_a_finding_needs_a_copy_or_a_plain_fact(edits, room, mistakes, tmp_path,
 
 @pytest.mark.parametrize(
     ("design", "copies"),
-    [("reference", 0), ("sound/keeps_unstable_entries.py", 1), ("sound/abstains_after_a_restart.py", 1)],
+    [("reference", 0), ("sound/keeps_unstable_entries.py", 1)],
 )
 def test_one_copy_clears_all_steps_of_the_same_code(design, copies):
     run, started = run_with_fields(impls_dir() / design, "TestBasicAgree2B"), []
@@ -46,3 +46,19 @@ def test_one_copy_clears_all_steps_of_the_same_code(design, copies):
 
     assert check_fields(run.recording, run.events, start_copy).steps == ()
     assert (len(started), all(started)) == (copies, True)
+
+
+@pytest.mark.parametrize(
+    ("unset", "restored", "mistakes"),
+    [(None, 99, []), (None, "self._me", []), (99, 99, ["not_saved"]), (None, 0, ["not_saved"])],
+)
+def test_an_unsaved_vote_is_lost_only_if_the_copy_could_vote_for_another(unset, restored, mistakes, tmp_path):
+    edits = {
+        "args.candidate_id\n                self._save()": "args.candidate_id",
+        "entries = saved": f"entries = saved; self.voted_for = {restored}",
+        "voted_for: int | None = None": "voted_for = None",
+        "voted_for = None": f"voted_for = {unset}",
+        "(None, args.candidate_id)": f"({unset}, args.candidate_id)",
+    }
+    run = run_with_fields(raft_of(edits, tmp_path), "TestManyElections2A", seed=2, oracles=OracleSet.LAB)
+    assert run.mistakes() == mistakes

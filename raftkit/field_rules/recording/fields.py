@@ -38,7 +38,7 @@ from raftkit.field_rules.recording.variables import (
     State,
     role_named,
 )
-from raftkit.trace import Applied, ServerCreated, Started, StateRead
+from raftkit.trace import Applied, RpcReplied, ServerCreated, Started, StateRead
 from raftkit.trace.messages import normalize_name
 
 _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
@@ -282,12 +282,11 @@ class FieldReading:
         """Take a field of any name that has one value exactly while its server leads: ``True``, or ``"Leader"``."""
         leading = [each.values for each in self._samples if role_shown(each) == LEADER]
         values = {path: mode(each.get(path) for each in leading) for path in paths} if leading else {}
-        # Without a fitting name, a count of votes could pass for it.
         paths = [
             path
             for path, value in values.items()
             if value != self._new_values().get(path)
-            and (value == 1 or role_named(value) or _is_named(Field.ROLE, path))
+            and (role_named(value) or _is_named(Field.ROLE, path) or self._is_leader_flag(path))
         ]
 
         def share(path: str) -> float:
@@ -298,6 +297,15 @@ class FieldReading:
             self.paths[Field.ROLE], self._roles = best, {values[best]: LEADER}
         elif path := self._field_naming_roles():
             self.paths[Field.ROLE] = path
+
+    def _is_leader_flag(self, path: str) -> bool:
+        """Whether a field of any name is 1 if its server says that it leads, and 0 if it says no or follows another.
+
+        No exception is allowed, because ``sendersStarted`` differs only once a leader is deposed.
+        """
+        answers = (each for each in self._samples if type(each.event) in (StateRead, RpcReplied))
+        is_flag = all(each.values.get(path) in (0, 1) for each in self._samples)
+        return is_flag and all(leader_agrees(each, path, 1) is not False for each in answers)
 
     def _usual_values(self, path: str) -> dict[str, object]:
         """Return by role the value that a field mostly has while the trace shows a server in that role."""

@@ -196,7 +196,9 @@ def cut_without_saved_snapshot(history: History, write: Write, index: int) -> It
     around = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
     if any(mark.saves_snapshot for mark in around):
         return
-    text = f"{write.who} shortened its log up to index {index} {write.when}, and saved no snapshot with it"
+    text = (
+        f"{write.who} shortened its log up to index {index} {write.when}, and gave the persister no snapshot"
+    )
     save = next((mark for mark in around if mark.shows(Persisted) and mark.position > write.position), None)
     step = _call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
     yield WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)

@@ -74,24 +74,32 @@ def _not_saved(history: History, place: TraceMark, disk: TraceMark) -> WrongStep
         _unsaved_write(place, call, disk.state, write),
         may_be_safe=not _is_promise(history, place, call),
         rests_on=(write.variable,),
-        trial=SaveTrial(disk, partial(_lacks_promise, place, call, write.variable), is_plain),
+        trial=SaveTrial(disk, partial(_lacks_promise, history, place, call, write.variable), is_plain),
     )
 
 
-def _lacks_promise(place: TraceMark, call: PaperCall, variable: Field, restored: State) -> bool | None:
-    """Whether a restarted server lacks what a message has relied on. A vote for itself is as good as the true one."""
+def _lacks_promise(
+    history: History, place: TraceMark, call: PaperCall, variable: Field, restored: State
+) -> bool | None:
+    """Whether a restarted server lacks what a message has relied on."""
     if variable is Field.LOG:
         index = _first_unsaved_index(place.state, restored)
         return (index is not None and index <= _promised_index(place, call)) if restored.log else None
     if variable is Field.VOTE and restored.term == call.term:
-        return None if restored.vote is None else restored.vote not in (call.source, place.server)
+        return restored.vote != call.source and _may_vote(history, place.server, restored.vote)
     return None if restored.term is None else restored.term < call.term
 
 
+def _may_vote(history: History, server: int, vote: int | None) -> bool:
+    """Whether some other candidate can get a server's vote. None can if that names the server itself, or is 99."""
+    unset = (NOBODY, history.lives[0].first.vote)
+    return vote not in (None, server) and vote in (*unset, *history.quorum.members)
+
+
 def _abstains_after_restart(history: History) -> bool:
-    """Whether two or more servers have restarted, each with a vote for itself. Then no vote needs to be saved."""
+    """Whether two or more servers have restarted, and none was free to vote. Then no vote needs to be saved."""
     votes = {(life.server, life.first.vote) for life in history.lives if life.first.term}
-    return len(votes) > 1 and all(server == vote for server, vote in votes)
+    return len(votes) > 1 and not any(_may_vote(history, *each) for each in votes)
 
 
 def _is_promise(history: History, place: TraceMark, call: PaperCall) -> bool:
@@ -145,7 +153,7 @@ def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write
     return WrongStep(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
 
 
-@rule(not_with=RunSort.FILES)
+@rule(Field.TERM, not_with=RunSort.FILES)
 def lost_at_restart(history: History) -> Iterator[WrongStep]:
     """After a restart, a server has the term, the vote and the log that it had saved or promised."""
     previous: dict[int, Life] = {}
