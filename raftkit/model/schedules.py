@@ -150,7 +150,7 @@ OTHER_SIZES = ScheduleChange(6)
 
 BUSY_KILLS = ScheduleChange(7)
 """With slow places, ``gotest`` holds goroutines over the tester's ``Kill``, and requests until a restart."""
-HUNTS_CRASH_AFTER_SAVES = ScheduleChange(7)
-"""A hunt crashes servers after each kind of save. With ``--fail-on-remarks``, its finding fails the command."""
+CRASHES_AFTER_SAVES = ScheduleChange(7)
+"""A hunt and the whole ``test`` crash servers after each kind of save."""
 EARLY_FINDINGS = ScheduleChange(7)
 """A finding is shown by a run in which it comes early. In ``gotest``, its trace ends soon after its wrong step."""

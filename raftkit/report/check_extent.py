@@ -62,7 +62,7 @@ class CheckExtent:
                 f"{pluralize(self.with_crashes, 'further run')} had a crash after each kind of save"
             )
         if self.why_no_crashes:
-            clauses.append(f"not every save was tried with a crash: {sanitize_line(self.why_no_crashes)}")
+            clauses.append(f"some crashes after saves were left out: {sanitize_line(self.why_no_crashes)}")
         if self.reason:
             clauses += [sanitize_line(self.reason), HELP]
         return ["; ".join(clauses)]

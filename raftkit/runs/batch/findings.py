@@ -81,6 +81,8 @@ class Findings:
         """Count the checked runs of a seed."""
         for number, check in enumerate(entry.checks):
             self._count(check)
+            if check.crash_test and not check.broke:
+                continue
             self.has_oracles |= check.has_oracles and not check.crash_test
             found = [*filter(None, [check.broke]), *check.wrong_steps]
             self._counts[frozenset(broke.key for broke in found)] += 1

@@ -47,7 +47,7 @@ def kill_while_busy(runner: SeedRunner, test: str, seed: int) -> CheckedRun:
     """Make a run with pauses only around crashes. What these bring out is a panic or a hang, so it has no taps."""
     began = time.monotonic()
     with runner.starting(test, seed) as start:
-        run = runner.decide(start, replace(runner.built_for, harsh=True), has_passed=True)
+        run = runner.decide(start, replace(runner.built_for, harsh=True, checks_rules=False), has_passed=True)
     return CheckedRun(
         seed=seed,
         has_pauses=True,

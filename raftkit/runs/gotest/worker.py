@@ -104,16 +104,21 @@ class GoTestWorker:
         """The run that has passed shows what the lab may be asked for: restarts, and perhaps snapshots."""
         if not self.check_plan or task.found_ns is not None or Note.RESTART not in run.ended.notes:
             return
-        for seed in self.check_plan.busy_kill_seeds(task.seed):
+        for seed in () if run.ending else self.check_plan.busy_kill_seeds(task.seed):
             yield kill_while_busy(self._runner(task.mode), test, seed)
-        crash_test = WITH_SNAPSHOTS if Note.SNAPSHOT in run.ended.notes else WITHOUT_SNAPSHOTS
         for seed in self.check_plan.crash_seeds(test, task.seed):
-            if self.source and (changed := self.source.changed_files):
-                yield CheckedRun(
-                    crash_test=crash_test, blind_spot=f"{changed[0]} has changed since the build"
-                )
+            if run.ending:
+                yield _left_out("the seed that they follow has not passed")
+            elif self.source and (changed := self.source.changed_files):
+                yield _left_out(f"{changed[0]} has changed since the build")
             else:
-                yield self._save_crashes().check(crash_test, seed, task.limits, task.mode)
+                if Note.SNAPSHOT in run.ended.notes:
+                    yield (check := self._save_crashes().check(WITH_SNAPSHOTS, seed, task.limits, task.mode))
+                    if not check.blind_spot:
+                        continue
+                elif "Snapshot" in test:  # until 2020, each lab had its own name for that method
+                    yield _left_out(f"{test} has called no method Snapshot of Raft")
+                yield self._save_crashes().check(WITHOUT_SNAPSHOTS, seed, task.limits, task.mode)
 
     def _runner(self, mode: RunMode) -> SeedRunner:
         """It remembers what it has read of the lab, so it serves all runs."""
@@ -173,13 +178,16 @@ class GoTestWorker:
         broke = ending.signature(ended.lab_ns) if ending else None
         is_counted = self.counts_checks and task.mode.checks_rules and (run.check or not run.failure)
         checks, slow = [checks_of(run, self.program)] if is_counted else [], None
-        if verdict is Verdict.PASSED:
-            checks += self._crash_checks(task, test, run)
-            if not run.has_pauses:
-                slow = SlowAgreement.if_near(ended.notes.get(Note.AGREEMENT, [""])[-1])
+        checks += self._crash_checks(task, test, replace(run, ending=ending))
+        if verdict is Verdict.PASSED and not run.has_pauses:
+            slow = SlowAgreement.if_near(ended.notes.get(Note.AGREEMENT, [""])[-1])
         return TaskOutcome(
             task=task, result=result, broke=broke, printed=printed, checks=tuple(checks), slow_agreement=slow
         )
+
+
+def _left_out(reason: str) -> CheckedRun:
+    return CheckedRun(crash_test=WITHOUT_SNAPSHOTS, blind_spot=reason)
 
 
 def _warnings(test: str, run: GoTestRun, mode: RunMode) -> tuple[str, ...]:

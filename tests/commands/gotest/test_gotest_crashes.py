@@ -157,12 +157,13 @@ def test_a_hunt_names_the_save_after_which_a_crash_does_harm(lab, tmp_path):
     assert "(called at snapshot.go:26)" in finding["failure"]["crash"]
     assert "crashed after the save" in run_raftkit("why", cwd=tmp_path).stdout
     assert run_raftkit("replay", cwd=tmp_path).returncode == 0
-    done, report = gotest(tmp_path, "--last-failed")
+    done, report = gotest(tmp_path, "TestWithSnapshot", "--last-failed")
     assert (done.returncode, [test["repeat"] for test in report["tests"]]) == (1, [finding["repeat"]])
 
 
-def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path):
-    _, report = gotest(tmp_path, "TestOnlyLog", "--impl", lab, "--seed", "1", "-n", "10")
+@pytest.mark.parametrize("options", [(), ("--oracles", "all")])
+def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path, options):
+    _, report = gotest(tmp_path, "TestOnlyLog", "--impl", lab, *options, "--seed", "1", "-n", "10")
     checked = report["checked"]
     assert (report["findings"], checked["with_crashes"], checked["only_tester"]) == ([], 2, 5)
 

@@ -6,9 +6,11 @@ own events and the place of its seed. So neither the clock, ``-j``, ``--dask`` n
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 from typing import NamedTuple, Self
+
+import msgspec
 
 from raftkit.model import Clock, OracleSet, Result, RunMode, schedules
 from raftkit.model.slow_places import ONLY_AT_CRASHES
@@ -96,9 +98,17 @@ class CheckPlan:
         plan = cls(spec.seeds, len(spec.tests), spec.mode, spec.is_gotest)
         return plan if is_wanted and has_checks(spec.mode, is_gotest=spec.is_gotest) else None
 
+    @classmethod
+    def of_hunt(cls, spec: BatchSpec) -> Self | None:
+        """The same for the workers of ``gotest``. With ``--oracles all``, a hunt still makes its runs with crashes."""
+        plan = cls.of(msgspec.structs.replace(spec, mode=replace(spec.mode, checks_rules=False)))
+        return plan and replace(plan, mode=spec.mode)
+
     def checks_after(self, seed: int, events: int) -> list[PlannedCheck]:
         """Return the checked runs that follow a run which has passed with so many events."""
         mode, place = self.mode, self.seeds.index_of(seed)
+        if self.is_gotest and mode.checks_rules:
+            return []
         share = IN_HUNT if self.is_gotest else IN_STRESS
         is_checked = mode.checks_rules or share.count_runs(place, events, self.tests)
         checks = [PlannedCheck(seed, has_pauses=mode.harsh)] if is_checked else []
@@ -132,7 +142,7 @@ class CheckPlan:
         place = self.seeds.index_of(seed)
         is_in_advance = self.tests < FEW_TESTS and place == FIRST_CRASHES + 1
         is_due = is_in_advance or place % CRASHES_EVERY == FIRST_CRASHES
-        is_known = schedules.HUNTS_CRASH_AFTER_SAVES.is_in(self.mode.schedule)
+        is_known = schedules.CRASHES_AFTER_SAVES.is_in(self.mode.schedule)
         return [Random(f"{seed}/{test}/crashes").randrange(DRAWN_BOUND)] if is_due and is_known else []
 
 
