@@ -6,6 +6,7 @@ To add a rule:
    a ``WrongStep`` for each mistake. Its decorator ``@rule`` names the variables that it needs. No list has to name it.
 2. If its kind of wrong step is new, add a row to ``Breach`` in ``raftkit/field_rules/breaches.py``. Then add an edit of
    the reference that makes this mistake to ``BUGS`` in ``tests/explain/instrumented/test_breaches.py``.
+   If the mistake fails no test, name it in ``of_passing_runs`` there instead.
 
 That is all for a rule whose certainty is ``HINT``, which only explains failures. Any other also judges runs that pass:
 
