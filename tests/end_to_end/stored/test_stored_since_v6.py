@@ -68,7 +68,9 @@ def test_a_failure_is_shown_and_drawn(lab: Path, said: Command, release: str, na
     said("timeline", folder, "-o", "page.html")
     assert SHOWN[release, name][0] in (lab / "page.html").read_text()
     verdict = json.loads(Path(folder, "result.json").read_text())["verdict"]
-    assert f"── {verdict.upper()}  " in said("logs", folder, "-c", "0")
+    # A finding on fields is stored as a failure, but its test has passed.
+    ending = "PASSED\n" if name in (STRESS_FINDING, TEST_FINDING) else f"{verdict.upper()}  "
+    assert f"── {ending}" in said("logs", folder, "-c", "0")
 
 
 @pytest.mark.parametrize(
