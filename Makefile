@@ -59,7 +59,7 @@ test-ci:   CHOSEN := -m "not unsampled" --ignore=tests/architecture
 # Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
 test-slow test-ci test-all: $(VENV)/.with-dev
 	$(BIN)/python tests/compile_ahead.py
-	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 $(CHOSEN)
+	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 $(CHOSEN) -k "$(KEYWORDS)"
 
 # `make coverage TESTS=tests/oracles` measures only some tests.
 coverage: export COVERED_ROOT := $(CURDIR)
