@@ -149,7 +149,11 @@ def test_a_dask_worker_runs_the_courses_tests(tmp_path):
     distributed = pytest.importorskip("distributed")
     make_course(tmp_path, {"wrong": raft()})
     with distributed.LocalCluster(
-        n_workers=1, threads_per_worker=1, host="127.0.0.1", dashboard_address=None
+        n_workers=1,
+        threads_per_worker=1,
+        host="127.0.0.1",
+        dashboard_address=None,
+        scheduler_kwargs={"dashboard_address": "127.0.0.1:0"},  # another test may have the usual port
     ) as cluster:
         student = grade(tmp_path, "--dask", cluster.scheduler_address)[1]["wrong"]
     output = tmp_path / "grades" / student["tests"][1]["runs"][0]["trace"] / "output.txt"
