@@ -19,6 +19,10 @@ from raftkit.model.evidence import Evidence
 class RaftkitError(Exception):
     """The root of everything that raftkit raises on purpose."""
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """A worker process pickles its error. Python's default would call ``__init__`` without its keywords."""
+        return type(self).__new__, (type(self), *self.args), vars(self)
+
 
 class SuiteError(RaftkitError):
     """A suite file is refused, and nothing of it runs; or a name means no test (then ``file`` is empty).

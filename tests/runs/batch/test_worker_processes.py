@@ -1,6 +1,7 @@
 """Work in a copy of the command's process ends as it would in one of its threads."""
 
 import os
+import pickle
 import signal
 import threading
 import time
@@ -11,7 +12,7 @@ from functools import partial
 import pytest
 from waiting import wait_for
 
-from raftkit.errors import ContractError, MachineFault
+from raftkit.errors import ContractError, MachineFault, RunFailed, SuiteError
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runs.batch.worker_processes import WorkerProcesses
 
@@ -88,3 +89,9 @@ def test_nothing_is_forked_for_one_job_or_beside_other_threads(tmp_path, monkeyp
     processes = WorkerProcesses(partial(Worker, tmp_path))
     processes.start(count)
     assert not processes.are_started
+
+
+@pytest.mark.parametrize("error", [SuiteError("no step", file="a.yaml"), RunFailed.of("Panic", "it broke")])
+def test_an_error_with_keywords_can_cross_the_connection(error):
+    copy = pickle.loads(pickle.dumps(error))
+    assert (type(copy), str(copy), vars(copy)) == (type(error), str(error), vars(error))
