@@ -33,6 +33,7 @@ class Note(StrEnum):
     SPINNING = "spinning"  # the place of a loop that never waits, and was interrupted for a long time
     POLLING = "polling"  # the place of a loop in the student's code whose spins add up to a long time
     LAST_PAUSE = "last pause"  # the site of the pause that a repeat of a harsh run ends with
+    LATE_REQUEST = "late request"  # in such a repeat: from when to when one was held over a restart
     FLOOD = "flood"  # once a second, while the servers of a test without clerks send RPCs without pause
     RESTART = "restart"  # a Raft was made after others had saved and talked
     SNAPSHOT = "snapshot"  # a service has called Snapshot

@@ -84,7 +84,7 @@ func TestBusyCrashOldRequest(t *testing.T) {
 	for i := 1; i < 100; i++ {
 		sent := time.Now().UnixNano()
 		go cfg.ends[0][1].Call("Raft.Ping", &sent, new(bool))
-		if time.Sleep(5 * time.Millisecond); i%10 == 0 {
+		if time.Sleep(100 * time.Millisecond); i%2 == 0 {
 			cfg.restart(1)
 		}
 	}
@@ -148,6 +148,7 @@ def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_
         "TestBusyCrashOldRequest": "Panic",
     }
     assert failures["TestBusyCrashNoIndex"]["pause"]["text"].endswith("Meanwhile it was killed")
+    assert failures["TestBusyCrashOldRequest"]["pause"]["text"].endswith("until just after a restart")
 
 
 def test_a_hunt_names_the_save_after_which_a_crash_does_harm(lab, tmp_path):

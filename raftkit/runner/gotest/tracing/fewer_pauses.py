@@ -6,11 +6,13 @@ from raftkit.explain.needed_pause import with_needed_pause
 from raftkit.model import SECOND, WRONG_STEP, Failure, Result
 from raftkit.model.evidence import Evidence
 from raftkit.model.slow_places import LastPause
-from raftkit.runner.gotest.deciding_run import SeedRunner, with_taps
+from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner, with_taps
 from raftkit.runner.gotest.harsh import proves_bug
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.traceable import early_stops
+from raftkit.runner.gotest.tracing.late_requests import Repeated, needed_request
 from raftkit.support.text import without_numbers
+from raftkit.trace import read_trace
 
 MOST_EVENTS = 2_000_000
 """Of all repeats together. They have no taps, so this takes about 20 s of processor time."""
@@ -34,22 +36,33 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
     ):  # the trace of a hang ends early, but each repeat lasts until the limit
         most_events = MOST_EVENTS * stops[0] // result.lab_ns
 
-    def repeat(last: LastPause) -> Failure | None:
+    def run_with(last: LastPause) -> tuple[GoTestRun, Failure | None]:
         with runner.starting(result.id, result.seed) as start:
             run = start(replace(program, last_pause=last))
             if is_of_fields:
-                failure = runner.check(run).find_step(first.variant)
-            else:
-                failure = run.failure if broken_ns is None else runner.check(run).broken_rule
-        if failure is None:
-            return None
-        is_same_complaint = first.variant and without_numbers(failure.variant) == without_numbers(
-            first.variant
+                return run, runner.check(run).find_step(first.variant)
+            if broken_ns is not None:
+                return run, runner.check(run).broken_rule
+        counts = run.failure and (
+            _is_same_complaint(first, run.failure) or proves_bug(run.failure, run.output, runner.package.root)
         )
-        if broken_ns is None and not (
-            is_same_complaint or proves_bug(failure, run.output, runner.package.root)
-        ):
-            return None
-        return replace(failure, evidence=Evidence(pause_site=run.ended.note(Note.LAST_PAUSE)))
+        return run, run.failure if counts else None
 
-    return with_needed_pause(result, repeat, most_events)
+    def repeat(last: LastPause) -> Failure | None:
+        run, failure = run_with(last)
+        return failure and replace(failure, evidence=Evidence(pause_site=run.ended.note(Note.LAST_PAUSE)))
+
+    def repeat_for_requests(last: LastPause) -> Repeated:
+        run, failure = run_with(last)
+        failed_ns = (failure.any_evidence.rule_broken_ns or run.ended.lab_ns) if failure else None
+        return Repeated(failed_ns, run.ended.notes.get(Note.LATE_REQUEST, []))
+
+    result = with_needed_pause(result, repeat, most_events)
+    if result.failure is None or result.failure.pause:
+        return result
+    pause = needed_request(repeat_for_requests, list(read_trace(result.trace_file)))
+    return replace(result, failure=replace(result.failure, pause=pause))
+
+
+def _is_same_complaint(first: Failure, second: Failure) -> bool:
+    return bool(first.variant) and without_numbers(second.variant) == without_numbers(first.variant)

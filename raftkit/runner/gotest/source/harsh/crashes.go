@@ -4,10 +4,12 @@
 package raftkit_timing
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"runtime"
 	"strings"
+	"testing"
 	"time"
 )
 
@@ -20,6 +22,9 @@ const (
 	// As long as the longest pause of a slow place.
 	longestLateRequest = 900 * time.Millisecond
 	mostLateRequests   = 3
+	// These serve the repeats of raftkit/runner/gotest/tracing/late_requests.py.
+	lateRequestPlace = -1
+	missedRestart    = time.Hour
 )
 
 // What is held before a crash. It is one of these at a time: while applies stand still, no client gets to Start.
@@ -89,8 +94,15 @@ func Departs() {
 		return
 	}
 	crashes.lateRequests++
-	for made, began := harsh.made, now(); harsh.made == made && now()-began < longestLateRequest; {
+	made, began := harsh.made, now()
+	for harsh.made == made && now()-began < longestLateRequest {
 		time.Sleep(5 * time.Millisecond)
 	}
 	crashes.lateRequests--
+	if last := slow.last; last != nil && last.place == lateRequestPlace && harsh.made != made {
+		testing.RaftkitNote("late request", fmt.Sprint(int64(began-testBegan), int64(now()-testBegan)))
+		if int64(began-testBegan) == last.at {
+			time.Sleep(missedRestart)
+		}
+	}
 }
