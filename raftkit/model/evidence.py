@@ -110,13 +110,16 @@ class SaveCrash:
 
     Attributes:
         site: The lines of the save, as in ``raft.go:31/raft.go:88``; empty if they are unknown.
-        has_old_request: Whether the restarted server got its last InstallSnapshot again.
+        has_old_request: Whether an earlier InstallSnapshot to the server was still on its way.
     """
 
     server: int
     at_ns: int
     site: str
     has_old_request: bool
+
+
+CRASHES_CUT_SHORT = "the time for crashes has ended: some kinds of save may have had none"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -17,12 +17,11 @@ from typing import ClassVar
 
 from raftkit.cluster import Cluster, ClusterTask, CrashPoint
 from raftkit.cluster.faults._fault import End, Fault, OnEffect
+from raftkit.cluster.faults._late_snapshot import LateSnapshot
 from raftkit.cluster.faults._rare_events import Kind, kind_of_save
 from raftkit.cluster.faults._server_faults import restart_and_connect
-from raftkit.cluster.network import RpcCall
 from raftkit.model import MS
 from raftkit.model.evidence import SaveCrash
-from raftkit.trace.messages import MessageKind, kind_of
 from raftkit.worlds import SaveDone
 
 DOWN_NS = 1 * MS
@@ -116,9 +115,6 @@ class CrashAtEachOperation(Fault):
 class CrashAfterEachSave(CrashAtEachOperation):
     """Crash servers right after each new kind of save, and restart them.
 
-    A restarted server first gets the last InstallSnapshot again that it has had since the last election, as if the
-    leader's retry were late. It may have a newer snapshot by then, but not yet the commit index that tells it so.
-
     A save that shortens the log or brings a snapshot gets a second crash, after which the server is alone for a while.
     It then stands for election with what it has restored, before a leader can repair that.
     """
@@ -126,13 +122,14 @@ class CrashAfterEachSave(CrashAtEachOperation):
     def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
         """Watch all saves."""
         watcher = _SaveWatcher(self, cluster, bite)
-        remove, cluster.network.on_arrival = cluster.points.watch(watcher), watcher.on_arrival
+        remove, cluster.network.holds = cluster.points.watch(watcher), watcher.late_snapshot.holds
 
         def end() -> None:
             remove()
             for restart in watcher.restarts:
                 restart.join()
-            cluster.network.on_arrival = None
+            cluster.network.holds = None
+            watcher.late_snapshot.release()
 
         return end
 
@@ -140,18 +137,11 @@ class CrashAfterEachSave(CrashAtEachOperation):
 class _SaveWatcher:
     def __init__(self, fault: CrashAfterEachSave, cluster: Cluster, bite: OnEffect) -> None:
         self._fault, self._cluster, self._bite = fault, cluster, bite
-        self._saves: dict[
-            int, tuple[Kind, bool]
-        ] = {}  # by server: its latest, and whether that has cut the log
-        self._old_requests: dict[int, RpcCall] = {}
+        self._saves: dict[int, tuple[Kind, bool]] = {}
+        """By server: its latest, and whether that has cut the log."""
+        self.late_snapshot = LateSnapshot(cluster)
         self._alone: set[int] = set()
         self.restarts: list[ClusterTask] = []
-
-    def on_arrival(self, call: RpcCall) -> None:
-        if kind_of(call.title) is MessageKind.INSTALL_SNAPSHOT:
-            self._old_requests[call.target] = call
-        elif kind_of(call.title) is MessageKind.REQUEST_VOTE:
-            self._old_requests.clear()
 
     def __call__(self, server: int, point: CrashPoint) -> None:
         cluster, save = self._cluster, self._cluster.points.output
@@ -160,39 +150,40 @@ class _SaveWatcher:
             return
         if point is CrashPoint.SAVING:
             state, snapshot = cluster.disk(server)
-            cuts_log = type(save) is SaveDone and (
-                len(save.state) < len(state) - VARYING_BYTES or save.snapshot not in (None, snapshot)
-            )
-            self._saves[server] = kind_of_save(cluster, server), cuts_log
+            is_shorter = type(save) is SaveDone and len(save.state) < len(state) - VARYING_BYTES
+            if has_new_snapshot := type(save) is SaveDone and save.snapshot not in (None, snapshot):
+                self.late_snapshot.count_snapshot(server)
+            self._saves[server] = kind_of_save(cluster, server), is_shorter or has_new_snapshot
         elif point is CrashPoint.SAVED:
             self._crash_if_new(server, save.site if type(save) is SaveDone else "")
 
     def _crash_if_new(self, server: int, site: str) -> None:
         cluster, points, crashes = self._cluster, self._cluster.points, self._fault.crashes
-        (kind, cuts_log), old_request = self._saves[server], self._old_requests.get(server)
-        place = site, kind, bool(cluster.disk(server)[1]), cuts_log and old_request is not None
+        (kind, cuts_log), gets_old_request = self._saves[server], self.late_snapshot.is_overtaken_at(server)
+        place = site, kind, bool(cluster.disk(server)[1]), cuts_log and gets_old_request
         if crashes[place] >= (2 if cuts_log else 1):
             return
         crashes[place] += 1
         if crashes[place] == 2:
             self._alone.add(server)
-            old_request = None
+            gets_old_request = False
+        if self.late_snapshot.is_from(server):
+            self.late_snapshot.release()  # onto a link that is cut by then: labrpc delivers nothing for the dead
         # A server that is spared is treated alike otherwise: the old request alone may be what a failure needs.
         self.restarts.append(
             cluster.spawn(
-                self._come_back, server, cluster.is_connected(server), old_request, name="a restart"
+                self._come_back, server, cluster.is_connected(server), gets_old_request, name="a restart"
             )
         )
         if points.only_sites is None or site in points.only_sites:
-            self._bite(
-                f"S{server} crashes just after a save"
-            )  # with its line, each edit would change the trace
-            points.crashes.append(SaveCrash(server, cluster.now_ns, site, old_request is not None))
+            # With the line of the save in this text, each edit would change the trace.
+            self._bite(f"S{server} crashes just after a save")
+            points.crashes.append(SaveCrash(server, cluster.now_ns, site, gets_old_request))
             cluster.crash(server)
         else:
             cluster.disconnect(server)
 
-    def _come_back(self, server: int, was_connected: bool, old_request: RpcCall | None) -> None:
+    def _come_back(self, server: int, was_connected: bool, gets_old_request: bool) -> None:
         cluster = self._cluster
         cluster.sleep(DOWN_NS)
         restart_and_connect(cluster, [(server, False)])
@@ -201,5 +192,5 @@ class _SaveWatcher:
             self._alone.discard(server)
         if was_connected:
             cluster.connect(server)
-        if old_request:
-            cluster.network.repeat(old_request)
+        if gets_old_request:
+            self.late_snapshot.release()

@@ -80,5 +80,5 @@ def _suspects(failure: Failure) -> list[SaveCrash]:
 
 def _described(crash: SaveCrash) -> str:
     save = f"the save{site_text(crash.site)}" if crash.site else "a save"
-    then = ". After its restart, an earlier InstallSnapshot arrived again" if crash.has_old_request else ""
+    then = ". An earlier InstallSnapshot to it was still on its way" if crash.has_old_request else ""
     return f"At t={seconds(crash.at_ns)}, S{crash.server} crashed after {save}{then}"

@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, RunMode
+from raftkit.model.evidence import CRASHES_CUT_SHORT
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.failure_signature import failure_signature
@@ -43,7 +44,7 @@ class SaveCrashes:
             request = self._request(test, seed, limits, mode)
             result = self._run(request)
             if not result.verdict.is_failure:
-                reason = result.failure.summary if result.failure else ""
+                reason = result.failure.summary if result.failure else _cut_short(result)
             elif CrashTrials(request, result, self._run).needs_crashes():
                 broke = failure_signature(result, request.implementation)
             else:
@@ -87,3 +88,7 @@ class SaveCrashes:
     def _run(self, request: RunRequest) -> Result:
         test = planned_crash_test(request.test)
         return self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+
+
+def _cut_short(result: Result) -> str:
+    return CRASHES_CUT_SHORT if any(CRASHES_CUT_SHORT in each for each in result.warnings) else ""

@@ -5,6 +5,7 @@
 from dataclasses import dataclass
 
 from raftkit.cluster.faults import CrashAfterEachSave, CrashAtEachOperation
+from raftkit.model.evidence import CRASHES_CUT_SHORT
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
 from raftkit.suite._step import Block, Step, StepTrait, check_steps, step
@@ -41,8 +42,8 @@ class EachOperation(Step):
     after: Expression = value(
         TRUTH,
         "With `true`, a server crashes just after the save, and `again` has no effect. In "
-        "Python and Go, the lines that call the persister are part of a point. The restarted server first gets "
-        "the last InstallSnapshot again that it has had since the last election. A save that cuts the log gets a "
+        "Python and Go, the lines that call the persister are part of a point. Some InstallSnapshot requests are "
+        "held for up to 2 s, so that they can reach a server after its restart. A save that cuts the log gets a "
         "second crash, after which the server is cut off for a second.",
         default="false",
     )
@@ -74,7 +75,7 @@ class EachOperation(Step):
         before = -1
         while fault.crashes.total() > before:
             if before >= 0 and context.cluster.now_ns >= until_ns:
-                context.cluster.warn("the time for crashes has ended: some kinds of save may have had none")
+                context.cluster.warn(CRASHES_CUT_SHORT)
                 break
             before = fault.crashes.total()
             context.run(self.steps)

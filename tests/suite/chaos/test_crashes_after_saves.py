@@ -19,6 +19,7 @@ from raftkit.runs.batch.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from raftkit.runs.gotest.save_crashes import SaveCrashes
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
+from raftkit.trace import RpcDuplicated, read_trace
 
 REQUEST = RunRequest(
     suite=str(suites_dir() / "saves.yaml"), test=WITH_SNAPSHOTS, implementation="", seed=1, limits=Limits()
@@ -54,7 +55,8 @@ def test_a_mistake_shows_only_with_the_crashes(tmp_path, code, site):
     (tmp_path / "reference.py").write_text((impls_dir() / "reference/raft.py").read_text())
     (tmp_path / "mine.py").write_text(f"from reference import Raft as Base\n\nclass Raft(Base):{code}")
     request = replace(REQUEST, implementation=str(tmp_path / "mine.py"))
-    result = run_test(request)
+    result = run_test(replace(request, trace_file=str(tmp_path / "trace.jsonl")))
+    assert not any(type(event) is RpcDuplicated for event in read_trace(result.trace_file))
     assert result.verdict is Verdict.CRASHED
     assert result.failure.evidence.crashes[-1].site.startswith(site)
     assert not run_test(replace(request, crash_sites=())).verdict.is_failure
