@@ -6,7 +6,7 @@ from pathlib import Path
 
 from raftkit.course.names import names_of, own_part, service_part
 from raftkit.errors import SuiteError
-from raftkit.model import KV
+from raftkit.model import KV, SAVES
 from raftkit.suite._loader import load_suite
 from raftkit.suite._model import Suite, Test
 from raftkit.suite._yaml_nodes import MAX_BYTES, suggest
@@ -59,6 +59,8 @@ class _Library:
             return self.pick(test, suite.tests)
         if ending := service_part(name):
             return [test for test in self.part(KV).tests if test.id.endswith(ending)]
+        if name.lower() == SAVES and (own := self.tests_below(name)):
+            return own  # users may have had such a folder before raftkit had the suite
         if named := self.suite_named(name):
             return named.tests
         if tests := self.tests_below(name):

@@ -32,6 +32,8 @@ class LateSnapshot:
             self.release()  # after an election, its old term would give it away
         if kind is not MessageKind.INSTALL_SNAPSHOT or now_ns < self._rests_until_ns:
             return False
+        if self._may_rely_on_order(call):
+            return False
         self._held, self._snapshots_since, self._rests_until_ns = call, 0, now_ns + REST_NS
         self._cluster.kernel.call_at(now_ns + LONGEST_NS, self.release)
         return True
@@ -55,3 +57,7 @@ class LateSnapshot:
         if self._held:
             self._cluster.network.release(self._held)
             self._held = None
+
+    def _may_rely_on_order(self, call: RpcCall) -> bool:
+        """An app keeps the order by connections, and an adapter by stamps. Neither outlasts a restart."""
+        return self._cluster.options.is_app or (type(call.shown) is dict and "stamp" in call.shown)

@@ -1,10 +1,14 @@
 """The suite ``saves``, and the repeats that tell whether a failure needs its crashes."""
 
+import shutil
 from contextlib import closing
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
+from raftkit.cluster import ClusterOptions
+from raftkit.cluster.faults._late_snapshot import LateSnapshot
 from raftkit.course.editions import EDITIONS
 from raftkit.model import USUAL_MODE, Failure, Limits, Result, Verdict
 from raftkit.model.evidence import Evidence, SaveCrash
@@ -93,3 +97,18 @@ def test_a_hunt_says_if_it_cannot_run_the_raft(tmp_path):
         check = crashes.check(WITHOUT_SNAPSHOTS, 1, Limits(), USUAL_MODE)
     assert check.broke is None
     assert "cannot run this Raft" in CheckExtent(why_no_crashes=check.blind_spot).lines()[0]
+
+
+@pytest.mark.parametrize(
+    ("is_app", "shown", "is_held"), [(False, {}, True), (True, {}, False), (False, {"stamp": [0, 1]}, False)]
+)
+def test_no_request_is_held_whose_transport_may_keep_the_order(is_app, shown, is_held):
+    cluster = Mock(now_ns=0, options=ClusterOptions(is_app=is_app))
+    assert LateSnapshot(cluster).holds(Mock(title="InstallSnapshot", shown=shown)) is is_held
+
+
+def test_a_users_folder_of_the_same_name_goes_first(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "saves").mkdir()
+    shutil.copy(suites_dir() / "2A.yaml", "saves")
+    assert {test.part for test in find_tests(["saves"], suites_dir=suites_dir())} == {"2A"}

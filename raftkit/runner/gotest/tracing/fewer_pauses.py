@@ -5,12 +5,13 @@ from dataclasses import replace
 from raftkit.explain.needed_pause import with_needed_pause
 from raftkit.model import SECOND, WRONG_STEP, Failure, Result
 from raftkit.model.evidence import Evidence
+from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.slow_places import LastPause
 from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner, with_taps
 from raftkit.runner.gotest.harsh import proves_bug
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.traceable import early_stops
-from raftkit.runner.gotest.tracing.late_requests import Repeated, needed_request
+from raftkit.runner.gotest.tracing.late_requests import MOST_REPEATS, Repeated, needed_request
 from raftkit.support.text import without_numbers
 from raftkit.trace import read_trace
 
@@ -58,9 +59,10 @@ def with_pause(result: Result, runner: SeedRunner) -> Result:
         return Repeated(failed_ns, run.ended.notes.get(Note.LATE_REQUEST, []))
 
     result = with_needed_pause(result, repeat, most_events)
-    if result.failure is None or result.failure.pause:
+    if result.failure is None or result.failure.pause or has_trait(first.kind, Trait.ONLY_IN_LONG_RUNS):
         return result
-    pause = needed_request(repeat_for_requests, list(read_trace(result.trace_file)))
+    events = list(read_trace(result.trace_file))
+    pause = needed_request(repeat_for_requests, events) if MOST_REPEATS * len(events) <= most_events else None
     return replace(result, failure=replace(result.failure, pause=pause))
 
 

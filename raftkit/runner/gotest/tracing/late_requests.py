@@ -1,7 +1,7 @@
 """Finds out whether a failure needs a request that ``source/harsh/crashes.go`` has held until a restart.
 
-A repeat is the failed run up to that restart, but the request never arrives. That changes all that follows, so only
-requests that arrived just before the failure are tried.
+A repeat is the failed run up to that request. The request is named if the failure stays when it comes a millisecond
+later, and goes when it is not held. Either changes all that follows, so only those just before the failure are tried.
 """
 
 from collections.abc import Callable, Sequence
@@ -15,6 +15,8 @@ PLACE = -1
 JUST_BEFORE_NS = 100 * MS
 MOST_TRIED = 3
 """No more are held at a time."""
+MOST_REPEATS = 1 + 2 * MOST_TRIED
+NOT_HELD, HELD_LONGER = 0, 101
 NEVER_NS = 10**6 * SECOND
 
 
@@ -33,16 +35,20 @@ class Repeated(NamedTuple):
 
 
 def needed_request(repeat: Callable[[LastPause], Repeated], events: Sequence[Event]) -> NeededPause | None:
-    """Return the held request without which the run gets past its failure."""
+    """Return the request whose delay the failure needs, if repeats show one."""
     if not any(type(event) is ServerCrashed for event in events):
         return None
-    failed_ns, notes = repeat(_without(NEVER_NS))
+    failed_ns, notes = repeat(LastPause(NEVER_NS, PLACE, NOT_HELD, NEVER_NS))
     if failed_ns is None:
         return None
+
+    def fails(request: LateRequest, percent: int) -> bool:
+        again_ns = repeat(LastPause(request.at_ns, PLACE, percent, NEVER_NS)).failed_ns
+        return again_ns is not None and again_ns <= failed_ns + JUST_BEFORE_NS
+
     recent = [each for each in _read(notes) if abs(failed_ns - each.until_ns) <= JUST_BEFORE_NS]
     for request in reversed(recent[-MOST_TRIED:]):
-        again_ns = repeat(_without(request.at_ns)).failed_ns
-        if again_ns is None or again_ns > failed_ns + JUST_BEFORE_NS:
+        if not fails(request, NOT_HELD) and fails(request, HELD_LONGER):
             held_ms = round((request.until_ns - request.at_ns) / MS)
             return NeededPause(
                 text=f"At t={seconds(request.at_ns)}, a request was held for {held_ms} ms, until just after a restart",
@@ -50,10 +56,6 @@ def needed_request(repeat: Callable[[LastPause], Repeated], events: Sequence[Eve
                 trace_line=max(1, sum(event.at_ns <= request.at_ns for event in events)),
             )
     return None
-
-
-def _without(at_ns: int) -> LastPause:
-    return LastPause(at_ns, PLACE, percent=0, others_until_ns=NEVER_NS)
 
 
 def _read(notes: Sequence[str]) -> list[LateRequest]:

@@ -22,9 +22,8 @@ const (
 	// As long as the longest pause of a slow place.
 	longestLateRequest = 900 * time.Millisecond
 	mostLateRequests   = 3
-	// These serve the repeats of raftkit/runner/gotest/tracing/late_requests.py.
+	// This marks the repeats of raftkit/runner/gotest/tracing/late_requests.py.
 	lateRequestPlace = -1
-	missedRestart    = time.Hour
 )
 
 // What is held before a crash. It is one of these at a time: while applies stand still, no client gets to Start.
@@ -93,16 +92,20 @@ func Departs() {
 	if _, _, mayBeHeld := slowCaller(); !mayBeHeld || crashes.lateRequests == mostLateRequests || crashes.dice.draw(8) > 0 {
 		return
 	}
-	crashes.lateRequests++
 	made, began := harsh.made, now()
+	isSearch := slow.last != nil && slow.last.place == lateRequestPlace
+	isTried := isSearch && slow.last.at == int64(began-testBegan)
+	if isTried && slow.last.percent == 0 {
+		return
+	}
+	crashes.lateRequests++
 	for harsh.made == made && now()-began < longestLateRequest {
 		time.Sleep(5 * time.Millisecond)
 	}
 	crashes.lateRequests--
-	if last := slow.last; last != nil && last.place == lateRequestPlace && harsh.made != made {
+	if isTried {
+		time.Sleep(time.Millisecond)
+	} else if isSearch && harsh.made != made {
 		testing.RaftkitNote("late request", fmt.Sprint(int64(began-testBegan), int64(now()-testBegan)))
-		if int64(began-testBegan) == last.at {
-			time.Sleep(missedRestart)
-		}
 	}
 }
