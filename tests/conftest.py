@@ -34,6 +34,9 @@ os.environ |= {"TERM": "xterm", DRAWN_SEED: "1987654321"}
 os.environ["RAFTKIT_NEEDS_EVENTS"] = (
     "0"  # each failed storm would be run 35 times more; see tests/commands/needs
 )
+# An idle Dask process would wake 150 times a second, to profile itself and to check its event loop.
+os.environ["DASK_DISTRIBUTED__WORKER__PROFILE__ENABLED"] = "False"
+os.environ["DASK_DISTRIBUTED__ADMIN__TICK__INTERVAL"] = "500ms"
 
 settings.register_profile(
     "repeatable", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]

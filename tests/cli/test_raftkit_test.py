@@ -327,6 +327,7 @@ def test_suites_that_lie_elsewhere_keep_their_names(
 
 @pytest.mark.parametrize("jobs", ["1", "2"])
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
+@pytest.mark.sweep(by=["jobs", "number"])
 def test_an_interrupted_run_keeps_what_it_knows_and_leaves_no_process(
     lab, jobs: str, number: signal.Signals
 ) -> None:

@@ -110,8 +110,8 @@ def program(seed):
     return [*calls, "tree()", "[keep(t, n, None) for t in (fd, f, folder) for n in range(len(t))]"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
+@pytest.mark.sweep(by=[lambda seed: seed % 5])
 def test_a_random_program_does_the_same_as_on_linux(outputs_of, tmp_path, monkeypatch, seed):
     calls, wanted = program(seed), []
     code = PRELUDE + "".join(f"step(lambda: {call})\n" for call in calls)

@@ -26,9 +26,9 @@ def test_a_loop_that_never_asks_whether_it_was_killed(tmp_path: Path, mode: RunM
     assert all("self._ticker_wakes.wait(" in event.stack for event in ran_on)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("original", ["reference", "reference_asyncio"])
 @pytest.mark.parametrize("test", ["TestManyElections2A", "TestPersist12C", "TestSnapshotInstallUnCrash2D"])
+@pytest.mark.sweep(by=["original", "test"])
 def test_whoever_ends_leaves_nothing(tmp_path: Path, original: str, test: str) -> None:
     """Threads that sleep, calls that are under way, messages that nobody takes any more."""
     result = run(wrong(tmp_path, original=original), test=test)

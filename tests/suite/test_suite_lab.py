@@ -12,6 +12,7 @@ TESTS = find_tests([], suites_dir=suites_dir())
 
 
 @pytest.mark.parametrize("test", TESTS, ids=lambda test: test.id)
+@pytest.mark.sweep(by=[lambda test: test.part])
 def test_every_test_runs_to_its_end_against_an_obedient_cluster(test: Test) -> None:
     """A suite that loads may still divide by zero, or never end: here it runs."""
     ran = run_test(test)

@@ -120,6 +120,7 @@ def events_of(test: str, folder: Path, seed: int) -> list[Event]:
 
 
 @pytest.mark.parametrize("test", TESTS)
+@pytest.mark.sweep(by=[lambda test: frozenset(EFFECTS[test])])
 def test_it_bites_and_a_sound_implementation_comes_through(test: str, tmp_path: Path) -> None:
     """Its faults are in the trace: from when to when, that they bit, and each message that they struck."""
     events = events_of(test, tmp_path, seed=4)

@@ -171,7 +171,7 @@ def test_a_dask_worker_finds_the_same_cause(graded, tmp_path):
         shutil.copytree(folder / name, tmp_path / name)
     (tmp_path / "rubric.yaml").write_text(RUBRIC)
     with distributed.LocalCluster(
-        n_workers=1, threads_per_worker=1, host="127.0.0.1", dashboard_address=None
+        n_workers=1, threads_per_worker=1, host="127.0.0.1", dashboard_address="127.0.0.1:0"
     ) as cluster:
         student = grade(tmp_path, "-o", "grades", "--dask", cluster.scheduler_address)["keeps"]
     assert run_of(student, "TestRejoin2B")["failure"] == run_of(students["keeps"], "TestRejoin2B")["failure"]

@@ -4,6 +4,7 @@ Whatever makes raftkit overlook one of them, be it an oracle that looks away or 
 there, shows here. ``raftkit zoo`` measures all columns; that takes an hour.
 """
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -107,7 +108,13 @@ def test_a_mutant_says_what_is_wrong_and_which_rule_that_breaks(mutant: Mutant) 
 @pytest.mark.parametrize(
     ("mutant", "column", "caught"), [pytest.param(*kill, id=kill[0].name) for kill in KILLS]
 )
-@pytest.mark.sweep(by=[lambda mutant: mutant.harm, lambda mutant: mutant.rule, lambda column: column.name])
+@pytest.mark.sweep(
+    by=[
+        lambda mutant: mutant.harm,
+        lambda mutant: re.split("[,:]", mutant.rule)[0],
+        lambda column: column.name,
+    ]
+)
 def test_it_is_caught_within_the_seeds_that_its_header_says(
     child: RunnerClient, mutant: Mutant, column: Column, caught: Detection, tmp_path: Path
 ) -> None:

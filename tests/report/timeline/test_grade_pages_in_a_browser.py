@@ -26,6 +26,7 @@ PAGES = pytest.mark.parametrize("page", ["students/ben/report.html", "students/x
 
 @PAGES
 @pytest.mark.parametrize("scheme", ["light", "dark"])
+@pytest.mark.sweep(by=["page", "scheme"])
 def test_a_phone_shows_a_page_without_scrolling_sideways(open_page, folder, page, scheme):
     """Wide tables scroll within themselves; the policy lets the page's own style and script through."""
     opened = open_page(folder / page, ready=READY, viewport=PHONE, color_scheme=scheme)

@@ -108,6 +108,7 @@ def everything(name):
 
 
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL], ids=["Ctrl-C", "kill"])
+@pytest.mark.sweep(by=["batch", "how"])
 def test_a_batch_that_is_cut_off_and_resumed_has_the_results_of_a_whole_one(batch, flaky, how):
     running = start(*batch.words(f"--seed 1 -n {MANY} -o out"), start_new_session=True)
     wait_for(lambda: any(each.has_failed for each in journal()))

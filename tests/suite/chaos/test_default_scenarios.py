@@ -39,7 +39,6 @@ def variant(folder: Path, base: Path, code: str) -> Path:
     return folder / "mine.py"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize(
     ("mutant", "test", "kind", "cause"),
@@ -61,6 +60,7 @@ def variant(folder: Path, base: Path, code: str) -> Path:
         ("counts_old_votes", "TestOldVotesChaos", "ElectedWithoutMajority", "term"),
     ],
 )
+@pytest.mark.sweep(by=["mutant", "test", "seed"])
 def test_a_default_scenario_convicts_and_names_the_cause(tmp_path, mutant, test, kind, cause, seed) -> None:
     assert test in DEFAULT
     failure = run(test, IMPLS / f"mutants/{mutant}.py", tmp_path, seed).failure

@@ -12,7 +12,7 @@ from variants import NEWER_LAB, copy_lab, needs_go
 from raftkit.worlds.go import find_toolchain
 from raftkit.worlds.sandbox import isolation_here
 
-pytestmark = [needs_go, pytest.mark.slow]
+pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 FIRST = "TestInitialElection2A"
 ISOLATED = pytest.param(
     "--isolate", marks=pytest.mark.skipif(not isolation_here().files, reason="no isolation")

@@ -57,11 +57,11 @@ def make_fork(root, fork, *, has_module=False, has_helpers=True):
     return root / "raft"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("fork", [MIT, CMU, OWN])
 @pytest.mark.parametrize(
     ("place", "has_module"), [("src/example.org/school", False), ("lab", False), ("lab", True)]
 )
+@pytest.mark.sweep(by=[lambda fork: str(fork), lambda place, has_module: (place, has_module)])
 def test_a_fork_is_found_with_its_names(fork, place, has_module, tmp_path):
     package = make_fork(tmp_path / place, fork, has_module=has_module)
     found = locate(str(tmp_path))

@@ -64,6 +64,7 @@ def test_a_lab_is_asked_only_for_what_it_declares(code: str, test: str, phrase: 
 
 @pytest.mark.parametrize("test", ["TestReadAtNewLeader", "TestPromotedLearnerMembers", "TestRestartMembers"])
 @pytest.mark.parametrize("name", ["etcd", "hashicorp"])
+@pytest.mark.sweep(by=["name", "test"])
 def test_a_library_passes_and_all_is_judged(name: str, test: str) -> None:
     need(name)
     result = run(ROOT / "impls/guests" / name, test)

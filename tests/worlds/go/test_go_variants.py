@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 
 
 @pytest.mark.parametrize("variant", [pytest.param(each, id=name) for name, each in VARIANTS.items()])
+@pytest.mark.sweep(by=[lambda variant: variant.verdict])
 def test_a_wrong_lab_fails_for_the_right_reason(variant: Variant, tmp_path: Path, run: Run) -> None:
     """The verdict is its own, and the text says what is wrong, with the student's own file and line."""
     check(run(make_variant(variant, tmp_path), variant.test, variant.seed), variant)
