@@ -111,15 +111,16 @@ def test_a_pass_of_a_test_of_files_suggests_power_losses(
 @pytest.mark.parametrize(
     ("names", "folder", "runs", "mode", "command"),
     [
-        ([], "raft", 1, USUAL_MODE, "gotest --impl lab -n 20"),
-        ([], "raft", 20, USUAL_MODE, "gotest --impl lab --race"),
-        (["3A"], "raft", 20, USUAL_MODE, "gotest 3A --impl lab --race"),
-        ([], "raft", 1, RunMode(race=True), "gotest --impl lab --harsh -n 20"),
-        (["3A"], "raft", 1, RunMode(race=True, schedule=3), "gotest 3A --impl lab --harsh -n 20"),
-        ([], "raft", 20, RunMode(harsh=True), "test --impl lab"),
-        (["3A"], "raft", 20, RunMode(harsh=True), "test 3A --impl lab"),
-        (["raft", "Mine"], "raft", 20, RunMode(harsh=True), "gotest Mine --impl lab --harsh -n 200"),
-        ([], "labrpc", 20, RunMode(harsh=True), "gotest --impl lab --harsh -n 200"),
+        ([], "raft", 1, USUAL_MODE, "gotest --impl lab -n 100"),
+        ([], "raft", 20, USUAL_MODE, "gotest --impl lab -n 100"),
+        ([], "raft", 100, USUAL_MODE, "gotest --impl lab --race"),
+        (["3A"], "raft", 100, USUAL_MODE, "gotest 3A --impl lab --race"),
+        ([], "raft", 1, RunMode(race=True), "gotest --impl lab --harsh -n 100"),
+        (["3A"], "raft", 1, RunMode(race=True, schedule=3), "gotest 3A --impl lab --harsh -n 100"),
+        ([], "raft", 100, RunMode(harsh=True), "test --impl lab"),
+        (["3A"], "raft", 100, RunMode(harsh=True), "test 3A --impl lab"),
+        (["raft", "Mine"], "raft", 100, RunMode(harsh=True), "gotest Mine --impl lab --harsh -n 1000"),
+        ([], "labrpc", 100, RunMode(harsh=True), "gotest --impl lab --harsh -n 1000"),
     ],
 )
 def test_after_gotest(names: list[str], folder: str, runs: int, mode: RunMode, command: str) -> None:

@@ -11,8 +11,8 @@ from raftkit.runs.batch.options import BatchOptions
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.options import gotest_options
 
-MANY_RUNS = 20
-"""What ``next`` suggests for each test: about a minute for all tests of Raft."""
+MANY_RUNS = 100
+"""What ``next`` suggests for each test, as the guides do. So many passes rule out a failure rate above 3 %."""
 
 
 def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
