@@ -89,8 +89,8 @@ def grade(
             metavar="PERCENT",
             help="Grade Python submissions faster, by running the checks in the submission's own process. A "
             "submission could then forge a pass, so raftkit repeats this share of the passed runs, such "
-            "as 10%, in the usual way. A forged pass keeps its points if this random sample finds "
-            "nothing.",
+            "as 10%, with the checks in a separate process. A forged pass keeps its points if this "
+            "random sample finds nothing.",
             show_default=False,
         ),
     ] = "",

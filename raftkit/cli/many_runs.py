@@ -97,7 +97,7 @@ class ManyRuns:
         str,
         typer.Option(
             metavar="WHICH",
-            help="Of which runs to keep the trace or the output: few (three for each kind of failure), failing or "
+            help="Which runs keep their trace or output: few (three for each kind of failure), failing or "
             "all. Default: few, or failing for gotest with one seed.",
         ),
     ] = ""

@@ -186,7 +186,7 @@ LastFailedOption = Annotated[
     typer.Option(
         "--last-failed",
         "--lf",
-        help="Repeat the failures and findings that have not passed since, with their seeds and options.",
+        help="Repeat earlier failures and findings, with their seeds and options. Skip those that have since passed.",
     ),
 ]
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]

@@ -1,4 +1,12 @@
-"""Checks the fields of a run that nothing else objects to, so only what is surely a mistake may be reported."""
+"""Checks the fields of a run that nothing else objects to, so only what is surely a mistake may be reported.
+
+Safe departures from the paper are no findings. A server may repeat a vote without comparing the logs again, or read
+its saved state in a thread. A match index may begin at the commit index, or at the end of the log. A role may be a
+flag or an object, and a vote may be any name of its candidate.
+
+A ``matchIndex`` is judged only if a commit reads it, and a ``votedFor`` only if a condition does. A saved snapshot is
+known to be new only if its size has changed.
+"""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -41,7 +41,7 @@ class CheckExtent:
     why_no_crashes: str = ""
 
     def lines(self, *, is_clean: bool = False) -> list[str]:
-        """Return the one line that says it, or none for a command that was not to check anything.
+        """Return the lines that say it, or none for a command that was not to check anything.
 
         ``is_clean`` says that the command has neither a finding nor a failure.
         """
@@ -53,19 +53,20 @@ class CheckExtent:
             clauses.append(f"an earlier version has checked {pluralize(earlier, 'run')}")
         if self.with_fields or self.only_messages or not earlier:
             clauses.append(self._rules_text())
-        if self.with_slow_places:
-            clauses.append(f"{format_count(self.with_slow_places)} had slow places")
-        if self.only_tester:
-            clauses.append(f"only the tester judged {pluralize(self.only_tester, 'run')} with slow places")
-        if self.with_crashes:
-            clauses.append(
-                f"{pluralize(self.with_crashes, 'further run')} had a crash after each kind of save"
-            )
+        lines = ["; ".join(clauses), *self._fault_lines()]
         if self.why_no_crashes:
-            clauses.append(f"some crashes after saves were left out: {sanitize_line(self.why_no_crashes)}")
+            lines.append(f"crashes after saves were not fully tested: {sanitize_line(self.why_no_crashes)}")
         if self.reason:
-            clauses += [sanitize_line(self.reason), HELP]
-        return ["; ".join(clauses)]
+            lines.append(f"{sanitize_line(self.reason)}; {HELP}")
+        return lines
+
+    def _fault_lines(self) -> list[str]:
+        runs_by_fault = {
+            "pauses at slow places": self.with_slow_places + self.only_tester,
+            "crashes after saves": self.with_crashes,
+        }
+        added = [f"{fault} to {pluralize(runs, 'run')}" for fault, runs in runs_by_fault.items() if runs]
+        return [f"added {', and '.join(added)}"] if added else []
 
     def _rules_text(self) -> str:
         if not self.with_fields:
@@ -73,5 +74,7 @@ class CheckExtent:
             return f"no rule on fields was checked{messages if self.only_messages else ''}"
         fewest = f"{self.fewest_rules} to " if self.fewest_rules < self.most_rules else ""
         runs = pluralize(self.with_fields, "run")
-        others = f", and only messages in {format_count(self.only_messages)}" if self.only_messages else ""
+        others = (
+            f", and the messages of {format_count(self.only_messages)} more" if self.only_messages else ""
+        )
         return f"{fewest}{self.most_rules} of {self.rules} rules were checked in {runs}{others}"

@@ -5,6 +5,9 @@ without pauses. ``raftkit/runner/gotest/deciding_run.py`` applies this rule to t
 
 Any step may assume that calls return at once, or that a leader lasts. Instead of teaching each step about slowness,
 raftkit drops a run whose end slowness can excuse, and makes it again without slow places. That run gives the verdict.
+
+The row ``pause`` leaves out pauses that only shift the timing, such as that of a thread which waits for work while
+another one takes the wrong step.
 """
 
 from random import Random

@@ -19,8 +19,8 @@ RUN_OPTIONS = {
     "--apart": "Run each server separately, so that servers cannot share memory, such as global variables. With "
     "--isolate, each server has its own process.",
     "--oracles": "Which checks to use. With all, raftkit also checks Raft's rules at every message. With lab, it makes "
-    "only the checks that the course's tests make. If you type all, test, stress and chaos check the "
-    "servers' fields in every run that passes, and not only in some.",
+    "only the checks that the course's tests make. The servers' fields are checked in a sample of the "
+    "passing runs, or in all of them if you give --oracles all explicitly.",
     "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "

@@ -12,6 +12,7 @@ MOVED_SECTIONS = {
     "design#the-way-of-raftkit-debug": "debugging#use-the-debugger",
     "design#to-change-something": "design#where-things-are",
     "design#words": "design#names-in-the-code",
+    "findings#where-a-rule-is-silent": "findings#what-the-rules-miss",
     "found#what-was-run": "found",
     "go#a-test-of-the-course-fails": "go-student#a-test-of-the-course-fails",
     "go#find-a-bug": "go-student#a-test-of-the-course-fails",

@@ -1,4 +1,9 @@
-"""Finds out what the defects of a run need, after their failures are shown and stored."""
+"""Finds out what the defects of a run need, after their failures are shown and stored.
+
+There is no search for a defect that fails a test of the course, or the same check as another defect, and none under
+``--last-failed`` or in the repeats of ``--watch``. For tests of ``reads`` and ``members``, the result says nothing
+about points.
+"""
 
 import os
 import time

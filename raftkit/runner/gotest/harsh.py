@@ -1,6 +1,10 @@
 """Which failures of a run with slow places prove a bug by themselves. ``deciding_run.py`` weighs the others.
 
 These are a wrong value that the tester sees, a panic of Go's runtime, a data race, and a deadlock.
+
+A run counts as stuck only if its trace shows it: there is no leader, a server does not apply what its leader has, or
+a clerk gets no answer although its command was applied. Each seed also runs without pauses, so that tests still count
+RPCs and measure speed.
 """
 
 import re

@@ -1,4 +1,8 @@
-"""Stores and explains the findings of checked runs on this machine, while a batch goes on."""
+"""Stores and explains the findings of checked runs on this machine, while a batch goes on.
+
+Each kind of mistake is shown by a run in which it comes early. Fields are recorded until a second after the wrong
+step, or longer if that does not show the line. In ``gotest``, the trace ends there, too.
+"""
 
 import threading
 import time

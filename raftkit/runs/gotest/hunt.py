@@ -1,6 +1,9 @@
 """The checked runs that a hunt makes after a seed has passed; ``raftkit/runs/batch/second_runs`` chooses them.
 
 They are made as ``--oracles all`` or ``--oracles all --harsh`` would make them. What fails there is a finding.
+
+With slow places, a panic or a wrong answer is a finding of its own only if no wrong step came before it. The runs
+with crashes after saves take snapshots only if the course's test calls ``Snapshot``.
 """
 
 import time

@@ -48,7 +48,7 @@ class SaveCrashes:
             elif CrashTrials(request, result, self._run).needs_crashes():
                 broke = failure_signature(result, request.implementation)
             else:
-                reason = f"`raftkit test {test} --seed {seed}` fails, but may not need its crashes for that"
+                reason = f"`raftkit test {test} --seed {seed}` fails, perhaps for another reason"
         except ContractError as error:
             reason = f"`raftkit test` cannot run this Raft: {error.message}"
         seconds = round(time.monotonic() - began, 6)

@@ -187,7 +187,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     assert (
         f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} runs" in done.stdout
     )
-    assert f"and only messages in {checked['runs'] - checked['with_fields']};" in done.stdout
+    assert f"and the messages of {checked['runs'] - checked['with_fields']} more" in done.stdout
 
 
 @in_go

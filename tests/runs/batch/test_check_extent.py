@@ -8,6 +8,7 @@ import pytest
 
 from raftkit.field_rules.check import CHECKED_RULES
 from raftkit.model import WRONG_STEP, Failure, Limits, Verdict
+from raftkit.report.check_extent import CheckExtent
 from raftkit.runner.failure_signature import FailureSignature
 from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.checked_run import CheckedRun
@@ -48,16 +49,16 @@ def screen_of(progress):
     ("checks", "runs", "line"),
     [
         ((WHOLE, WHOLE), 2, f"no finding; {ALL} of {ALL} rules were checked in 2 runs\n"),
-        ((WHOLE, IN_PART), 2, f"no finding; 3 to {ALL} of {ALL} rules were checked in 2 runs; no log; see"),
+        ((WHOLE, IN_PART), 2, f"no finding; 3 to {ALL} of {ALL} rules were checked in 2 runs\nno log; see"),
         (
             (IN_PART, MESSAGES),
             2,
-            f"no finding; 3 of {ALL} rules were checked in 1 run, and only messages in 1",
+            f"no finding; 3 of {ALL} rules were checked in 1 run, and the messages of 1 more",
         ),
         ((MESSAGES,), 1, "no rule on fields was checked, only the messages of 1 run"),
-        ((NOTHING,), 0, "no rule on fields was checked; no Make; see"),
-        ((NOTHING, TESTER), 0, "no rule on fields was checked; only the tester judged 1 run"),
-        ((), 0, "no rule on fields was checked; none of the runs"),
+        ((NOTHING,), 0, "no rule on fields was checked\nno Make; see"),
+        ((NOTHING, TESTER), 0, "no rule on fields was checked\nadded pauses at slow places to 1 run\n"),
+        ((), 0, "no rule on fields was checked\nnone of the runs"),
         ((OF_RELEASE_1_4,), 1, "an earlier version has checked 1 run\n"),
     ],
 )
@@ -65,6 +66,16 @@ def test_the_line_and_the_report_count_what_was_checked(tmp_path, checks, runs, 
     progress = batch_with(tmp_path, *checks)
     assert f"\n{line}" in screen_of(progress)
     assert json.loads(progress.run_report())["checked"]["runs"] == runs
+
+
+def test_each_kind_of_fact_has_a_short_line():
+    rules = {"rules": 16, "fewest_rules": 16, "most_rules": 16}
+    faults = {"with_slow_places": 26, "only_tester": 5, "with_crashes": 2, "why_no_crashes": "no Make"}
+    assert CheckExtent(runs=31, with_fields=8, only_messages=23, **rules, **faults).lines(is_clean=True) == [
+        "no finding; 16 of 16 rules were checked in 8 runs, and the messages of 23 more",
+        "added pauses at slow places to 31 runs, and crashes after saves to 2 runs",
+        "crashes after saves were not fully tested: no Make",
+    ]
 
 
 def test_a_batch_that_is_not_to_check_has_no_line(tmp_path):
@@ -77,7 +88,7 @@ def test_neither_a_finding_nor_a_failure_hides_the_line(tmp_path, has_finding, h
     if has_failure:
         broke = FailureSignature.of(Failure(kind="CheckFailed", summary="1 == 2"))
         progress.add(Entry(test="T", seed=1, verdict=Verdict.FAILED, broke=broke))
-    assert f"\n3 of {ALL} rules were checked in 1 run; no log" in screen_of(progress)
+    assert f"\n3 of {ALL} rules were checked in 1 run\nno log" in screen_of(progress)
 
 
 def test_the_rate_of_a_wrong_step_leaves_out_the_runs_without_fields(tmp_path):

@@ -3,7 +3,7 @@
 A second run is instrumented, and costs several plain ones. The commands only describe their runs, and make those that
 are chosen here.
 
-``docs/reference/findings.md`` states the numbers, and must follow a change.
+``docs/reference/findings.md`` states some of the numbers, and must follow a change.
 """
 
 from raftkit.runs.batch.second_runs._checks import (
