@@ -4,6 +4,11 @@ Labs mix editions and lack files. So a search for a folder or a file tries the n
 
 Until 2018, and at CMU, the handout lets goroutines run on after ``Kill`` or ``Stop``, so such labs get no warning for
 that. For 2016 and 2017, a test always submits a command again if it was not committed, as the tester did then.
+
+A lab is of 2016 or 2017 if ``ApplyMsg`` has ``Index`` and no ``CommandValid``. It is of 2018 if its tester has no
+snapshots (without a tester: if ``ApplyMsg`` and ``Raft`` have none), and of 2020 if it also has ``bytesTotal`` or
+imports ``../labrpc``. It is of 2021 if its tester reads snapshots but has no ``ingestSnap`` (without a tester: if
+``CondInstallSnapshot`` does more than return true). Any other lab is of 2022 or later.
 """
 
 from collections.abc import Callable, Mapping

@@ -20,6 +20,8 @@ measure something, so no goroutine is delayed in them, and a message takes about
 From schedule 4 on, the seed decides the date, and the tester takes one lock in 200 up to 1 ms late. In a twentieth of
 the time, the process stands still for up to 8 ms, so that timers fire together. Before a crash, the tester waits for
 the goroutines that are late, because it would blame a new server for what its predecessor still applies.
+
+The tester's check of linearizability gets 2 million steps for each virtual second of its time limit.
 """
 
 import json

@@ -2,6 +2,8 @@
 
 The course's tester cannot crash a server there, so raftkit's own tester runs the lab's Raft. That tester is stricter in
 other ways, too. So a failure is a finding only if it needs the crashes.
+
+Such a finding is stored as a failure of the suite ``saves``.
 """
 
 import os

@@ -2,6 +2,9 @@
 
 Other commands use the cache meanwhile, and hold no lock on it. So the time of a file tells when it was last used, and
 a file that a running build may still need always stays.
+
+Go's library stays for as long as there is room. The packages in a user's own ``GOCACHE`` are neither counted nor
+removed; Go removes those that are unused for five days.
 """
 
 import os

@@ -6,6 +6,9 @@ files and the user's settings finds that, and chooses the checks of ``go vet`` i
 
 Most labs have no such mistake, and ``go vet`` alone shows that in a third of the time: it reads the same go.mod and
 checks the same types, but neither compiles nor links the package. If it objects, ``go test -c`` has the last word.
+
+There is no answer for a lab that uses C or a module that is not downloaded, nor with ``GOEXPERIMENT``, or with
+``-modfile``, ``-overlay``, ``-gcflags`` or ``-toolexec`` in ``GOFLAGS``.
 """
 
 import os

@@ -2,6 +2,12 @@
 
 For example, a lab may call ``ApplyMsg.CommandIndex`` otherwise, also in its tester. The taps then have a 0 for each
 index. That must not reach the trace, where it would accuse a correct Raft.
+
+Without ``CommandValid``, ``Command`` or ``CommandIndex``, the applied commands are not checked. Without the
+snapshot's data, term or index in ``ApplyMsg``, the persister's field ``snapshot`` or the method ``Snapshot``, a
+skipped index goes unnoticed. Without the type ``Persister`` or its methods ``Save...``, so does an answer before a
+save. Unless only ``Snapshot`` is renamed, the rules on fields are left out too, and a failed test of Raft gets a
+cause only if another check objects.
 """
 
 from collections.abc import Sequence
