@@ -78,8 +78,7 @@ class Cause:
         name: The kind of cause. Failures are grouped by it. Without one, it only adds to an earlier cause.
         servers: The servers that it is about, the one to look at first; none if it is about all of them.
         text: Which server did what, and when.
-        advice: What a value should have been, and what it was; empty if the trace shows no such value. It is never a
-            repair, and never a guess about code that the trace does not show.
+        advice: The rule that its step has broken, as an action. It is never a repair that is guessed from a symptom.
         step: The wrong step, if a single event is one.
         proofs: The other events that the text rests on.
         absences: What the text says did not happen.

@@ -67,14 +67,18 @@ def explain(
     states: list[ServerState] = []
     if result.failure:
         history = events if isinstance(events, RunHistory) else RunHistory(events)
+        failure = result.failure
+        if result.verdict is Verdict.CRASHED and not failure.last_output:
+            failure = replace(failure, last_output=history.last_output(failure.servers))
         recorded = None
         if recording is not None:
             from raftkit.explain.instrumented.server_states import states_of
+            from raftkit.field_rules.recording.asides import without_asides
             from raftkit.field_rules.recording.history import History
 
-            recorded = History(recording, history)
+            recorded = History(without_asides(recording), history)
             states = states_of(recorded)
-        result = _explained(FailedRun(result, result.failure, history, recorded, go_package, variations))
+        result = _explained(FailedRun(result, failure, history, recorded, go_package, variations))
         # The report of a race has its own lines.
         if recorded and result.failure and not result.failure.code and result.failure.kind != "DataRace":
             result = replace(
@@ -124,7 +128,8 @@ def _with_line_of_step(run: FailedRun) -> Failure:
     if run.recorded is None or (cause := find_step_again(failure, run.recorded)) is None:
         return run.failure if run.failure.explanation else _with_cause(failure, run.history, NO_CAUSE)
     evidence = [run.history.line(cause.step)] if cause.step else []
-    return _with_cause(replace(failure, observed=""), run.history, replace(cause, evidence=evidence))
+    failure = _with_cause(replace(failure, observed=""), run.history, replace(cause, evidence=evidence))
+    return _with_facts(failure, run.recorded, cause)
 
 
 def _with_facts(failure: Failure, recorded: "History", cause: Cause) -> Failure:
@@ -133,12 +138,7 @@ def _with_facts(failure: Failure, recorded: "History", cause: Cause) -> Failure:
     from raftkit.explain.instrumented.stuck import stuck_threads
 
     if (told := failure.explanation) and not told.waits:
-        waits = stuck_threads(recorded, failure)
-        # Without a cause, the advice for a call that hangs is only to find out what it waits for.
-        is_answered = waits and failure.any_evidence.unreturned_call and not told.cause
-        failure = replace(
-            failure, explanation=replace(told, waits=waits), advice="" if is_answered else failure.advice
-        )
+        failure = replace(failure, explanation=replace(told, waits=stuck_threads(recorded, failure)))
     return replace(failure, fields=cause.fields or field_facts(recorded, failure, cause.place))
 
 

@@ -70,7 +70,7 @@ class Breach(Enum):
         "begin an election whenever the timeout ends, as a follower and as a candidate")
 
     WRONG_ANSWER = SAFETY, paper.CONTRACT, (Field.ROLE,), "gave the tester a wrong answer", (
-        "read what is returned from the server's fields, under its lock")
+        "return current_term and whether the server leads it; from start(), also the index of the new entry")
     WRONG_REQUEST = LOGS, paper.LOG_MATCHING, (), "sent a request with a wrong field", ""
     NOT_SENT = WASTE, paper.REPLICATION, (), "did not send what a follower lacks", (
         "put commit_index and all entries from next_index on into every AppendEntries")
@@ -121,7 +121,8 @@ class Breach(Enum):
         "put the index of the snapshot's last entry into its ApplyMsg")
     SNAPSHOT_OVERTAKEN = APPLYING, paper.ORDER, (), "mixed up a snapshot and entries", (
         "give the service snapshots and entries from one thread, in the order of their indexes")
-    NOT_APPLIED = DELAY, paper.ORDER, (), "did not apply what it committed", remedies.ONE_APPLIER
+    NOT_APPLIED = DELAY, paper.ORDER, (), "did not apply what it committed", (
+        "give the service every entry up to commit_index")
     WRONG_COMPACTION = APPLYING | LOGS, paper.SNAPSHOT, (), "did not compact its log correctly", (
         "for a newer snapshot, drop exactly the entries up to its index, and note that index with them")
     WRONG_SNAPSHOT_TERM = APPLYING | LOGS, paper.SNAPSHOT, (), "has a wrong term for its snapshot", (
@@ -129,12 +130,13 @@ class Breach(Enum):
     TAIL_KEPT = LOGS, paper.TAIL_OF_SNAPSHOT, (), "kept entries behind a snapshot of another term", (
         "keep the entries behind a leader's snapshot only if the log has an entry at last_included_index whose term is "
         "last_included_term; otherwise drop the whole log")
-    SNAPSHOT_IGNORED = WASTE, paper.AFTER_A_SNAPSHOT, (), "did not install a snapshot", remedies.INSTALL_SNAPSHOT
+    SNAPSHOT_IGNORED = WASTE, paper.AFTER_A_SNAPSHOT, (), "did not install a snapshot", (
+        "install every snapshot that ends after commit_index, however long the log is")
 
     NOT_SAVED = SAFETY, paper.PERSISTENCE, (), "sent a message before it saved", (
         "save once this change is complete, before any reply or request leaves, and before another thread can see it")
     NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, (), "lost state at a restart", (
-        "save and read back the same fields in the same order, and set initial values before reading")
+        "restart with the term, the vote and the log that the server had, and with its snapshot's index and term")
     SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, (), "saved a log without its snapshot", (
         "save the shortened log and its snapshot in one call, and keep that snapshot in later saves")
     SAVED_BEFORE_CUT = APPLYING | LOGS, paper.SNAPSHOT, (), "saved a snapshot with its old log", (
@@ -151,14 +153,3 @@ class Breach(Enum):
     NEVER_MADE = APPLYING | LOGS, paper.STATE, (), "uses a list that it has never made", (
         "make the list, with an element for each server, before it is used")
     # fmt: on
-
-
-ADVICE_IF_WRITTEN = {
-    Breach.EARLY_ELECTION: "wait for several heartbeats after every request of the present leader",
-    Breach.NO_ELECTION: "",
-    Breach.REFUSALS_REPEAT: "",
-    Breach.NOT_APPLIED: "",
-    Breach.NOT_SAVED: "",
-}
-"""What is left to say where the code has a statement for the missing step. The usual advice of these kinds asks for
-that statement. The advice of other kinds gives the right value or condition, which the statement may lack."""

@@ -48,16 +48,6 @@ class Flaw(Enum):
     """The statement lies on the way to the step, and no line is proved."""
 
 
-class StepAttempt(Enum):
-    """What the code does about a step that is missing. Advice must not ask for what is there already."""
-
-    NONE = auto()
-    WRITTEN = auto()
-    """It has a statement for the step. A condition has skipped that statement, or it has run in vain."""
-    HANDED_OVER = auto()
-    """It has started a thread for the step, as ``go rf.persist()`` does."""
-
-
 @dataclass(frozen=True, slots=True)
 class Taken:
     """The statement at a place took the step.
@@ -70,7 +60,6 @@ class Taken:
         count: How many servers had voted, or had the entry. A counter with another value is wrong.
         lines: Site and line of each frame of a crash. A statement may have several lines.
         remark: A sentence for the cause, about this place.
-        attempt: For a step that is missing: how far the code at this place goes towards it.
     """
 
     place: Place
@@ -81,7 +70,6 @@ class Taken:
     count: int | None = None
     lines: tuple[tuple[int, int], ...] = ()
     remark: str = ""
-    attempt: StepAttempt = StepAttempt.NONE
 
 
 @dataclass(frozen=True, slots=True)

@@ -269,6 +269,7 @@ class Code:
         excerpt: What a report shows: the most telling of ``lines``, and the code around them. If it is empty, a report
             shows ``lines``.
         in_full: The same for ``raftkit why``: all these lines, and the whole function.
+        caller: For a crash in an accessor such as ``termAt``, the nearest line outside of such functions.
     """
 
     file: str
@@ -281,6 +282,7 @@ class Code:
     pattern: BugPattern | None = None
     excerpt: tuple[SourceLine, ...] = ()
     in_full: tuple[SourceLine, ...] = ()
+    caller: SourceLine | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -296,10 +298,11 @@ class UnrelatedStep:
     text: str
     advice: str
     code: Code
+    fields: "tuple[FieldFact, ...]" = ()
 
 
 MOST_FIELD_FACTS = 3
-"""Of one failure. In our trials, the fact that helped was always among the first three."""
+"""On the last screen. In our trials, the fact that helped was always among the first three."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -55,6 +55,7 @@ class Failure:
         blame: Raft or the service, if the implementation is a key/value service.
         pause: The pause at a slow place that it needs, if repeats have shown one.
         crash: The same for a crash after a save, as a sentence.
+        last_output: The last lines that were printed before a crash or an exit.
     """
 
     kind: str
@@ -79,6 +80,7 @@ class Failure:
     fields: tuple[FieldFact, ...] = ()
     pause: NeededPause | None = None
     crash: str = ""
+    last_output: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:

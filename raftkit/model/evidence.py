@@ -132,6 +132,7 @@ class Evidence:
         no_acceptor: Whether that condition is about a command that no server accepted.
         missing_commands: Commands that a suite misses in the log, listed as the failure shows them.
         unreturned_call: The first call of the tester that has not returned.
+        locked_out_at: The line at which a lab's own test waits for a lock at its time limit: ``raft/raft.go:88``.
         lacks_snapshots: Whether the implementation, or its adapter, has no method that takes a snapshot.
         was_killed: Whether the process was ended by SIGKILL, or by another signal that asks for its end.
         changes: The last configuration in a server's log; then the one before it, or the one that it uses instead.
@@ -172,6 +173,7 @@ class Evidence:
     crashes: tuple[SaveCrash, ...] = ()
     rule_broken_ns: int | None = None
     checked_until_ns: int | None = None
+    locked_out_at: str = ""
 
 
 NO_EVIDENCE = Evidence()

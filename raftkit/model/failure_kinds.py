@@ -289,6 +289,11 @@ def is_unsafe(verdict: Verdict, kind: str) -> bool:
     return verdict in _BROKEN_CODE_VERDICTS or has_trait(kind, Trait.SAFETY | Trait.BROKEN_CODE)
 
 
+def is_crash(kind: str) -> bool:
+    """Whether the implementation has raised, panicked, or ended its process."""
+    return kind == "ProcessDied" or (has_trait(kind, Trait.RAISED) and kind != "TestFailed")
+
+
 def is_overdue(kind: str) -> bool:
     """Whether a leader or an agreement did not come in time."""
     return kind == "NoLeader" or has_trait(kind, Trait.PROGRESS)

@@ -25,10 +25,6 @@ BUILD_AS_LEADER = (
     "wherever an AppendEntries or InstallSnapshot is built, check that the server still leads, and read current_term "
     "and all other fields without an unlock between. Do so for each follower and each retry"
 )
-INSTALL_SNAPSHOT = (
-    "install every snapshot that ends after commit_index, however long the log is, and leave its sending to the "
-    "thread that applies the entries"
-)
 UNLOCK_FOR_CALL = (
     "build the request, release the lock before call(), and take it again afterwards. Then ignore the reply unless "
     "the term of its request is still current_term, but first adopt a higher term in it"

@@ -150,6 +150,8 @@ OTHER_SIZES = ScheduleChange(6)
 
 BUSY_KILLS = ScheduleChange(7)
 """With slow places, ``gotest`` holds goroutines over the tester's ``Kill``, and requests until a restart."""
+SHORT_LOCKOUTS = ScheduleChange(7)
+"""If a test of ``gotest`` hangs at a lock, its trace ends once that hang shows, and not at the time limit."""
 CRASHES_AFTER_SAVES = ScheduleChange(7)
 """A hunt and the whole ``test`` crash servers after each kind of save."""
 EARLY_FINDINGS = ScheduleChange(7)

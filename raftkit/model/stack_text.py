@@ -6,10 +6,12 @@ Stacks are text, because they come from tracebacks, from Go's runtime, from othe
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
+from itertools import takewhile
 
 _FRAME = re.compile(r"\s*(?P<file>\S.*?):(?P<line>\d+) in (?P<function>\S+)$")
 _GO_FUNCTION = re.compile(r"(?:[^(]*/)?[^.]*\.(?P<name>.*?)(?:\([^()]*\))?")
 _GO_FRAME = re.compile(r"\s+(?P<file>\S.*\.go):(?P<line>\d+)$")
+_LISTED_GO_FRAME = re.compile(r" {4}(?P<file>\S.*\.go):(?P<line>\d+)  \S+$")
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +43,22 @@ def stack_frames(details: str, thread_lines: Collection[int] = ()) -> Iterator[S
             yield StackFrame(thread, frame["file"], frame["line"], frame["function"], is_caller)
         elif frame := _GO_FRAME.match(line):
             yield StackFrame(thread, frame["file"], frame["line"], "", is_caller)
+
+
+def first_stack(details: str, thread_lines: Collection[int] = ()) -> list[StackFrame]:
+    """Return the frames of the first stack, the innermost first."""
+    frames = [
+        *takewhile(lambda each: each.thread <= 1 and each.is_caller, stack_frames(details, thread_lines))
+    ]
+    return frames[::-1] if frames and frames[0].function else frames
+
+
+def crash_stack(details: str, thread_lines: Collection[int] = ()) -> list[StackFrame]:
+    """The same for a crash. Until ``gotest`` has explained a panic, its frames are like ``raft/raft.go:7  Raft.at``."""
+    listed = filter(None, map(_LISTED_GO_FRAME.match, details.splitlines()))
+    return first_stack(details, thread_lines) or [
+        StackFrame(0, each["file"], each["line"], "", True) for each in listed
+    ]
 
 
 def outermost_frame(stack: str) -> StackFrame | None:

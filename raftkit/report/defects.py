@@ -17,8 +17,11 @@ from typing import Any
 
 from raftkit.course.names import LAB_TESTS
 from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, UnrelatedStep, Verdict
+from raftkit.model.failure_kinds import is_crash
+from raftkit.report.crash_rows import own_frames
+from raftkit.report.places import report_json, with_json_paths
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import UNRELATED, has_cause, headline, own_frames
+from raftkit.report.short_failure import UNRELATED, has_cause
 from raftkit.support.text import without_numbers
 
 
@@ -70,8 +73,11 @@ class Defect:
         """Return it for a report."""
         shown, code = self.shown, self.shown.failure.code
         return {
-            "headline": headline(shown),
-            "code": code and {"file": code.file, "line": code.line, "basis": code.basis},
+            **report_json(shown, "warning" if self.is_inconclusive else "error"),
+            "code": code
+            and with_json_paths(
+                {"file": code.file, "line": code.line, "basis": code.basis}, shown.implementation
+            ),
             "inconclusive": self.is_inconclusive,
             "folder": shown.folder,
             "needs": shown.needs and {"text": shown.needs.text, "can_cost_points": shown.can_cost_points},
@@ -131,6 +137,7 @@ def _as_own_failure(record: ReportedResult, step: UnrelatedStep) -> ReportedResu
         explanation=Explanation(source="", rule="", broken_by=step.text, cause=step.cause),
         code=step.code,
         advice=step.advice,
+        fields=step.fields,
     )
     result = replace(record.result, failure=failure, drawn="")
     return ReportedResult(result=result, repeat=record.repeat, implementation=record.implementation)
@@ -162,10 +169,10 @@ def _is_one_bug(first: ReportedResult, second: ReportedResult) -> bool:
         return False
     if one.code.pattern and one.code.pattern is other.code.pattern:
         return True
-    if not _cause(one) or _cause(one) != _cause(other):
+    if not _cause(one) or _cause(one) != _cause(other) or _caller(one.code) != _caller(other.code):
         return False
     is_same_function = (one.code.file, one.code.function) == (other.code.file, other.code.function)
-    has_same_advice = bool(one.advice) and one.advice == other.advice
+    has_same_advice = one.advice == other.advice and one.code.basis is not CodeBasis.CRASH
     return (
         (is_same_function and has_same_advice)
         or _leads_through(one.code, other.code)
@@ -184,6 +191,11 @@ def _leads_through(code: Code, other: Code) -> bool:
     return any((line.file, line.line) == (other.file, other.line) for line in lines)
 
 
+def _caller(code: Code) -> tuple[str, ...]:
+    """An accessor crashes for each caller that asks too much of it, and each of these is a bug of its own."""
+    return (PurePath(code.caller.file).name, str(code.caller.line)) if code.caller else ()
+
+
 def _cause(failure: Failure) -> str:
     return failure.explanation.cause if failure.explanation else ""
 
@@ -198,11 +210,12 @@ def defect_key(record: ReportedResult) -> tuple[str, ...]:
     if code and code.basis in (CodeBasis.UNWRITTEN, CodeBasis.PATH):
         return PurePath(code.file).name, code.function
     if code:
-        return PurePath(code.file).name, str(code.line)
+        return PurePath(code.file).name, str(code.line), *_caller(code)
     if frames := own_frames(failure):
         if failure.kind == "BusyLoop" and frames[0].file.endswith(".go"):
             return _check(failure)  # its line is a sample, and differs from run to run
-        return PurePath(frames[0].file).name, frames[0].line
+        callers = frames[1:] if is_crash(failure.kind) else []
+        return PurePath(frames[0].file).name, *dict.fromkeys(each.line for each in (frames[0], *callers))
     if failure.explanation and failure.explanation.cause:
         return (failure.explanation.cause,)
     if record.result.verdict is Verdict.VACUOUS or failure.kind == "SuiteError":

@@ -53,6 +53,7 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
     result, failure = record.result, record.failure
     rows = (
         ("code", deferred_line(record) if failure.is_watch_deferred else ""),
+        ("output", cut_lines("\n".join(failure.last_output))),
         ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
         ("where", _places(where_text(failure.where), width)),
         ("needs", _prose(record.needs.text_with_evidence if record.needs else "", room)),
@@ -71,8 +72,10 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
     lines += [_row(label, _prose(text, room)) for label, text in cause_rows(record)]
     code = with_whole_function(failure.code) if failure.code and shows_function else failure.code
     lines += code_lines(code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
-    lines += wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ")
-    lines += fact_lines(failure.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room)
+    lines += wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ", spec=record.implementation)
+    lines += fact_lines(
+        failure.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room, record.implementation
+    )
     lines += [_row(label, value) for label, value in rows if value]
     if failure.details:
         details = short_server_names(sanitize_lines(cut_lines(failure.details)))
@@ -126,6 +129,9 @@ def _findings(record: ReportedResult, room: int, width: int | None) -> list[str]
             "  finding: a mistake that is not known to lead to this failure",
             _row("step", _prose(step.text, room)),
             *code_lines(step.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width),
+            *fact_lines(
+                step.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room, record.implementation
+            ),
             *([_row("try", _prose(step.advice, room))] if step.advice else []),
         ]
     return lines

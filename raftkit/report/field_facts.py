@@ -8,8 +8,9 @@ import re
 from collections.abc import Sequence
 from pathlib import PurePosixPath
 
-from raftkit.model import MOST_FIELD_FACTS, FieldFact
+from raftkit.model import MOST_FIELD_FACTS, Code, FieldFact
 from raftkit.report.log_view import cells
+from raftkit.report.source_listing import path_from_here
 from raftkit.support.text import sanitize_line
 
 WIDEST_FACT = 200
@@ -23,15 +24,30 @@ _INDEX = " at index "
 _MICROSECONDS = re.compile(r"(?<=\.\d{3})\d{1,3}(?=s$)")
 
 
-def fact_lines(facts: Sequence[FieldFact], label: str = "", width: int = WIDEST_FACT) -> list[str]:
+def telling_facts(facts: Sequence[FieldFact], code: Code | None) -> list[FieldFact]:
+    """Return the facts for the last screen. A write in the excerpt comes last, or not at all if it has its values."""
+    shown = {(line.file, line.line): line.values for line in code.excerpt or code.lines} if code else {}
+    # Further down, a field that has never changed is mostly one that this test does not need.
+    telling = (
+        each
+        for at, each in enumerate(facts)
+        if not each.is_background and (each.file or at < MOST_FIELD_FACTS)
+    )
+    news = (each for each in telling if shown.get((each.file, each.line)) != each.text.partition(" at t=")[0])
+    return sorted(news, key=lambda each: (each.file, each.line) in shown)
+
+
+def fact_lines(
+    facts: Sequence[FieldFact], label: str = "", width: int = WIDEST_FACT, spec: str = ""
+) -> list[str]:
     """Return one line for each fact, safe to print. The first begins with the label, and the others stand below it."""
     return [
-        (" " * len(label) if number else label) + _fact_line(fact, width - len(label))
-        for number, fact in enumerate(facts[:MOST_FIELD_FACTS])
+        (" " * len(label) if number else label) + _fact_line(fact, width - len(label), spec)
+        for number, fact in enumerate(facts)
     ]
 
 
-def _fact_line(fact: FieldFact, room: int) -> str:
+def _fact_line(fact: FieldFact, room: int, spec: str) -> str:
     """``S1 commitIndex  2 → 3 at t=1.045s, raft.go:838 in commit``, or as much of that as there is room for."""
     name = short_name = fact.name
     if fact.server is not None:
@@ -42,11 +58,20 @@ def _fact_line(fact: FieldFact, room: int) -> str:
     place = f", {PurePosixPath(fact.file).name}:{fact.line}" if fact.file else ""
     function = f" in {fact.function}" if fact.function else ""
     values = fact.text.partition(" at t=")[0].partition(_INDEX)[0]
+    path = f", {path_from_here(fact.file, spec)}:{fact.line}" if fact.file and spec else place
+    rounded = _MICROSECONDS.sub("", fact.text)
+    with_path = [
+        (name, fact.text + path + function),
+        (name, rounded + path + function),
+        (name, rounded + path),
+    ]
     for parts in (
+        *(with_path if path != place else ()),
         (name, fact.text + place + function),
         (short_name, fact.text + place + function),
-        (short_name, _MICROSECONDS.sub("", fact.text) + place + function),
+        (short_name, rounded + place + function),
         (short_name, fact.text + place),
+        (short_name, rounded + place),
         (short_name, fact.text.partition(" at t=")[0] + place),
         (short_name, values + place),
         (_INNER_NAME.sub("…", short_name), values + place),

@@ -11,8 +11,17 @@ from raftkit.report.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import Defect, defect_key, findings_in
 from raftkit.report.folding import wrap_words
 from raftkit.report.last_screen import ROWS, count_rows, shrunk
+from raftkit.report.places import report_json
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import WHOLE, Detail, headline, rows_below_title, short_place, short_report
+from raftkit.report.short_failure import (
+    WHOLE,
+    Detail,
+    headline,
+    rows_below_title,
+    short_place,
+    short_report,
+    shown_finding,
+)
 from raftkit.report.source_listing import line_style
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
@@ -108,7 +117,12 @@ def beside_defects(
     others = [each for each in checks.findings if defect_key(each.record) not in failed]
     above = [line for each in reversed(others) for line in (*finding_report(each, checks.runs, width), "")]
     below = finding_head((others or checks.findings)[0], width, checks.runs) if checks.findings else []
-    in_failed_runs = findings_in(defects, [each.record for each in checks.findings])
+    in_reports = [step.code for defect in defects if (step := shown_finding(defect.shown.failure))]
+    in_failed_runs = [
+        record
+        for record in findings_in(defects, [each.record for each in checks.findings])
+        if record.failure.code not in in_reports
+    ]
     for record in reversed(in_failed_runs):
         above += [*failed_run_report(record, width), ""]
     return above, [*below, *_reminders(in_failed_runs, width)]
@@ -161,6 +175,17 @@ def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
     }
 
 
+def defects_json(defects: Sequence[Defect], checks: CheckSummary) -> dict[str, Any]:
+    """Return the fields of a JSON report on the runs that have failed."""
+    return {
+        "defects": [each.as_json() for each in defects],
+        "findings_in_failed_runs": [
+            {"test": each.result.id, "seed": each.result.seed, **report_json(each, "warning")}
+            for each in findings_in(defects, [each.record for each in checks.findings])
+        ],
+    }
+
+
 def findings_json(checks: CheckSummary) -> dict[str, Any]:
     """Return the fields of a JSON report."""
     return {
@@ -173,9 +198,8 @@ def findings_json(checks: CheckSummary) -> dict[str, Any]:
                 "test": each.record.result.id,
                 "seed": each.record.result.seed,
                 "slow_places": each.has_pauses,
-                "repeat": each.record.repeat,
                 "folder": each.record.folder,
-                "failure": msgspec.to_builtins(each.record.failure),
+                **report_json(each.record, "warning"),
             }
             for each in checks.findings
         ],

@@ -20,12 +20,13 @@ from urllib.parse import quote
 from raftkit.course.names import rename_tests
 from raftkit.model import Failure
 from raftkit.report.check_summary import CheckSummary
+from raftkit.report.crash_rows import own_frames
 from raftkit.report.defects import Defect
 from raftkit.report.ending import CommandEnding
 from raftkit.report.finding_text import LABEL, finding_report, finding_sentence
 from raftkit.report.last_screen import Report, defect_report
-from raftkit.report.short_failure import PLAIN_WIDTH, WHOLE, headline, own_frames
-from raftkit.report.source_listing import with_paths
+from raftkit.report.short_failure import PLAIN_WIDTH, WHOLE, headline
+from raftkit.report.source_listing import path_from_here, with_paths
 from raftkit.report.terminal import print_error
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines, shorten
 from raftkit.support.workflow_commands import escape_commands, is_github_actions, workflow_command
@@ -128,7 +129,7 @@ def _places(failure: Failure, implementation: str) -> Iterator[tuple[Path, int]]
     if failure.code:
         yield Path(with_paths(failure.code, implementation).file), failure.code.line
     for frame in own_frames(failure):
-        yield Path(frame.file), int(frame.line)
+        yield Path(path_from_here(frame.file, implementation)), int(frame.line)
     if failure.where:
         yield Path(failure.where.suite), failure.where.line
 

@@ -95,5 +95,7 @@ def json_test(record: ReportedResult) -> dict[str, Any]:
     if record.folder not in ("", f"{result.id}-{result.seed}"):
         fields["folder"] = record.folder
     if result.failure is not None:
-        fields["failure"] = msgspec.to_builtins(result.failure)
+        from raftkit.report.places import failure_json  # only failures need it
+
+        fields["failure"] = failure_json(record)
     return fields

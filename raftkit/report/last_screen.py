@@ -13,7 +13,6 @@ Readers see only the rows that their terminal has. So these lines shrink until t
 above them.
 """
 
-from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
@@ -102,7 +101,7 @@ def shrunk(
         return count_rows(lines_for(*step), width) <= room(step[0])
 
     steps = [*_ever_shorter()]
-    detail, listed = steps[bisect_left(steps, True, hi=len(steps) - 1, key=fits)]
+    detail, listed = next(filter(fits, steps), steps[-1])
     lines = lines_for(detail, listed)
     # Only a path or a command of several hundred characters is still too long.
     while len(lines) > 1 and count_rows(lines, width) > room(detail):
@@ -116,23 +115,24 @@ def _ever_shorter() -> Iterator[tuple[Detail, int]]:
     yield (detail := replace(detail, has_extras=False)), LONG_LIST
     yield (detail := replace(detail, has_context=False)), LONG_LIST
     yield (detail := replace(detail, has_statistics=False)), LONG_LIST
-    yield (detail := replace(detail, fields=2)), LONG_LIST
-    detail = replace(detail, has_idle_fields=False)
-    for source in reversed(range(USUAL_EXCERPT, WHOLE.source + 1)):
+    sources = range(WHOLE.source, USUAL_EXCERPT - 1, -1)
+    for source in sources:
         yield (detail := replace(detail, source=source)), LONG_LIST
     yield from ((detail, listed) for listed in (6, 4, SHORT_LIST))
+    # The advice goes before any fact. Its rows may then leave room for more of the code around the step.
+    for source in sources:
+        yield (detail := replace(detail, source=source, has_advice=False)), SHORT_LIST
+    yield (detail := replace(detail, fields=2)), SHORT_LIST
     yield (detail := replace(detail, prose=3, fields=1)), SHORT_LIST
 
     for source in reversed(range(1, USUAL_EXCERPT)):
         if source < SHORT_EXCERPT:
             yield (detail := replace(detail, prose=2)), SHORT_LIST
         yield (detail := replace(detail, source=source)), SHORT_LIST
-    yield (detail := replace(detail, prose=1, fields=0)), SHORTEST_LIST
+    yield (detail := replace(detail, prose=1)), SHORTEST_LIST
 
-    # The advice loses sentences after the cause: whoever follows half of a remedy makes the next bug.
     for rows in (8, 6, 4, 3, 2, 1):
         yield (detail := replace(detail, cause=rows)), SHORTEST_LIST
-        yield (detail := replace(detail, advice=rows)), SHORTEST_LIST
 
 
 def count_rows(lines: Sequence[str], width: int) -> int:

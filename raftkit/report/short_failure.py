@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -16,14 +16,14 @@ from raftkit.model import (
     Clock,
     CodeBasis,
     Failure,
-    FieldFact,
     ThreadPlace,
+    UnrelatedStep,
     Verdict,
     seconds,
 )
-from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.stack_text import StackFrame, stack_frames
+from raftkit.model.failure_kinds import Trait, has_trait, is_crash
 from raftkit.report.advised_commands import with_argument
+from raftkit.report.crash_rows import code_of, last_words, own_frames, stack_beside_code
 from raftkit.report.failure_layout import (
     NOT_IN_COURSE,
     blame_text,
@@ -32,15 +32,13 @@ from raftkit.report.failure_layout import (
     noticed_elsewhere,
     other_steps,
 )
-from raftkit.report.field_facts import fact_lines
+from raftkit.report.field_facts import fact_lines, telling_facts
 from raftkit.report.folding import wrap_words
 from raftkit.report.needs import needs_row
 from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.service_rows import call_rows, has_telling_blame, is_symptom
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.report.wait_rows import wait_lines
-from raftkit.support.paths import is_library_file, relative_path
-from raftkit.support.processes.crash_output import last_output_in
 from raftkit.support.text import sanitize_line, shorten
 
 LONGEST_HEAD = 2
@@ -55,6 +53,9 @@ NARROWEST = 40
 LABEL_WIDTH = 7
 DEFERRED = "no source yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
+NOT_THE_CAUSE = "The test is not known to fail because of this"
+LAST_WORDS = 2
+"""Printed lines that are shown beside an excerpt."""
 UNRELATED = "BrokenRule"
 """Stands for the kind of failure in the report of a wrong step that has caused none."""
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
@@ -67,25 +68,23 @@ class Detail:
 
     Attributes:
         cause: Rows for the cause.
-        advice: Rows for the advice.
+        has_advice: Whether to show the row ``try``. Half of it would mislead.
         prose: Rows for each other text.
         source: Lines of source, the most telling ones.
         fields: Facts about fields.
         has_extras: Whether to show what does not change the next step: other tests, and other wrong steps.
         has_context: Whether to show the rows ``test`` and ``assumes``.
         has_statistics: Whether the failure rates of a batch stand below the report, and not above it.
-        has_idle_fields: Whether to show the facts about fields that add little to the code.
     """
 
     cause: int = LONGEST_CAUSE
-    advice: int = LONGEST_CAUSE
+    has_advice: bool = True
     prose: int = LONGEST_TEXT
     source: int = MOST_EXCERPT_LINES
     fields: int = MOST_FIELD_FACTS
     has_extras: bool = True
     has_context: bool = True
     has_statistics: bool = True
-    has_idle_fields: bool = True
 
 
 WHOLE = Detail()
@@ -151,62 +150,83 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
 
 def rows_below_title(record: ReportedResult, width: int | None, detail: Detail = WHOLE) -> list[str]:
     """Return the same without the sentence that says what broke."""
-    room, failure = _room(width), record.failure
+    failure = record.failure
+    rows = _Rows(2, LABEL_WIDTH + 1, width, detail, record.implementation, record.argument)
+    is_deferred = failure.is_watch_deferred and not (failure.code or _waits(failure) or own_frames(failure))
     return [
-        *(
-            line
-            for label, text in _call_rows(failure, detail)
-            for line in _row(label, text, room, detail.prose)
-        ),
-        *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
-        *_row(*cause_of(failure), room, detail.cause),
-        *_row("crash", failure.crash, room, detail.prose),
-        *_row("pause", _pause_text(failure), room, detail.prose),
-        *_place(record, width, detail),
-        *_output_rows(record, room, detail),
-        *fact_lines(_facts(failure, detail), f"  {'fields':<{LABEL_WIDTH}} ", room),
-        *_row("blame", blame_text(record) if has_telling_blame(failure) else "", room, detail.prose),
-        *_row("note", with_argument(_note(failure), record.argument), room, LONGEST_HEAD),
-        *_row("try", with_argument(failure.advice, record.argument), room, detail.advice),
-        *_row("test", _test_text(failure, detail), room),
+        *rows.of_cause(failure, says_if_none=True),
+        *rows.text("code", deferred_line(record) if is_deferred else "", LONGEST_HEAD),
+        *rows.of_facts(failure),
+        *rows.text("blame", blame_text(record) if has_telling_blame(failure) else "", detail.prose),
+        *rows.text("note", with_argument(_note(failure), record.argument), LONGEST_HEAD),
+        *rows.of_advice(failure),
     ]
 
 
-def _output_rows(record: ReportedResult, room: int, detail: Detail) -> list[str]:
-    """The last lines of a process that has crashed, unless the report has the line of the crash."""
-    if record.result.verdict is not Verdict.CRASHED or record.failure.code:
-        return []
-    lines = [line for line in last_output_in(record.failure.details) if line.strip()]
-    if len(lines) > detail.prose:
-        # Node and Java indent the frames of a stack, which would push the error above them out of view.
-        lines = [line for line in lines if not line[0].isspace()] or lines
-    shown = enumerate(lines[-detail.prose :])
-    return [row for number, line in shown for row in _row("" if number else "output", line.strip(), room)]
+@dataclass(frozen=True, slots=True)
+class _Rows:
+    """Writes the rows that the reports of one run and of a batch share."""
+
+    margin: int
+    label_width: int
+    width: int | None
+    detail: Detail
+    spec: str
+    argument: str | None
+
+    def label(self, name: str) -> str:
+        return f"{'':{self.margin}}{name:<{self.label_width}}"
+
+    def text(self, name: str, text: str, most: int = 1) -> list[str]:
+        return _cut(self.label(name), sanitize_line(text), _room(self.width), most)
+
+    def of_cause(self, failure: Failure, *, says_if_none: bool) -> Iterator[str]:
+        detail = self.detail
+        for name, text in _call_rows(failure, detail):
+            yield from self.text(name, text, detail.prose)
+        yield from self.text("cause", NO_CAUSE if says_if_none and lacks_cause(failure) else "")
+        yield from self.text(*cause_of(failure), detail.cause)
+        yield from self.text("crash", failure.crash, detail.prose)
+        yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)
+
+    def of_facts(self, failure: Failure) -> Iterator[str]:
+        """Yield the code, the callers, the stuck threads, the last words, and the last writes."""
+        detail, finding = self.detail, shown_finding(failure)
+        if finding:
+            yield from self.text("finding", f"{finding.text}. {NOT_THE_CAUSE}", detail.cause)
+        shown = finding or failure
+        code = shown.code and around_marked(shown.code, detail.source)
+        yield from code_lines(code, self.spec, self.label("code"), self.width)
+        yield from self.text("stack", stack_beside_code(failure, self.spec), LONGEST_CAUSE)
+        if not (code or _waits(failure)) and (stack := code_of(failure, self.spec)):
+            basis = f" ({BASIS_WORDS[CodeBasis.CRASH]})" if is_crash(failure.kind) else ""
+            yield self.label("code") + sanitize_line(stack + basis)
+        yield from wait_lines(failure, self.label("waits"), min(detail.source, MOST_LINES), self.spec)
+        for number, line in enumerate(
+            last_words(failure, min(detail.prose, LAST_WORDS) if code else detail.prose)
+        ):
+            yield from self.text("" if number else "output", line, min(detail.prose, LONGEST_HEAD))
+        facts = telling_facts(shown.fields, code)[: detail.fields]
+        yield from fact_lines(facts, self.label("fields"), _room(self.width), self.spec)
+
+    def of_advice(self, failure: Failure) -> Iterator[str]:
+        if self.detail.has_advice:
+            advice = (shown_finding(failure) or failure).advice
+            yield from self.text("try", with_argument(advice, self.argument), LONGEST_CAUSE)
+        yield from self.text("test", _line_of_test(failure) if self.detail.has_context else "")
+
+
+def shown_finding(failure: Failure) -> UnrelatedStep | None:
+    """Return the finding that gets the excerpt, because the failure has no line of its own."""
+    if failure.explanation is None or failure.code or own_frames(failure):
+        return None
+    return next(iter(failure.explanation.all_findings), None)
 
 
 def _call_rows(failure: Failure, detail: Detail) -> list[tuple[str, str]]:
     """On a full screen, the row ``values`` goes: the cause names the write by which the values differ."""
     is_needless = detail.prose < LONGEST_TEXT and cause_of(failure)[0] == "cause"
     return [(label, text) for label, text in call_rows(failure) if not (is_needless and label == "values")]
-
-
-def _facts(failure: Failure, detail: Detail) -> list[FieldFact]:
-    facts = [each for each in failure.fields if not each.is_background]
-    return [each for each in facts if detail.has_idle_fields or not _is_idle(each, failure)][: detail.fields]
-
-
-def _is_idle(fact: FieldFact, failure: Failure) -> bool:
-    """Whether a fact is an ordinary change, beside code that shows the step with its values.
-
-    After a stale check or a crash, the change is the other half of the bug. A field that has never changed is the sign
-    of a missing statement.
-    """
-    shows_step = failure.code is not None and failure.code.basis not in (CodeBasis.STALE, CodeBasis.CRASH)
-    return shows_step and fact.at_ns is not None
-
-
-def _test_text(failure: Failure, detail: Detail) -> str:
-    return _line_of_test(failure) if detail.has_context else ""
 
 
 def _note(failure: Failure) -> str:
@@ -217,35 +237,12 @@ def _note(failure: Failure) -> str:
     return "" if has_call or failure.watch_note == NO_STATEMENT else failure.watch_note
 
 
-def _pause_text(failure: Failure) -> str:
-    return failure.pause.text if failure.pause else ""
-
-
 def _line_of_test(failure: Failure) -> str:
     """Where a Go lab's own test was. The step of a suite is less to its reader, and is left to ``raftkit why``."""
     where = failure.where
     if where is None or not where.suite.endswith(".go"):
         return ""
     return f"{Path(where.suite).name}:{where.line} at t={seconds(where.at_ns)}  {where.step}"
-
-
-def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[str]:
-    """The marked line with its source. For a crash, the line of its stack is always among them."""
-    failure, code = record.failure, record.failure.code
-    waits = wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ", min(detail.source, MOST_LINES))
-    if code:
-        label = f"  {'code':<{LABEL_WIDTH}} "
-        lines = code_lines(around_marked(code, detail.source), record.implementation, label, width)
-        stack = other_line_in_stack(failure)
-        return [*lines, *([_whole("stack", stack)] if stack else []), *waits]
-    if waits:
-        return waits
-    in_stack, has_crashed = code_of(failure), record.result.verdict is Verdict.CRASHED
-    if in_stack:
-        return [_whole("code", f"{in_stack} ({BASIS_WORDS[CodeBasis.CRASH]})" if has_crashed else in_stack)]
-    return _row(
-        "code", deferred_line(record) if failure.is_watch_deferred else "", _room(width), LONGEST_HEAD
-    )
 
 
 def _waits(failure: Failure) -> tuple[ThreadPlace, ...]:
@@ -260,7 +257,8 @@ def headline(record: ReportedResult) -> str:
 
 def short_place(failure: Failure) -> str:
     """Return ``raft.go:131``, or nothing."""
-    place = failure.code or next(iter(own_frames(failure)), None)
+    code = failure.code
+    place = (code and code.caller) or code or next(iter(own_frames(failure)), None)
     return sanitize_line(f"{Path(place.file).name}:{place.line}") if place else ""
 
 
@@ -291,40 +289,21 @@ def cause_and_code(
     if failure is None:
         return []
     note = with_argument(DEFERRED if failure.is_watch_deferred else _note(failure), argument)
-    if failure.is_watch_deferred and not failure.explanation:
-        return _cut(f"{'':{margin}}{'note':<9}", note, _room(width), LONGEST_HEAD)
+    rows = _Rows(margin, LABEL_WIDTH + 2, width, detail, implementation, argument)
+    has_crash = is_crash(failure.kind) and (own_frames(failure) or last_words(failure, 1))
+    if failure.is_watch_deferred and not (failure.explanation or has_crash):
+        return rows.text("note", note, LONGEST_HEAD)
     is_examined = failure.code or failure.fields or failure.watch_note or _waits(failure)
-    if not (is_examined or failure.blame or note or _line_of_test(failure)):
+    if not (is_examined or has_crash or failure.blame or note or _line_of_test(failure)):
         return []
-    rows = [
-        *((label, text, detail.prose) for label, text in _call_rows(failure, detail)),
-        (*cause_of(failure), detail.cause),
-        ("crash", failure.crash, detail.prose),
-        ("pause", _pause_text(failure), detail.prose),
-        ("blame", failure.blame.text if failure.blame and has_telling_blame(failure) else "", detail.prose),
-        ("note", note, detail.prose),
-    ]
-    cause = [
-        line
-        for label, text, most in rows
-        for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), most)
-    ]
-    code = failure.code and around_marked(failure.code, detail.source)
-    advice = _cut(
-        f"{'':{margin}}{'try':<9}",
-        sanitize_line(with_argument(failure.advice, argument)),
-        _room(width),
-        detail.advice,
-    )
-    test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_test_text(failure, detail)), _room(width), 1)
-    fields = fact_lines(_facts(failure, detail), f"{'':{margin}}{'fields':<9}", _room(width))
     return [
-        *cause,
-        *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width),
-        *wait_lines(failure, f"{'':{margin}}{'waits':<9}", min(detail.source, MOST_LINES)),
-        *fields,
-        *advice,
-        *test,
+        *rows.of_cause(failure, says_if_none=False),
+        *rows.text(
+            "blame", failure.blame.text if failure.blame and has_telling_blame(failure) else "", detail.prose
+        ),
+        *rows.text("note", note, detail.prose),
+        *rows.of_facts(failure),
+        *rows.of_advice(failure),
     ]
 
 
@@ -350,7 +329,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
             return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
         if (exception := failure.any_evidence.exception) and exception.values:
-            return "cause", f"{blamed}: {failure.observed}, with {exception.values}"
+            return "seen", f"{blamed}: {failure.observed}, with {exception.values}"
         return "seen", f"{blamed}: {failure.observed}" if failure.observed else ""
     if explanation and explanation.call:  # its own row says more than the story's summary of it
         return "seen", "" if failure.code else failure.observed
@@ -377,45 +356,6 @@ def _summary(failure: Failure) -> str:
     if exception and exception.message and explanation and explanation.broken_by:
         return exception.message
     return short_headline(failure.summary)
-
-
-def code_of(failure: Failure) -> str:
-    """Return a stack's innermost own line, and its caller: a small function is often right, but asked for too much."""
-    places = [
-        f"{relative_path(frame.file)}:{frame.line}" + (f" in {frame.function}" if frame.function else "")
-        for frame in own_frames(failure)
-    ]
-    innermost, *callers = places or [""]
-    if not callers or failure.kind == "DataRace":  # two threads: neither calls the other
-        return innermost
-    file = innermost.rpartition(":")[0]
-    return f"{innermost}, called at {callers[0].replace(f'{file}:', 'line ')}"
-
-
-def other_line_in_stack(failure: Failure) -> str:
-    """Return where the code has raised or panicked, if the marked line is another one."""
-    code, frames = failure.code, own_frames(failure)
-    if not (code and frames and has_trait(failure.kind, Trait.RAISED)):
-        return ""
-    is_marked = (Path(frames[0].file).name, frames[0].line) == (Path(code.file).name, str(code.line))
-    return "" if is_marked else code_of(failure)
-
-
-def own_frames(failure: Failure) -> list[StackFrame]:
-    """Return the implementation's own frames in the first stack that the failure shows, the innermost first."""
-    found: list[StackFrame] = []
-    if failure.kind == "TestFailed" and _line_of_test(failure):
-        return found  # the stack is that of a lab's own tester
-    if failure.blame and failure.kind == "TestLimitExceeded":
-        return found  # the first stack is that of any thread
-    for frame in stack_frames(failure.details, failure.thread_lines):
-        if frame.thread > 1 or not frame.is_caller:
-            break
-        if not frame.function:
-            found.append(frame)
-        elif not (is_library_file(frame.file) or frame.file.startswith("<")):
-            found.insert(0, frame)
-    return found
 
 
 def _row(label: str, text: str, room: int, most: int = 1) -> list[str]:

@@ -4,13 +4,14 @@ import os
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from functools import cache
+from functools import cache, partial
 from itertools import groupby
 from pathlib import Path
 from textwrap import dedent
 
 from raftkit.model import MOST_FULL_LINES, RAISED, Code, CodeBasis, SourceLine
 from raftkit.report.log_view import cells
+from raftkit.support.paths import relative_path
 from raftkit.support.text import sanitize_line, sanitize_lines, shorten
 
 MOST_LINES = 7
@@ -88,16 +89,22 @@ def with_whole_function(code: Code) -> Code:
     return replace(code, excerpt=code.in_full)
 
 
+def _find_file(file: str, spec: str, shown: Callable[[str], str], root: Path) -> str:
+    paths = [folder / file for folder in Path(spec).parents]
+    return next((shown(str(each)) for each in paths if os.path.isfile(root / each)), file)
+
+
+def path_from_here(file: str, spec: str) -> str:
+    """Return a path of an implementation's file that opens from the current folder."""
+    return relative_path(_find_file(file, spec, str, Path()))
+
+
 def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: Path = Path()) -> Code:
     """Return the code with the paths of its files, which are looked for in the folders above an implementation's spec.
 
     A relative spec gives paths relative to ``root``. A file that is not found keeps its name.
     """
-
-    @cache
-    def path(file: str) -> str:
-        paths = [folder / file for folder in Path(spec).parents]
-        return next((shown(str(each)) for each in paths if os.path.isfile(root / each)), file)
+    path = cache(partial(_find_file, spec=spec, shown=shown, root=root))
 
     def moved(lines: tuple[SourceLine, ...]) -> tuple[SourceLine, ...]:
         return tuple(replace(line, file=path(line.file)) for line in lines[:MOST_FULL_LINES])

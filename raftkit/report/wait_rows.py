@@ -13,6 +13,7 @@ from pathlib import PurePath
 from textwrap import wrap
 
 from raftkit.model import Failure, ThreadPlace, WaitLink
+from raftkit.report.source_listing import path_from_here
 from raftkit.support.text import sanitize_line, shorten
 
 LONGEST_STATE = 60
@@ -22,7 +23,7 @@ FIRST_PLACES = 2
 """Of a service, the failed call's handler and the thread that should answer it are shown on any screen."""
 
 
-def wait_lines(failure: Failure, label: str, most: int | None = None) -> list[str]:
+def wait_lines(failure: Failure, label: str, most: int | None = None, spec: str = "") -> list[str]:
     """Return about so many lines. A chain is never cut; a statement stands below its place if there is room."""
     room, threads = (
         COLUMNS - len(label),
@@ -34,12 +35,12 @@ def wait_lines(failure: Failure, label: str, most: int | None = None) -> list[st
     spare = len(threads) if most is None else most - _count_lines(threads)
     lines = []
     for thread in threads:
-        lines.append(_place_text(thread, room))
+        lines.append(_place_text(thread, room, spec))
         is_bare = thread.text in ("", "select {") or (thread.chain and failure.code)
         if spare > 0 and not is_bare:
             lines.append(f"  {shorten(sanitize_line(thread.text), room - 2)}")
             spare -= 1
-        lines += [line for link in thread.chain for line in _link_lines(link, room)]
+        lines += [line for link in thread.chain for line in _link_lines(link, room, spec)]
     return [(" " * len(label) if row else label) + line for row, line in enumerate(lines)]
 
 
@@ -59,7 +60,7 @@ def _not_in_chains(threads: tuple[ThreadPlace, ...]) -> list[ThreadPlace]:
     return kept
 
 
-def _place_text(thread: ThreadPlace, room: int) -> str:
+def _place_text(thread: ThreadPlace, room: int, spec: str) -> str:
     who = thread.owner + ("'s Raft" if thread.is_rafts else "'s handler" if thread.is_handler else "")
     function = re.sub(r"^\w+\.(?!func\d)", "", thread.function)  # the file says enough of its receiver
     # A lock of Python's names its holder, and the whole path of the line that took it.
@@ -67,13 +68,15 @@ def _place_text(thread: ThreadPlace, room: int) -> str:
     state = shorten(state, LONGEST_STATE)
     count = f" ×{thread.count:,}" if thread.count > 1 else ""
     path, rest = PurePath(thread.file).parts, f"{thread.line} in {function} [{state}]{count}"
-    with_folder, without = (  # several packages have a server.go
-        sanitize_line(f"{who} at {'/'.join(path[-parts:])}:{rest}") for parts in (2, 1)
-    )
-    return with_folder if len(with_folder) <= room else without
+    # Several packages have a server.go.
+    files = [path_from_here(thread.file, spec)] * bool(spec) + ["/".join(path[-2:]), "".join(path[-1:])]
+    texts = [sanitize_line(f"{who} at {file}:{rest}") for file in files]
+    return next((text for text in texts if len(text) <= room), texts[-1])
 
 
-def _link_lines(link: WaitLink, room: int) -> list[str]:
+def _link_lines(link: WaitLink, room: int, spec: str) -> list[str]:
     text = shorten(f"{link.function} {link.text}", LONGEST_LINK)
-    text = sanitize_line(f"└ {text} {PurePath(link.file).name}:{link.line}")
+    path = path_from_here(link.file, spec)
+    file = path if spec and len(f"└ {text} {path}:{link.line}") <= room else PurePath(link.file).name
+    text = sanitize_line(f"└ {text} {file}:{link.line}")
     return wrap(text, room, subsequent_indent="  ", break_on_hyphens=False)

@@ -208,8 +208,7 @@ class Diagnosis:
         if not failure.details:
             failure = with_threads(failure, sorted(self._world.threads(), key=order))
         if queries:
-            advice = f"find out what S{min(silent)} waits for: `raftkit why` shows the stacks of its threads"
-            failure = replace(failure, advice=advice, evidence=Evidence(unreturned_call=str(queries[0])))
+            failure = replace(failure, evidence=Evidence(unreturned_call=str(queries[0])))
         step = f"step {self.step.path} ({self.step.text})" if self.step.path else "the test"
         pending = [f"{query} has not returned since t={seconds(query.since_ns)}" for query in queries]
         return replace(failure, observed="; ".join([f"{step} was still running", *pending]))

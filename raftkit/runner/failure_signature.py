@@ -17,13 +17,15 @@ from dataclasses import replace
 import msgspec
 
 from raftkit.model import Failure, Result, Verdict
-from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.stack_text import StackFrame, stack_frames
+from raftkit.model.failure_kinds import Trait, has_trait, is_crash
+from raftkit.model.stack_text import StackFrame, crash_stack, stack_frames
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.stored_texts import place_without_lines, variant_in_shape
 from raftkit.support.text import without_numbers
 
 VERSION = 2
+MOST_CALLERS = 3
+"""Enough to get from ``at`` through ``termAt`` and ``lastTerm`` to the line that has asked."""
 
 
 class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -33,6 +35,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
         kind: The failure's name, or the verdict where there is none.
         place: Where, by the rules above; may be empty.
         functions: A place in the implementation without its line numbers; empty for other places.
+        callers: For a crash, the lines of the nearest calls. Two bugs may crash in the same accessor.
         shape: The failure's variant without its numbers; empty where the place says enough.
         summary: The failure's sentence, from this run.
         moment_ns: When, on the lab clock.
@@ -42,6 +45,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
     kind: str
     place: str = ""
     functions: str = ""
+    callers: str = ""
     shape: str = ""
     summary: str = ""
     moment_ns: int = 0
@@ -52,7 +56,9 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
         cls, failure: Failure, moment_ns: int = 0, place: str = "", functions: str = ""
     ) -> "FailureSignature":
         """Return the signature of a failure at this place."""
+        stack = crash_stack(failure.details, failure.thread_lines) if place and is_crash(failure.kind) else []
         return cls(
+            callers=" ".join(frame.line for frame in stack[1 : 1 + MOST_CALLERS]),
             kind=failure.kind,
             place=place,
             functions=functions,
@@ -65,13 +71,16 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
     @property
     def key(self) -> tuple[str, str, str]:
         """Equal for failures that belong together."""
-        is_old = self.version < VERSION
-        return self.kind, self.place, variant_in_shape(self.kind, self.shape) if is_old else self.shape
+        return self.kind, self.place, self.callers or self._shape
+
+    @property
+    def _shape(self) -> str:
+        return variant_in_shape(self.kind, self.shape) if self.version < VERSION else self.shape
 
     @property
     def key_without_lines(self) -> tuple[str, str, str]:
         """Equal for such failures even in two versions of an implementation, whose lines have moved."""
-        kind, place, shape = self.key
+        kind, place, shape = self.kind, self.place, self._shape
         return kind, place_without_lines(place) if self.version < VERSION else self.functions or place, shape
 
 

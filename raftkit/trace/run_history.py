@@ -1,6 +1,6 @@
 """A run as explanations read it: the trace's own history, and the questions that several finders ask of it."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from functools import cached_property
 from typing import TypeVar
 
@@ -9,6 +9,7 @@ from raftkit.trace import (
     Applied,
     Event,
     FaultBegan,
+    Logged,
     MembersRead,
     Persisted,
     Restored,
@@ -25,6 +26,8 @@ from raftkit.trace.calls import Call, Handling
 from raftkit.trace.history import TraceHistory
 
 _E = TypeVar("_E", bound=Event)
+LAST_LINES, LONGEST_LINE = 12, 200
+"""How much a failure keeps of what was printed."""
 
 
 class RunHistory(TraceHistory):
@@ -50,6 +53,15 @@ class RunHistory(TraceHistory):
     def is_recent(self, event: Event, span_ns: int) -> bool:
         """Whether an event lies within so much time before the end of the run."""
         return event.at_ns >= self.end_ns - span_ns
+
+    def last_output(self, servers: Collection[int]) -> tuple[str, ...]:
+        """Return the last lines that these servers have printed or logged; with none given, those of all."""
+        logged = [each for each in self.all(Logged) if each.server in servers or not servers][-LAST_LINES:]
+        texts = (
+            " ".join([each.text, *(f"{name}={value}" for name, value in each.fields.items())])
+            for each in logged
+        )
+        return tuple(text[:LONGEST_LINE] for text in texts)
 
     def wipes(self, server: int) -> list[int]:
         """Return the lines at which a server has lost its disk."""

@@ -142,14 +142,14 @@ def test_a_none_is_blamed_on_a_call_only_if_one_has_just_failed(failed_ms: int, 
     assert misuse(failure, history, raised).endswith("for the request to S2") is is_told
 
 
-@pytest.mark.parametrize(("saves", "advice"), [(False, "save the log whenever it changes"), (True, "")])
-def test_saving_is_advised_for_a_lost_entry_only_if_nothing_was_saved(saves: bool, advice: str) -> None:
+@pytest.mark.parametrize("saves", [False, True])
+def test_the_step_that_only_shows_a_lost_entry_gets_no_advice(saves: bool) -> None:
     story = replicated().apply(0, 2, 12)
     story.events[:] = [each for each in story.events if type(each) is not Persisted]
     if saves:
         story.saves(1, 100)
     failure = story.restart(1).ask(1, 2, 2, (1, 1)).explained("LeaderCompletenessViolated", index=2, term=2)
-    assert (failure.explanation.cause, failure.advice.partition(",")[0]) == ("entry_lost", advice)
+    assert (failure.explanation.cause, failure.advice) == ("entry_lost", "")
 
 
 @pytest.mark.parametrize("restarts", [False, True])
@@ -164,6 +164,6 @@ def test_a_vote_is_called_the_mistake_only_if_nothing_may_have_changed_the_log(r
     assert failure.advice.partition(" whose")[0] == ("" if restarts else "refuse a candidate")
 
 
-def test_a_term_that_went_back_has_the_advice_of_its_only_suspect() -> None:
+def test_a_term_that_went_back_gets_its_rule() -> None:
     failure = Story().in_term(1, 3).restart(1).in_term(1, 0).explained("TermWentBack", servers=(1,))
-    assert failure.advice.startswith("save current_term")
+    assert failure.advice.startswith("never let current_term fall")

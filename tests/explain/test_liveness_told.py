@@ -53,4 +53,4 @@ def test_candidates_that_wait_longer_and_longer(tmp_path, seed):
     seen = told(tmp_path, MUTANTS / "waits_twice_as_long.py", "TestSilenceChaos", seed, suite=PARTITIONS)
     assert seen.result.failure.kind == "NoLeader"
     assert re.match(r"S\d became a candidate in term 5", seen.moments[-1].text)
-    assert "after at most about 1 s without a leader" in seen.result.failure.advice
+    assert (seen.result.failure.explanation.cause, seen.result.failure.advice) == ("no_election", "")

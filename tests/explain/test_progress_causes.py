@@ -17,7 +17,7 @@ def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
     told = story.cause("NoLeader")
     assert (told.cause, told.servers) == ("no_election", ())
     assert told.broken_by.startswith("From t=0.000s to t=5.004s")
-    assert story.explained("NoLeader").advice.startswith("begin an election")
+    assert story.explained("NoLeader").advice == ""  # no step is shown
     assert (
         "sleep until t=500"
         in story.cause("NoLeader", evidence=Evidence(idle_servers=IdleServers(500 * SECOND))).broken_by
@@ -151,7 +151,8 @@ def test_a_leader_is_called_silent_only_if_it_was_running_and_sent_nothing() -> 
     failure = led().ask(1, 2, 2).explained("NotCommitted")
     assert (failure.explanation.cause, failure.explanation.servers) == ("silent_leader", (0, 1))
     assert "702 ms after a heartbeat" in failure.explanation.broken_by
-    assert "a heartbeat about every 100 ms" in failure.advice
+    assert failure.advice == ""  # the heartbeats may be too rare, or the timeout too short
+    assert led().ask(1, 2, 2).wait(3000).in_term(1, 2).cause("NotCommitted").cause != "silent_leader"
     lost = led()
     lost.send_append(0, 1, 1, (0, 0), ())
     for story in (lost, led().crash(0), led().in_term(0, 1)):
@@ -266,10 +267,10 @@ def test_a_refusal_below_the_followers_snapshot_is_not_blamed_on_its_restart() -
     assert failure.explanation.broken_by.endswith("S1 has a snapshot up to index 9")
 
 
-def test_a_leader_that_repeats_less_than_was_acknowledged_must_go_forward() -> None:
+def test_a_leader_that_repeats_less_than_was_acknowledged_is_told_that() -> None:
     story = refusing(Story().append(0, 1, 1, (7, 1)).append(0, 2, 1), (3, 0))
     story.send(0, 1, "append_entries", term=1)
-    assert story.explained("RpcFlood").advice.startswith("keep next_index above the highest index")
+    assert "S1 has acknowledged index 7" in story.cause("RpcFlood").broken_by
 
 
 @pytest.mark.parametrize("snapshot_bytes", [0, 5])
@@ -278,7 +279,10 @@ def test_a_leader_that_has_restarted_from_a_snapshot_is_not_told_to_go_back(snap
     story.add(ServerCreated(story.now, 0, 2, 10, snapshot_bytes))
     failure = refusing(story, (15, 1)).explained("NotCaughtUp")
     assert failure.explanation.cause == "repeated_exchange"
-    assert ("lower next_index" in failure.advice) is not bool(snapshot_bytes)
+    assert ("restarted from a snapshot" in failure.explanation.broken_by, failure.advice) == (
+        bool(snapshot_bytes),
+        "",
+    )
 
 
 def test_a_flood_begins_with_its_first_repeats_and_not_when_its_check_fails() -> None:

@@ -44,9 +44,9 @@ def test_a_narrow_line_keeps_the_values_and_the_place(line: str) -> None:
     assert fact_lines([FACT], width=len(line)) == [line]
 
 
-def test_hostile_facts_take_three_printable_lines() -> None:
+def test_hostile_facts_take_one_printable_line_each() -> None:
     lines = fact_lines([replace(FACT, name="\x1b[2J\n", text="宽\r" * 500)] * 9, "  fields  ", 80)
-    assert len(lines) == 3
+    assert len(lines) == 9
     assert all(line.isprintable() and cells.width(line) <= 80 for line in lines)
 
 

@@ -51,7 +51,7 @@ def test_what_was_seen_gets_its_moment_once(kind: str, seen: str) -> None:
         ("", "seen    S1 at t=1.301s: IndexError in thread T"),
         (
             "0 items in log",
-            "cause   S1 at t=1.301s: IndexError in thread T, with 0 items in log",
+            "seen    S1 at t=1.301s: IndexError in thread T, with 0 items in log",
         ),
     ],
 )

@@ -263,7 +263,7 @@ def test_the_last_screen_always_fits(seed: int) -> None:
     screen = rows[max(at for at, row in enumerate(rows) if f" {len(records)} failed test" in row) :]
     assert sum(max(1, -(-cells.width(row) // 80)) for row in screen) <= 22
     assert any(row.lstrip().startswith("> 10") for row in screen)
-    assert {"  cause ", "  try   ", "  repeat"} <= {row[:8] for row in screen}
+    assert {"  cause ", "  repeat"} <= {row[:8] for row in screen}
     assert screen[-1].startswith("FAIL ")
 
 
@@ -284,21 +284,22 @@ def crowded(basis: CodeBasis = CodeBasis.RULE) -> ReportedResult:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("basis", [CodeBasis.RULE, CodeBasis.STALE])
-def test_the_cause_the_code_and_the_advice_give_way_last(basis: CodeBasis) -> None:
+def test_the_advice_gives_way_whole_and_before_the_facts(basis: CodeBasis) -> None:
     record, lost = crowded(basis), []
-    for rows in range(30, 16, -1):
+    for rows in range(30, 14, -1):
         lines = shrunk(lambda detail, _: short_report(record, 80, detail), 80, rows, ["a rate"])
         text = " ".join(" ".join(lines).split())
-        assert (text.count(SENTENCE), text.count("think"), "> 20" in text) == (6, 30, True)
+        assert (text.count(SENTENCE), text.count("think") in (0, 30), "> 20" in text) == (6, True, True)
         shown = {
             "test": "cfg.one()" in text,
             "assumes": "assumes" in text,
             "statistics": lines[0] != "a rate",
+            "try": "think" in text,
             "fields": "1 → 2" in text,
             "source": text.count("│") == 7,
         }
         lost += [name for name, is_shown in shown.items() if not is_shown and name not in lost]
-    assert lost == ["test", "assumes", "statistics", *["fields"] * (basis is CodeBasis.RULE), "source"]
+    assert lost == ["test", "assumes", "statistics", "try", "source"]
 
 
 @pytest.mark.parametrize("rows", range(2, 7))
@@ -436,3 +437,27 @@ def test_the_command_for_the_courses_test_fits_the_screen_with_a_long_report() -
     assert any(row.startswith("1 defect") for row in rows)
     assert max(map(len, rows)) <= 80
     assert not any(row.startswith("  course") for row in printed([replace(record, gotest="")]))
+
+
+def test_without_a_cause_the_best_finding_gets_the_excerpt() -> None:
+    step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=code(50))
+    rows = printed([failed("A2B", explanation=UNKNOWN.with_findings([step]))])
+    assert "  cause   no cause found" in rows
+    assert [sum(text in row for row in rows) for text in ("finding S1 cut", "> 50", "keep it")] == [1, 1, 1]
+
+
+def test_the_screen_has_the_write_that_the_excerpt_lacks_and_why_has_all() -> None:
+    facts = tuple(
+        FieldFact(name=f"f{at}", text="1 → 2", at_ns=1, file="raft.go", line=at) for at in (17, 18, 19, 90)
+    )
+    record = failed("A2B", code=code(20), fields=facts)
+    assert "  fields  f90  1 → 2, raft.go:90" in short_report(record, 80, Detail(fields=1))
+    assert failure_text(record).count("1 → 2") == len(facts)
+
+
+def test_a_deep_stack_keeps_both_ends() -> None:
+    stack = "\n".join(f"/lab/raft.py:{line} in f{line}" for line in range(1, 100))
+    text = " ".join(
+        " ".join(short_report(failed("A2B", "KeyError", code=code(7), details=stack), 80)).split()
+    )
+    assert all(each in text for each in ("raft.py:99 in f99", "91 more", "line 1 in f1 "))

@@ -235,7 +235,7 @@ def test_a_start_that_hangs_times_out_with_its_stack(run):
     result = run("- start: {server: 0, command: 1}\n", source, limit_s=20)
     assert result.verdict is Verdict.TIMED_OUT
     assert "start() of server 0 has not returned since" in result.failure.observed
-    assert "what S0 waits for" in result.failure.advice
+    assert result.failure.evidence.unreturned_call == "start() of server 0"
     assert "time.sleep(1000)" in result.failure.details
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from raftkit.model import Result
 from raftkit.report.console import Console, ProgressLine
-from raftkit.report.finding_text import findings_json
+from raftkit.report.finding_text import defects_json, findings_json
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import open_screen
@@ -101,6 +101,7 @@ class JsonFile(ResultFile):
 
     def content(self) -> bytes:
         progress, runs = self._progress, [self._runs[key] for key in sorted(self._runs)]
+        checks = progress.check_summary()
         return json_report(
             implementation=progress.spec.versions[0].named,
             seeds=sorted({seed for seed, _ in self._runs}) or [progress.spec.seeds.at(0)],
@@ -112,6 +113,7 @@ class JsonFile(ResultFile):
                 "tests_not_run": progress.tests_not_run,
                 "folder": str(progress.folder),
                 "groups": [group_report(progress, each) for each in progress.tally.groups],
-                **findings_json(progress.check_summary()),
+                **({} if progress.is_under_way else defects_json(progress.find_defects().defects, checks)),
+                **findings_json(checks),
             },
         )

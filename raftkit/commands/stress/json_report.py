@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from raftkit.report.finding_text import findings_json
+from raftkit.report.finding_text import defects_json, findings_json
 from raftkit.report.json_report import VERSIONS
 from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.progress import RunProgress
@@ -27,6 +27,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         "not_judged": progress.tally.unjudged.as_json(),
         "remarks": progress.tally.remarks.as_json(),
         "warnings": progress.run_warnings.texts,
+        **defects_json(progress.find_defects().defects, progress.check_summary()),
         **findings_json(progress.check_summary()),
     }
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from raftkit.explain.cause import Absence, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
-from raftkit.model import MS, remedies
+from raftkit.model import MS
 from raftkit.model.paper_rules import SNAPSHOT
 from raftkit.support.text import short_repr
 from raftkit.trace import (
@@ -221,13 +221,7 @@ def _may_have_had_bytes(
 def _applied_again_cause(step: Applied, previous: _Given) -> Cause:
     """Say that a server applied an index that its service had already, from an entry or from a snapshot."""
     text = f"it applied index {step.index} again, though its service had got index {previous.index} at {at(previous)}"
-    if type(previous) is Applied:
-        advice = "apply only the entry at last_applied + 1, and never lower last_applied"
-    else:
-        advice = (
-            "send snapshots and entries from one thread. After a snapshot, apply only entries beyond its index, and "
-            "drop those that were still waiting"
-        )
+    advice = "give the service each index only once, as an entry or within a snapshot"
     return with_suspects("applied_again", step, text, (), advice, [previous])
 
 
@@ -235,7 +229,7 @@ def _applied_too_early_cause(step: Applied, previous: _Given | None, delay_ns: i
     """Say that an entry has overtaken the one that was due."""
     due_index = previous.index + 1 if previous else 1
     text = f"it applied index {step.index} before index {due_index}, which came {delay_ns / MS:.2g} ms later"
-    advice = "apply an entry only after the one before it, for example by applying from a single thread"
+    advice = "apply an entry only after the one before it"
     return with_suspects("applied_too_early", step, text, (), advice, [previous] if previous else [])
 
 
@@ -248,16 +242,14 @@ def _index_skipped_cause(history: RunHistory, step: Applied, previous: _Given | 
     text = (
         f"it applied index {step.index} after index {applied_index}, and left out index {applied_index + 1}"
     )
-    suspects, advice = [], ""
+    suspects = []
     if snapshot := _undelivered_snapshot(history, step, applied_index + 1):
         arrival, call = snapshot
         fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not got"
         suspects.append(Suspect(arrival, fact))
-        if call.last_index == step.index - 1:  # with that snapshot before it, the step would be right
-            advice = remedies.SNAPSHOT_FIRST
     elif beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step):
         suspects.append(beyond)
-    return with_suspects("index_skipped", step, text, suspects, advice, [previous] if previous else [])
+    return with_suspects("index_skipped", step, text, suspects, "", [previous] if previous else [])
 
 
 def _index_returned_twice_cause(first: Started, second: Started) -> Cause:

@@ -334,7 +334,7 @@ def _vote_refused_cause(history: RunHistory, refusal: _Refusal, count: int) -> C
         f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and voted for no other server in "
         f"that term. S{call.source} has {log_text(refusal.candidate_end)}, and S{call.target} has {voter_log}. "
         f"There were {count} such refusals",
-        "clear voted_for in each new term, and vote for a candidate whose log is at least as up-to-date",
+        "in each new term, vote for the first candidate whose log is at least as up-to-date",
         step=reply,
         proofs=[refusal.voter_entry.last_shown_by] if refusal.voter_entry else [],
         absences=[no_request(history, call.target, _may_be_hidden_ballot)],
@@ -367,14 +367,10 @@ def _no_election_cause(
     start_ns = began.at_ns if began else 0
     text = f"From t={seconds(start_ns)} to t={seconds(end_ns)}, no server became a candidate in a new term"
     excuse = _excuse_for_pause(history, during)
-    # With an excuse, or while some leader still sends, the timers may be right.
-    has_advice = not excuse and not any(call.is_append for call in during)
-    advice = "begin an election in a new term after at most about 1 s without a leader, also as a candidate"
     return Cause(
         "no_election",
         (),
         text + (excuse or _during_pause_text(context, last, during)),
-        advice if has_advice else "",
         proofs=[began] if began else [],
         absences=[
             no_request(history, each, _may_be_hidden_ballot, began, ended) for each in range(history.size)
@@ -417,7 +413,6 @@ def _split_votes_cause(history: RunHistory, split: list[list[Event]], term_count
         (),
         f"In {len(split)} of {term_count} terms since t={seconds(recent_since(history))}, several servers became "
         f"candidates within {CLOSE_NS // MS} ms, and none of them won",
-        "choose a new random timeout for each election, on each server, from a range of a few hundred ms",
         proofs=split[-1],
         rule=ELECTION,
     )

@@ -191,10 +191,7 @@ def _contradiction_cause(history: RunHistory, found: Contradiction) -> Cause:
         return with_suspects(found.name, step, found.text, (), found.advice, ())
     server = server_of(step) or 0
     suspects = list(_ways_to_lose(history, server, entry, step))
-    if _is_lost_unsaved(history, server, entry, step):
-        advice = "save the log whenever it changes, before the next message"
-    else:
-        advice = "" if suspects else found.advice
+    advice = "" if suspects else found.advice
     text = f"{found.text}. But S{server} {_had_entry_text(entry)}"
     return with_suspects(found.name, step, text, suspects, advice, [entry.last_shown_by])
 

@@ -11,7 +11,7 @@ from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.moments._traffic import load_text, streams
 from raftkit.explain.wording import outcome_text
-from raftkit.model import SECOND, remedies
+from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
 from raftkit.trace import (
     Applied,
@@ -35,8 +35,6 @@ LONG_SEARCH = 4 * MANY
 """A leader that backs up by whole terms tries no more places than this."""
 NEARLY_ALL = 0.8
 """The share of all indexes that a leader tries if it backs up one by one. Some of its requests are lost."""
-LATEST_EXCHANGES = 2 * MANY
-"""So many of the last exchanges show whether a leader still lowers next_index."""
 
 
 class _Repeat(NamedTuple):
@@ -155,12 +153,7 @@ def _empty_requests(history: RunHistory, follower: int) -> Iterator[Cause]:
                 f"S{last.source} keeps sending S{follower} AppendEntries with no entries after index {missing - 1}, "
                 f"and S{follower} accepts them. But S{last.source} has had index {missing} since {at(start)}"
             )
-            advice = (
-                f"these requests should have carried index {missing}: find out what leaves that entry out"
-            )
-            yield Cause(
-                "entry_never_sent", (last.source, follower), text, advice, step=last.request, proofs=[start]
-            )
+            yield Cause("entry_never_sent", (last.source, follower), text, step=last.request, proofs=[start])
             return
 
 
@@ -295,8 +288,7 @@ def _about_a_refusal(history: RunHistory, loop: Cause, refusal: Handling) -> Cau
         fact = (
             f"But S{follower} has acknowledged index {accepted.call.last_index} at {at(accepted.last_event)}"
         )
-        advice = "keep next_index above the highest index that the follower has acknowledged in this term"
-        return replace(_with_fact(by_leader, fact, accepted.last_event), advice=advice)
+        return _with_fact(by_leader, fact, accepted.last_event)
     if unanswered := _unanswered_snapshot(history, call):
         # The leader may wait for that answer for ever, instead of sending the snapshot again.
         fact = f"The last snapshot was sent at {at(unanswered)}, and no answer came"
@@ -307,12 +299,10 @@ def _about_a_refusal(history: RunHistory, loop: Cause, refusal: Handling) -> Cau
         field = min(hints, key=hints.__getitem__)
         advice = f"in a refusal, set {field} no higher than the request's prev_log_index"
         return replace(by_follower, advice=advice)
-    if _has_tried_earlier(history, follower, prev_index):
-        return by_leader
     if (restart := history.restart(leader)) and restart.snapshot_bytes:
         # If it has lost the snapshot's index, a lowered next_index may lead to the same request again.
         return _with_fact(by_leader, f"S{leader} restarted from a snapshot at {at(restart)}", restart)
-    return replace(by_leader, advice=remedies.GO_BACK)
+    return by_leader
 
 
 def _hints_in(refusal: Handling) -> dict[str, int]:
@@ -345,12 +335,6 @@ def _unanswered_snapshot(history: RunHistory, refused: Call) -> RpcSent | None:
         if call.is_snapshot and (call.target, call.term) == (refused.target, refused.term)
     ]
     return snapshots[-1].request if snapshots and snapshots[-1].answer is None else None
-
-
-def _has_tried_earlier(history: RunHistory, follower: int, prev_index: int) -> bool:
-    """Whether one of the leader's last few requests to a follower begins before this prev_log_index."""
-    latest = last_exchanges(history, follower)[-LATEST_EXCHANGES:]
-    return any((each.call.prev_index or 0) < prev_index for each in latest)
 
 
 # -- wording -----------------------------------------------------------------------
@@ -405,9 +389,7 @@ def _repeated_exchange_cause(stall: _Stall) -> Cause:
 
 def _not_going_on_cause(loop: Cause, accepted: Call) -> Cause:
     """Add to a loop that the leader does not go on from where an accepted request has ended."""
-    cause = _with_fact(loop, f"The last accepted request ends at index {accepted.last_index}")
-    advice = f"{remedies.AFTER_SUCCESS}, raise next_index to the index after the last entry of that request"
-    return replace(cause, advice=advice)
+    return _with_fact(loop, f"The last accepted request ends at index {accepted.last_index}")
 
 
 def _snapshot_ignored_cause(history: RunHistory, loop: Cause, snapshot: Handling) -> Cause:
@@ -425,7 +407,6 @@ def _snapshot_ignored_cause(history: RunHistory, loop: Cause, snapshot: Handling
         _with_fact(loop, fact, snapshot.delivery),
         name="snapshot_ignored",
         servers=(follower, leader),
-        advice=remedies.INSTALL_SNAPSHOT,
         absences=[Absence(follower, gives_index_to_service, history.restart(follower))],
         rule=AFTER_A_SNAPSHOT,
     )
@@ -439,6 +420,5 @@ def _stuck_after_snapshot_cause(history: RunHistory, loop: Cause, snapshot: Hand
     return replace(
         _with_fact(loop, fact, shown_by),
         name="stuck_after_snapshot",
-        advice="after the reply to a snapshot of current_term, raise next_index to its last_included_index + 1",
         rule=AFTER_A_SNAPSHOT,
     )

@@ -10,7 +10,7 @@ from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, list
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers, reaches
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.from_trace.repairs import behind, last_exchanges
-from raftkit.model import MS, SECOND, remedies
+from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import COMMIT
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, SnapshotApplied, Started
@@ -178,15 +178,13 @@ def _not_applied_cause(
     """Say how a server knew that an index is committed, and claim that it has not applied it since its restart."""
     if type(knew) is RpcSent:
         how = f"it told S{knew.target} that index {index} is committed"
-        advice = f"on the leader, too, {remedies.ONE_APPLIER}"
     else:
         how = f"it accepted an AppendEntries that says that index {index} is committed"
-        advice = f"raise a follower's commit_index as leader_commit allows; {remedies.ONE_APPLIER}"
     text = f"{who(knew)}: {how}, but it has not applied this entry"
     if not history.all(Applied):
         text += ". No server has ever applied anything"
     never_applied = Absence(server, lambda event: _gives_to_service(event, index), restart)
-    return Cause("not_applied", (server,), text, advice, knew, absences=[never_applied])
+    return Cause("not_applied", (server,), text, step=knew, absences=[never_applied])
 
 
 def _no_request_since_text(index: int, first: Call) -> str:
@@ -244,7 +242,7 @@ def _entry_not_sent_cause(history: RunHistory, start: Started, later: list[Call]
         (start.server,),
         f"{who(start)}: it accepted {short_repr(start.command)} at index {start.index}, but none of its "
         f"{len(later):,} requests since then has an entry at that index",
-        "append the command to the log, and send each follower all entries from its next_index on",
+        "send each follower all entries from its next_index on",
         step=start,
         proofs=[later[-1].request],
         absences=[no_request(history, start.server, brings_entry)],
@@ -254,23 +252,17 @@ def _entry_not_sent_cause(history: RunHistory, start: Started, later: list[Call]
 def _majority_ignored_cause(
     history: RunHistory, start: Started, holders: set[int], deciding_answer: Event, later: list[Call]
 ) -> Cause:
-    """Say who has an entry, and claim that its leader has neither applied it nor announced it as committed.
-
-    If the leader has sent nothing ``later``, it may hang or have stepped down. Then there is no advice.
-    """
+    """Say who has an entry, and claim that its leader has neither applied it nor announced it as committed."""
     leader, index = start.server, start.index
 
     def announces(call: Call) -> bool | None:
         return call.term == start.term and _may_announce_commit(call, index)
 
-    advice = f"{remedies.AFTER_SUCCESS}, raise match_index, and raise commit_index to an entry of this term "
-    advice += "that a majority has"
     return Cause(
         "majority_ignored",
         (leader,),
         f"{who(deciding_answer)}: a majority had acknowledged index {index} of its term {start.term}. "
         f"{listed_servers(holders)} have it, but S{leader} has neither applied it nor said that it is committed",
-        advice if later else "",
         step=deciding_answer,
         proofs=[start, *(call.request for call in later[-1:])],
         absences=[

@@ -11,6 +11,8 @@ from raftkit.trace.calls import Handling
 from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
+_ACKNOWLEDGE = "acknowledge an entry only once it is both in the log and saved"
+
 
 def answered_before_saving(context: FailureContext) -> Iterator[Cause]:
     """The failure's server granted a vote or acknowledged an entry, and had saved nothing since that arrived.
@@ -137,8 +139,7 @@ def _answered_before_saving_cause(
     """Say that a server replied, and claim that it had saved nothing since ``what`` arrived."""
     call, reply = handling.call, handling.last_event
     text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had saved {what}"
-    state = "voted_for" if call.is_vote_request else "the log"
-    advice = f"save {state} after it has changed, and before the reply"
+    advice = "grant a vote only once it is saved" if call.is_vote_request else _ACKNOWLEDGE
     proofs = [arrival]
     if failed := history.latest(SaveFailed, call.target, arrival, reply):
         text += f". Its save had failed with an OSError at {at(failed)}"
@@ -164,16 +165,8 @@ def _wrong_index_cause(
     """Say which index a server applied first after a restart, and claim that its service had got nothing before."""
     had = f"with a snapshot up to index {restored.index}" if restored else "without a snapshot"
     text = f"it applied index {step.index} first after its restart at {at(restart)}, {had}"
-    if any(type(each.event) is SaveFailed for each in suspects):
-        advice = (
-            ""  # it has tried to save the snapshot, and the trace does not show what it made of the error
-        )
-    elif suspects:
-        advice = "save the latest snapshot together with the shortened log, and keep it in every later save"
-    else:
-        advice = (
-            "after a restart, apply from the index after the saved snapshot, or from index 1 if there is none"
-        )
+    rule = "after a restart, apply from the index after the saved snapshot, or from index 1 if there is none"
+    advice = "" if suspects else rule  # with the snapshot that was lost, this step may have been right
     cause = with_suspects("wrong_index_after_restart", step, text, suspects, advice, [restart])
     is_first = [no_event(kind, step.server, restart, step) for kind in (Applied, SnapshotApplied)]
     return replace(cause, absences=is_first)

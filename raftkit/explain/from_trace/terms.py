@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
+from raftkit.explain.last_wait import LastWait, is_timeout
 from raftkit.explain.wording import name_of
 from raftkit.model import remedies
 from raftkit.model.paper_rules import TERMS
@@ -15,15 +16,12 @@ from raftkit.trace.servers import TermEvidence
 MOST_ALREADY_MADE = 2 * MANY - 1
 """So many requests of the old term may still leave after a reply with a later one: threads had made them before."""
 
-_SAVE_TERM = "save current_term whenever it changes, and read it back at a restart"
-_NOT_FROM_SNAPSHOT = "never take current_term from last_included_term"
-_ONLY_HIGHER = "adopt the term of a message only if it is above current_term"
-
 
 def old_term_accepted(context: FailureContext) -> Iterator[Cause]:
     """A server accepted an AppendEntries of a lower term than it had shown before (Figure 2, rule 1)."""
     history = context.history
-    for handling in history.replies:
+    since_ns = LastWait(history).began_ns if is_timeout(context.failure) else 0
+    for handling in (each for each in history.replies if each.last_event.at_ns >= since_ns):
         call, own = handling.call, history.term_before(handling)
         if not (call.is_append and handling.is_accepted and call.term and own):
             continue
@@ -98,24 +96,22 @@ def term_went_back(context: FailureContext) -> Iterator[Cause]:
 
 def _sources_of_lower_term(
     history: RunHistory, now: TermEvidence, highest: TermEvidence
-) -> dict[str, Suspect]:
-    """Return where a server may have got its lower term from, each by the advice that fits it.
+) -> Iterator[Suspect]:
+    """Yield where a server may have got its lower term from.
 
     That may be a restart, and the last message with this term that it got since it was in the higher one.
     """
-    suspects: dict[str, Suspect] = {}
     if restart := history.restart(now.server, highest.by):
-        suspects[_SAVE_TERM] = Suspect(restart, f"It restarted at {at(restart)}")
+        yield Suspect(restart, f"It restarted at {at(restart)}")
     for event in reversed(history.of(now.server, highest.by, now.by)):
         call = history.delivered_call(event)
         if call and call.snapshot_term == now.term and call.term != now.term:
             text = f"At {at(event)}, it got a snapshot whose last entry has term {now.term}"
-            suspects[_NOT_FROM_SNAPSHOT] = Suspect(event, text)
+            yield Suspect(event, text)
             break
         if history.term_heard(event) == now.term:
-            suspects[_ONLY_HIGHER] = Suspect(event, f"At {at(event)}, it got a message of term {now.term}")
+            yield Suspect(event, f"At {at(event)}, it got a message of term {now.term}")
             break
-    return suspects
 
 
 # -- wording -----------------------------------------------------------------------
@@ -165,8 +161,8 @@ def _term_ignored_cause(call: Call, answer: Event, in_old_term: list[Call]) -> C
     )
 
 
-def _term_went_back_cause(now: TermEvidence, highest: TermEvidence, suspects: dict[str, Suspect]) -> Cause:
-    """Say that a term went back. There is advice only if a single event can have led to that."""
+def _term_went_back_cause(now: TermEvidence, highest: TermEvidence, suspects: Iterator[Suspect]) -> Cause:
+    """Say that a term went back."""
     text = f"it was in term {now.term}, but had been in term {highest.term} at {at(highest.by)}"
-    advice = next(iter(suspects)) if len(suspects) == 1 else ""
-    return with_suspects("term_went_back", now.by, text, suspects.values(), advice, [highest.by])
+    advice = "never let current_term fall, not even by a restart"
+    return with_suspects("term_went_back", now.by, text, suspects, advice, [highest.by])

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from textwrap import indent
 
 from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
+from raftkit.explain.last_wait import LastWait
 from raftkit.model import MS, SECOND, Failure, remedies, seconds
 from raftkit.model.paper_rules import RELEASE
 from raftkit.trace import (
@@ -95,7 +96,9 @@ def deadlock(context: FailureContext) -> Iterator[Cause]:
 
 def lock_over_call(context: FailureContext) -> Iterator[Cause]:
     """A thread held a lock while it waited for a reply, so long that its server stood still."""
-    longest = max(context.history.all(LockOverCall), key=lambda event: event.waited_ns, default=None)
+    began_ns = LastWait(context.history).began_ns
+    held = (each for each in context.history.all(LockOverCall) if each.at_ns >= began_ns)
+    longest = max(held, key=lambda event: event.waited_ns, default=None)
     if longest is not None and longest.waited_ns >= LONG_NS:
         yield Cause(
             "lock_over_call",

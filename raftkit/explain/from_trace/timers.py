@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, in_ms, no_event, no_request, who
 from raftkit.explain.from_trace.candidacies import TOO_LONG_NS
+from raftkit.explain.last_wait import LastWait
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
 from raftkit.oracles.early_elections import TOO_SOON_NS
@@ -215,9 +216,11 @@ def silent_leader(context: FailureContext) -> Iterator[Cause]:
     if history.all(FaultBegan):
         return  # a fault, such as a pause, may have kept the leader from sending
     usual_ns = _usual_pause_ns(history)
-    for each in reversed(list(_interruptions(history))):
-        if not history.is_recent(each.ballot.request, WINDOW_NS + TOO_LONG_NS):
-            return
+    wait = LastWait(history)
+    silences = [each for each in _interruptions(history) if each.ballot.sent_ns >= wait.began_ns]
+    if not wait.is_covered((each.heard.call.sent_ns, each.ballot.sent_ns) for each in silences):
+        return
+    for each in reversed(silences):
         leader = each.heard.call.source
         sent = [call for call in history.sent_by(leader) if call.sent_ns < each.ballot.sent_ns]
         # A sound leader may step down when no majority has answered its last few heartbeats (dissertation §6.2).
@@ -229,15 +232,6 @@ def silent_leader(context: FailureContext) -> Iterator[Cause]:
 def _answering_since(calls: list[Call], since_ns: float) -> set[int]:
     """Return the receivers of these calls whose answers arrived at a time or later."""
     return {call.target for call in calls if call.answer and call.answer.at_ns >= since_ns}
-
-
-def _is_leaders_fault(waited_ns: int, usual_pause_ns: float | None) -> bool:
-    """Whether heartbeats were too rare or had ended. Otherwise the follower's timeout was too short for them."""
-    if waited_ns < RARE_NS:
-        return False
-    are_rare = usual_pause_ns is None or usual_pause_ns >= RARE_NS
-    have_ended = usual_pause_ns is not None and waited_ns >= ENDED * usual_pause_ns
-    return are_rare or have_ended
 
 
 def _denies_leading(event: Event) -> bool:
@@ -349,18 +343,13 @@ def _silent_leader_cause(
     text = f"{_interruption_text(interruption)}. S{leader} was running, but had sent it nothing since"
     if usual_pause_ns:
         text += f". Heartbeats come about every {in_ms(usual_pause_ns)}"
-    if _is_leaders_fault(interruption.waited_ns, usual_pause_ns):
-        advice = "send each follower a heartbeat about every 100 ms, whether or not replies have come"
-        if sent and sent[-1].answer is None:  # it may be waiting for that answer
-            text += f". Its last request, to S{sent[-1].target}, got no answer"
-    else:
-        advice = "make the election timeout several times as long as the pause between heartbeats"
+    if sent and sent[-1].answer is None:  # it may be waiting for that answer
+        text += f". Its last request, to S{sent[-1].target}, got no answer"
     since, until = heard.call.request, ballot.request
     return Cause(
         "silent_leader",
         (leader, follower),
         text,
-        advice,
         step=ballot.request,
         proofs=[heard.last_event],
         absences=[
@@ -380,7 +369,6 @@ def _timer_restarted_cause(server: int, refusals: list[Handling]) -> Cause:
         (server, first.call.source),
         f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
         f"{first.call.term}. It has heard no other leader, and has not become a candidate",
-        "begin an election when the timeout has passed, and let no request of an old term restart the timer",
         proofs=[first.last_event, refusals[-1].last_event],
         absences=[no_event(RpcSent, server, first.last_event)],
         rule=ELECTION,

@@ -7,7 +7,7 @@ from raftkit.explain.by_kind import harm_of
 from raftkit.explain.instrumented.blocked_loop import find_block_behind, find_longest_block
 from raftkit.explain.instrumented.caught_errors import find_error_behind
 from raftkit.explain.instrumented.chain import Chains, lately_ns
-from raftkit.explain.instrumented.delays.threads import swallowed_errors
+from raftkit.explain.instrumented.delays.threads import held_locks, swallowed_errors
 from raftkit.explain.instrumented.lines import Origin
 from raftkit.explain.instrumented.missing_await import find_await_behind, missing_awaits
 from raftkit.explain.instrumented.rule_order import RULES
@@ -31,7 +31,8 @@ class WrongSteps:
     Attributes:
         cause: The step at which the chain from the failure ends.
         others: Those of other kinds that can do such harm, and the mistakes with exceptions and coroutines.
-        mistakes: The first step of each kind that no safe design takes, unless it follows from another one.
+        mistakes: For each kind and statement, the first step that no safe design takes, unless it follows from one
+            that is told.
     """
 
     chains: Chains
@@ -62,7 +63,10 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None) -> Wro
     others = [each for each in (*harmful, *errors, *of_asyncio) if each.breach not in told]
     sure = (each for rule in CHECKED_RULES for each in by_rule.get(rule, ()) if each.is_sure)
     proved = [each for each in sure if each.is_borne_out(doubts) and not each.needs_copy]
-    return WrongSteps(chains, cause, _in_order(others), _own_mistakes(chains, proved))
+    proved += (
+        each for each in by_rule[held_locks] if each.delay_ns and each.breach is Breach.LOCK_NOT_RELEASED
+    )
+    return WrongSteps(chains, cause, _in_order(others), _own_mistakes(chains, proved, step))
 
 
 def _may_be_cause(wrong: WrongStep, harm: Harm, doubts: dict[Field, Doubt]) -> bool:
@@ -76,10 +80,15 @@ def _may_be_cause(wrong: WrongStep, harm: Harm, doubts: dict[Field, Doubt]) -> b
     return not (wrong.is_sure and is_misread) or wrong.breach is Breach.WRONG_REQUEST
 
 
-def _own_mistakes(chains: Chains, steps: list[WrongStep]) -> list[WrongStep]:
+def _own_mistakes(chains: Chains, steps: list[WrongStep], cause: WrongStep | None) -> list[WrongStep]:
     """Leave out what only follows: after a wrong match index, a right count commits without a majority."""
-    firsts = {each.breach: each for each in reversed(_in_order(steps))}
-    return _in_order([each for each in firsts.values() if chains.find_source(each) is None])
+    firsts = {(each.breach, each.step.place.stack[:2]): each for each in reversed(_in_order(steps))}
+    told = {each.breach for each in (*steps, cause) if each}
+    return [
+        each
+        for each in _in_order([*firsts.values()])
+        if told.isdisjoint(source.breach for source in chains.back_from(each)[1:])
+    ]
 
 
 def _in_order(steps: list[WrongStep]) -> list[WrongStep]:

@@ -15,6 +15,7 @@ from raftkit.explain.cause import Cause
 from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
 from raftkit.explain.instrumented.chain import Chains
 from raftkit.explain.instrumented.deposed_leader import deposed_text, request_of_two_terms
+from raftkit.explain.instrumented.facts import field_facts
 from raftkit.explain.instrumented.inputs import wrong_input
 from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.explain.instrumented.missing_await import find_leading_to, missing_awaits
@@ -25,15 +26,15 @@ from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
 from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.instrumented.unwritten import never_set, unwritten_function
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
-from raftkit.field_rules.breaches import ADVICE_IF_WRITTEN, Breach, Inputs
+from raftkit.field_rules.breaches import Breach, Inputs
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import TraceMark
+from raftkit.field_rules.recording.life import TraceMark, Write
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.applying import refused_snapshot
-from raftkit.field_rules.wrong_step import Omitted, StepAttempt, Taken, WrongStep
-from raftkit.model import BugPattern, Code, CodeBasis, Failure, UnrelatedStep, remedies
+from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
+from raftkit.model import WRONG_STEP, BugPattern, Code, CodeBasis, Failure, UnrelatedStep, remedies
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.trace import RpcDelivered, RpcReplied
+from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
 
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
@@ -46,15 +47,24 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     steps = wrong_steps(history, failure, shown)
     if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
-        return _unless_never_run(failure, history, unwritten, steps.cause)
+        cause = _unless_never_run(failure, history, unwritten, steps.cause)
+        # While ``persist`` is empty, each missing save only says that again.
+        mistakes = [each for each in steps.mistakes if each.breach.rule is not cause.rule]
+        return replace(cause, findings=[*_findings(failure, history, cause, mistakes)])
+    if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
+        # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
+        finding = UnrelatedStep(cause="open_to_do", **to_do._asdict())
+        return Cause("", (), "", code=shown.code(""), place=shown.step.place, findings=[finding])
     uses = (shown,) if shown and crash_inputs else ()
-    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, steps, shown, uses)
+    cause = _best_cause(failure, history, steps, shown, uses)
     others = _not_told_yet(steps.others, cause, failure)[:MOST_OTHERS]
+    # Beside a cause, a delay mostly follows from it. Without one, it is the best lead to what the test has missed.
+    stalls = [] if cause.name else _not_told_yet(steps.chains.stalls()[:1], cause, failure)
     return replace(
         cause,
         also_seen=[each.text for each in others],
         hints=[each.text for each in others if each.delay_ns is None],
-        findings=[*_findings(failure, history, cause, steps)],
+        findings=[*_findings(failure, history, cause, [*stalls, *steps.mistakes])],
     )
 
 
@@ -83,19 +93,36 @@ def _not_told_yet(steps: list[WrongStep], cause: Cause, failure: Failure) -> lis
     return news
 
 
-def _findings(failure: Failure, history: History, cause: Cause, steps: WrongSteps) -> Iterator[UnrelatedStep]:
+def _findings(
+    failure: Failure, history: History, cause: Cause, steps: list[WrongStep]
+) -> Iterator[UnrelatedStep]:
     """Yield the other mistakes of a run. A line is told once, although it may break several rules."""
-    lines = {(cause.code.file, cause.code.line)} if cause.code else set()
+    told = [cause]
     cause_ns = cause.step_ns or (cause.step and cause.step.at_ns)
-    for wrong in _not_told_yet(steps.mistakes, cause, failure):
+    for wrong in steps:
         place = wrong.step.place
         is_part_of_cause = (place.server,) == cause.servers and place.at_ns == cause_ns
         if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, wrong)):
             continue
         own = cause_of_step(failure, history, wrong, ())
-        if own.code and own.name != cause.name and (line := (own.code.file, own.code.line)) not in lines:
-            lines.add(line)
-            yield UnrelatedStep(cause=own.name, text=own.text, advice=own.advice, code=own.code)
+        if own.code and not any(_is_same_mistake(own, each) for each in told):
+            told.append(own)
+            fields = own.fields or field_facts(
+                history, Failure(kind=WRONG_STEP, summary="", code=own.code), own.place
+            )
+            yield UnrelatedStep(
+                cause=own.name, text=own.text, advice=own.advice, code=own.code, fields=fields
+            )
+
+
+def _is_same_mistake(step: Cause, other: Cause) -> bool:
+    """Whether two steps have one line, or are of one kind in one function."""
+    if step.code is None or other.code is None or step.code.file != other.code.file:
+        return False
+    return step.code.line == other.code.line or (step.name, step.code.function) == (
+        other.name,
+        other.code.function,
+    )
 
 
 def _is_in_handler_of(cause: Cause, wrong: WrongStep) -> bool:
@@ -104,17 +131,6 @@ def _is_in_handler_of(cause: Cause, wrong: WrongStep) -> bool:
     if request is None or type(request.event) is not RpcDelivered or type(cause.step) is not RpcReplied:
         return False
     return request.event.call == cause.step.call
-
-
-def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
-    """Advise to write the skeleton's next To do, if a lab has crashed while one is open.
-
-    A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
-    """
-    if shown is None or shown.basis is not CodeBasis.CRASH or (to_do := next_to_do(history, shown)) is None:
-        return None
-    advice = f"write the To do in {to_do.code.function} (line {to_do.code.line}): {to_do.advice}"
-    return Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
 
 
 def _best_cause(
@@ -215,7 +231,7 @@ def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tu
     cause = replace(
         _at_step(failure, history, wrong.step),
         name=wrong.name,
-        text=wrong.text + (origin.remark if origin and not stale else ""),
+        text=wrong.text + _lost_call_text(wrong.step) + (origin.remark if origin and not stale else ""),
         advice=_advice(wrong, origin),
         rule=wrong.rule or wrong.breach.rule,
         wrong_field=wrong.wrong_field,
@@ -248,13 +264,19 @@ def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause
 
 
 def _advice(wrong: WrongStep, origin: Origin | None) -> str:
-    """Return what to do about a step; nothing if the code that is shown already does what the advice would ask."""
-    if wrong.advice is not None:
-        return wrong.advice
-    attempt = origin.step.attempt if origin else StepAttempt.NONE
-    if attempt is StepAttempt.WRITTEN:
-        return ADVICE_IF_WRITTEN.get(wrong.breach, wrong.breach.advice)
-    return "" if attempt is StepAttempt.HANDED_OVER else wrong.breach.advice
+    """Return the rule that a step has broken. Of a step that is overdue, the shown code may well keep that rule."""
+    is_overdue = isinstance(wrong.step, Omitted) and wrong.delay_ns is not None
+    if is_overdue and not (origin and origin.basis is CodeBasis.RULE):
+        return ""
+    return wrong.breach.advice if wrong.advice is None else wrong.advice
+
+
+def _lost_call_text(step: Taken | Omitted) -> str:
+    """Say so if a thread writes after a call that has failed. In Go, its empty reply looks like a refusal."""
+    got = step.place.message_at_hand() if isinstance(step.place, Write) else None
+    if got is None or type(got.event) is not RpcFailed:
+        return ""
+    return f". That thread's last call, to S{got.event.target}, got no reply"
 
 
 def _excerpt(history: History, wrong: WrongStep, origin: Origin, uses: tuple[Origin, ...]) -> Code:

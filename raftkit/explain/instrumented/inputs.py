@@ -32,12 +32,6 @@ _RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
     Field.COMMIT: lambda log: (-1, log.last),
 }
 """The lowest and the highest value. A next index may lie in the snapshot, and so may a commit index after a restart."""
-_IN_RANGE = {
-    Field.NEXT: "after a success, take next_index from the request, as prev_log_index + len(entries) + 1; after a "
-    "refusal, keep it between 1 and one beyond the last index of the log",
-    Field.APPLIED: "keep last_applied between the snapshot's index and commit_index",
-    Field.COMMIT: "never set commit_index beyond the last index of the log",
-}
 
 
 def wrong_input(history: History, origin: Origin, kind: str = "") -> WrongStep | None:
@@ -122,8 +116,7 @@ def _base_not_restored(history: History, origin: Origin) -> Iterator[WrongStep]:
                 f"and its log begins after index {log.base}"
             )
             step = Taken(Place(life, turn.thread, position, turn.at_ns, turn.line, stack), flaw=Flaw.UNKNOWN)
-            advice = f"save {name} and the term of that entry with the log, and read both back at a restart"
-            yield WrongStep(Breach.NOT_RESTORED, text, step, advice=advice)
+            yield WrongStep(Breach.NOT_RESTORED, text, step)
 
 
 def _entry_without_command(history: History, place: Place) -> Iterator[WrongStep]:
@@ -265,17 +258,18 @@ def _committed_on_few_replies(
         yield too_few_copies(history, commit, text, len(holders))
 
 
-def _outside(state: State, variable: Field, peer: int | None) -> tuple[int, str] | None:
-    """Return the value of an index, or of a peer's slot, and what it should be; None if it is in the log's range."""
+def _index_in(state: State, variable: Field, peer: int | None) -> int | None:
     value = getattr(state, variable.value)
-    if peer is not None:
-        value = (value or {}).get(peer)
-    if value is None or state.log is None:
-        return None
+    index: int | None = value if peer is None else (value or {}).get(peer)
+    return index
+
+
+def _outside(state: State, variable: Field, peer: int | None) -> bool:
+    """Whether an index, or a peer's slot, is known to lie outside the log's range."""
+    if (value := _index_in(state, variable, peer)) is None or state.log is None:
+        return False
     lowest, highest = _RANGES[variable](state.log)
-    if value < lowest:
-        return value, f"at least {lowest}"
-    return (value, f"at most {highest}") if value > highest else None
+    return not lowest <= value <= highest
 
 
 def _indexes_out_of_range(history: History, origin: Origin) -> Iterator[WrongStep]:
@@ -323,11 +317,10 @@ def _left_range(
     changes = reversed(life.changes_between(0, place.position))
     change = next((each for each in changes if not _outside(each.before, variable, peer)), None)
     state = change.after if change else life.first
-    value, due = _outside(state, variable, peer) or (0, "")
+    value = _index_in(state, variable, peer) or 0
     if change is None:
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
-        advice = f"after a restart, set {slot} to {due}"
-        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)), advice=advice)
+        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
     elif (write := change.write_of(variable)).variable is variable:
         yield _set_out_of_range(history, write, slot, value, state.log)
     elif variable is Field.APPLIED and is_crash:
@@ -343,9 +336,7 @@ def _range_text(log: Log | None) -> str:
 def _set_out_of_range(history: History, write: Write, slot: str, value: int, log: Log | None) -> WrongStep:
     """Describe a write of an index outside the log. A next index may have come from the follower's hint."""
     text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(log)}"
-    wrong = WrongStep(
-        Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE), advice=_IN_RANGE[write.variable]
-    )
+    wrong = WrongStep(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
     return _from_sender(history, wrong, value) if write.variable is Field.NEXT else wrong
 
 
@@ -357,8 +348,7 @@ def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Itera
             f"{write.who} moved the start of its log to index {log.base} {write.when}, "
             f"and left {slot} at {last_applied}"
         )
-        advice = Breach.SNAPSHOT_NOT_COUNTED.advice
-        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)), advice=advice)
+        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)))
 
 
 def _from_sender(history: History, found: WrongStep, value: int) -> WrongStep:

@@ -22,7 +22,7 @@ from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Explanation, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
-from raftkit.model.stack_text import stack_frames
+from raftkit.model.stack_text import first_stack
 from raftkit.trace import Raised, ReadEnded, RpcSent, SnapshotApplied
 from raftkit.trace.servers import log_before
 
@@ -229,13 +229,9 @@ def _end_of_named_function(history: History, life: Life, frames: list[tuple[int,
 
 def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:
     """Site and line of each frame in the failure's first stack, from the inside."""
-    found: list[tuple[int, int]] = []
-    for frame in stack_frames(failure.details, failure.thread_lines):
-        if frame.thread > 1 or not frame.is_caller:
-            break  # the first stack has ended
-        if (site := history.program.site_at(frame.file, int(frame.line))) is not None:
-            found.insert(0 if frame.function else len(found), (site, int(frame.line)))
-    return found
+    frames = first_stack(failure.details, failure.thread_lines)
+    sites = ((history.program.site_at(each.file, int(each.line)), int(each.line)) for each in frames)
+    return [(site, line) for site, line in sites if site is not None and site not in history.recording.asides]
 
 
 def _stopped(history: History, life: Life, failure: Failure) -> Taken | None:

@@ -120,7 +120,12 @@ class WaitGraph:
     def _absent_waker(self, thread: Thread, awaited: SyncOperation) -> Iterator[WaitLink]:
         """Name a line that could end a wait, if no thread is in the function of any such line."""
         source = self._source
-        lines = source.waking_lines(thread.stack, awaited)
+        # ``kill`` wakes every thread, but only to end it.
+        lines = [
+            each
+            for each in source.waking_lines(thread.stack, awaited)
+            if source.name_of(each).lower() != "kill"
+        ]
         running = {
             source.function_of(line) for each in self._threads.get(thread.machine, []) for line in each.stack
         }

@@ -10,7 +10,7 @@ from typing import Any
 from raftkit.field_rules.recording.records import Turn
 from raftkit.field_rules.recording.variables import Field, State
 from raftkit.model import seconds
-from raftkit.trace import Event, Persisted, RpcAnswered, RpcDelivered, RpcReplied, RpcSent
+from raftkit.trace import Event, Persisted, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall
 
 END = 1 << 62
@@ -76,6 +76,8 @@ class Place:
         """Return the element of ``nextIndex`` for the peer to which the thread sends here, or whose reply it has."""
         got = self.message_at_hand()
         call = getattr(self, "sent", None) or (got and got.answered)
+        if not call and got and type(got.event) is RpcFailed:
+            call = got.call
         return call.target + self.life.first_id if call else None
 
     def message_at_hand(self) -> "TraceMark | None":

@@ -13,6 +13,8 @@ DEEPEST = 50
 """How many conditions around a statement are followed."""
 FARTHEST = 3
 """How many calls away a statement may be, to count as one that a function leads to."""
+LONGEST_ACCESSOR = 6
+"""Statements: enough to compute a position, and to check both ends of the log."""
 LONGEST_LINE = 200
 """Characters of a line that are kept. A generated file may have megabytes in one."""
 SLICE = ":"
@@ -42,11 +44,13 @@ class Program:
     Attributes:
         guards: The conditions under which a function returns early, or leaves a loop or its round. The value says
             whether it returns.
+        asides: The functions that a report does not enter, such as a logger.
         declarations: Name, file and line of each function. One without statements has no site, but it is here.
     """
 
     def __init__(self, recording: Recording) -> None:
         self.sites, self.sources = recording.sites, recording.sources
+        self.asides = {self.sites[number].function for number in recording.asides}
         self.outline = Outline(recording.outlines)
         self.declarations = [(each.name, file, each.line) for file, each in self.outline.declarations]
         self.functions: dict[str, list[int]] = {}
@@ -99,6 +103,16 @@ class Program:
             if not (argument.is_path or argument.form is Form.CONSTANT):
                 break
         return False
+
+    def is_accessor(self, site: Site) -> bool:
+        """Whether a statement is in a small function that looks something up for its caller, such as ``termAt``."""
+        sites = [
+            each
+            for number in self.functions[site.function]
+            if not self.only_prints(each := self.sites[number])
+        ]
+        has_result = any(each.kind is SiteKind.RETURN and each.syntax.parts for each in sites)
+        return len(sites) <= LONGEST_ACCESSOR and (has_result or bool(self.parameters(site)))
 
     def fields_in(self, site: Site, node: SyntaxNode) -> list[SyntaxNode]:
         """Return the fields of the server in a part of a statement: ``rf.term``, but not ``args.Term``."""

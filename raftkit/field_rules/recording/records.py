@@ -316,3 +316,5 @@ class Recording(msgspec.Struct, frozen=True):
     records: list[Record]
     is_complete: bool = True
     outlines: dict[str, FileOutline] = {}
+    asides: frozenset[int] = frozenset()
+    """The sites that ``without_asides`` has taken out of the records."""

@@ -102,7 +102,7 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
         wrong,
         text=f"{text}, but its leader S{leader} has another one there. So the mistake came before this cut",
         step=Taken(cut, flaw=Flaw.UNKNOWN),
-        advice="check how votes are granted and counted, and how a leader counts the copies of an entry",
+        advice="",
         may_be_safe=True,
     )
 

@@ -192,7 +192,7 @@ def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
     """Check that the leader's log has the entry which an AppendEntries claims to follow."""
     if call.named_index > log.last:
         text = f"the request follows index {call.named_index}, and its log ended at index {log.last}"
-        advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
+        advice = "send as prev_log_index only an index that the log has"
         return _WrongField(PREV_INDEX, text, advice, may_be_misread=True)
     # Index 0 has no entry. Any term will do for it, unless the follower has compared that term and refused.
     has_term_for_no_entry = log.is_before_first(call.named_index) and call.named_term > 0

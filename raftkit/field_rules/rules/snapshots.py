@@ -47,7 +47,10 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         old.last, new.base
     ):  # it has dropped too few entries, so the rest have higher indexes now
         text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
-        yield WrongStep(Breach.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG))
+        moved = range(new.base + 1, new.last + 1)
+        yield WrongStep(
+            Breach.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG), entries=moved
+        )
     elif true_term is not None and new.base_term not in (None, true_term):
         text = f"{did}, and has {new.base_term} as the term of that entry. Its term is {true_term}"
         keeps_term = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG

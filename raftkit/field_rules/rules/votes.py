@@ -8,9 +8,11 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import VOTE, History, Reply
 from raftkit.field_rules.recording.life import END, TraceMark, Write
+from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER, OTHER_ROLE, Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.trace import RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
 
@@ -48,6 +50,27 @@ def forgotten_votes(history: History) -> Iterator[WrongStep]:
     for vote in first_votes(history).values():
         if wrong := _forgotten(history, vote):
             yield replace(wrong, only=Harm.SAVED_VOTE)
+
+
+@rule(Field.LOG, certainty=Certainty.HINT)
+def blind_votes(history: History) -> Iterator[WrongStep]:
+    """Yield the votes for outdated logs whose requests name no last entry. The candidate's own log tells instead."""
+    asked = {
+        mark.event.call: mark for mark in history.emitted if type(mark.event) is RpcSent and not mark.call
+    }
+    for place in history.emitted:
+        if type(place.event) is not RpcReplied or place.request is None or place.event.call not in asked:
+            continue
+        call = history.trace.call_of(place.event)
+        if not (call and call.is_ballot and call.accepts(place.event.reply)):
+            continue
+        own, theirs = _log_end(place.request.state.log), _log_end(asked[place.event.call].state.log)
+        # A late request may find entries of that very candidate.
+        if own and theirs and theirs < own and own[0] != call.term:
+            did = f"{place.who} voted for S{call.source} in term {call.term} {place.when}"
+            text, step = f"{did}, but {_ends_text(own, theirs)}", Taken(place, GRANTED, Flaw.DECISION)
+            advice = "vote only if the request shows that the candidate's log is at least as up to date"
+            yield WrongStep(Breach.VOTED_FOR_OUTDATED_LOG, text, step, advice=advice)
 
 
 def cannot_count(history: History, grant: TraceMark, call: PaperCall) -> bool:
@@ -88,13 +111,14 @@ def _asks_as_candidate(place: TraceMark, term: int) -> bool:
 
 def _own_log_ends(reply: Reply) -> list[tuple[int, int]]:
     """Return term and index of the voter's last entry in each state during the handler; nothing if one is unknown."""
-    ends = []
-    for state in reply.states():
-        log = state.log
-        if log is None or (term := 0 if log.is_before_first(log.last) else log.term_at(log.last)) is None:
-            return []
-        ends.append((term, log.last))
-    return ends
+    ends = [_log_end(state.log) for state in reply.states()]
+    return [] if None in ends else [*filter(None, ends)]
+
+
+def _log_end(log: Log | None) -> tuple[int, int] | None:
+    if log is None or (term := 0 if log.is_before_first(log.last) else log.term_at(log.last)) is None:
+        return None
+    return term, log.last
 
 
 def up_to_date_outcomes(history: History, reply: Reply) -> set[bool]:
@@ -107,11 +131,13 @@ def up_to_date_outcomes(history: History, reply: Reply) -> set[bool]:
 
 def logs_text(history: History, reply: Reply) -> str:
     """Say where the logs of voter and candidate end."""
-    (term, index), call = _own_log_ends(reply)[0], reply.call
-    return (
-        f"its own log ends at index {index} with term {term}, "
-        f"and the candidate's at index {call.named_index + history.vote_index_shift} with term {call.named_term}"
-    )
+    call = reply.call
+    return _ends_text(_own_log_ends(reply)[0], (call.named_term, call.named_index + history.vote_index_shift))
+
+
+def _ends_text(own: tuple[int, int], candidates: tuple[int, int]) -> str:
+    first, second = (f"at index {index} with term {term}" for term, index in (own, candidates))
+    return f"its own log ends {first}, and the candidate's {second}"
 
 
 def _granted_text(reply: Reply) -> str:

@@ -22,12 +22,13 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import WRONG_STEP, Failure
+from raftkit.report.crash_rows import code_of, stack_beside_code
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import other_steps, suite_path
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import repeat_stored
 from raftkit.report.service_rows import call_rows
-from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
+from raftkit.report.short_failure import NO_CAUSE, cause_of, lacks_cause
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import (
@@ -165,7 +166,7 @@ def _answer(known: Failure) -> dict[str, Any]:
         "code": code_place(known.code),
         "source": source,
         "fields": fact_lines(known.fields),
-        "stack": other_line_in_stack(known),
+        "stack": stack_beside_code(known),
     }
 
 

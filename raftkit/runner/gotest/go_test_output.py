@@ -90,6 +90,11 @@ class GoTestOutput:
     numbers: Numbers = Numbers()
     search_gave_up: bool = False
 
+    @property
+    def last_words(self) -> tuple[str, ...]:
+        """The last lines, without the tester's heading."""
+        return tuple(line for line in self.lines.splitlines() if not _HEADING.fullmatch(line))
+
 
 def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) -> GoTestOutput:
     """Read the output of one test. Memory does not grow with the file.

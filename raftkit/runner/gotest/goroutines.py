@@ -51,6 +51,10 @@ class Stack:
         return tuple(frame for frame in self.frames if frame.is_students)
 
     @property
+    def waits_for_lock(self) -> bool:
+        return self.state.startswith(_LOCKS)
+
+    @property
     def is_client(self) -> bool:
         """Whether the tester has called the student's code, and waits for it to return."""
         file = self.frames[-1].place.rpartition(":")[0] if self.students else ""
@@ -119,7 +123,7 @@ def waiting_client(stacks: list[Stack]) -> str:
 
 def waiting_for_locks(stacks: list[Stack], *, is_cut: bool = False) -> str:
     """Return a sentence about the largest group that waits for a lock; empty if there is none."""
-    groups = [group for group in _groups(stacks) if group[0].state.startswith(_LOCKS)]
+    groups = [group for group in _groups(stacks) if group[0].waits_for_lock]
     if not groups:
         return ""
     group = max(groups, key=len)

@@ -23,6 +23,8 @@ FLOOD_FACTOR = 25
 AFTER_HANG_NS = (2 * SECOND, 20 * SECOND)
 """How long the second run of a hang goes on. The longer time is for a clerk whose requests have not arrived by then:
 labrpc takes up to 7 s to fail a request to a server that is down."""
+LOCKOUT_STOPS_NS = (8 * SECOND, 30 * SECOND)
+"""Where the second run of a test that hangs at a lock may end. The first run does not tell when that hang began."""
 AFTER_RULE_NS = 20 * MS
 """How long the second run goes on after a broken rule."""
 
@@ -59,6 +61,12 @@ def stops_after_step(result: Result) -> list[int]:
     return [stop for stop in stops if stop + SECOND < result.lab_ns]
 
 
+def lockout_stops(result: Result) -> list[int]:
+    """Return the times at which the second run of a test that hangs at a lock may end, the earliest first."""
+    is_locked_out = result.failure is not None and result.failure.any_evidence.locked_out_at
+    return [stop for stop in LOCKOUT_STOPS_NS if is_locked_out and stop < result.lab_ns]
+
+
 def explaining_flood(result: Result) -> Flood | None:
     """Return the flood of RPCs in which a test has failed, if that can be the reason.
 
@@ -77,5 +85,5 @@ def tracing_seconds(result: Result) -> float:
         return TRACE_FACTOR * result.cpu_seconds * flood.rpcs_before / flood.rpcs
     if result.failure and result.failure.any_evidence.flood:
         return FLOOD_FACTOR * result.cpu_seconds
-    stops = stops_after_step(result) or early_stops(result)
+    stops = stops_after_step(result) or early_stops(result) or lockout_stops(result)
     return TRACE_FACTOR * result.cpu_seconds * (stops[0] / result.lab_ns if stops else 1)

@@ -35,8 +35,6 @@ from raftkit.worlds.sandbox import CrashOutput, struck
 _PANIC = re.compile(r"(?P<how>panic|fatal error): (?P<what>.*)")
 _NO_COMPLAINT = "the test failed, and does not say why"
 _WRONG_OUTPUT = "the example printed something other than its comment `Output:` says"
-_RETRYING = "the clerk is still retrying: find out why no answer ends its loop"
-_WAITING = "find out what these goroutines wait for; the output has the stacks of all"
 _SKIPS = {"SKIP": "the test skipped itself", "SKIP SUBTESTS": "all subtests of the test were skipped"}
 FLOOD_NS = 2 * SECOND
 """A flood is noted once in each second, so two notes may lie almost this far apart."""
@@ -161,7 +159,6 @@ def _stopped(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limi
     call = f", in {own.students[-1]}" if own and own.students else ""
     retries = _retries(ended, [stack for stack in stacks if stack is own or stack.is_client])
     progress = _progress(ended)
-    is_only_slow = progress is not None and not progress.stuck_since_ns
     seen = [
         f"the test had printed: {output.complaint} ({output.place})" if output.place else "",
         _progress_text(progress) if progress else "",
@@ -177,9 +174,12 @@ def _stopped(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limi
         summary=headline + (", and did not end by itself" if strike else " (--test-limit changes the limit)"),
         observed="; ".join(filter(None, seen)),
         details=details,
-        advice="" if is_only_slow else _RETRYING if retries else _WAITING,
         evidence=Evidence(progress=progress) if progress else _final_flood(ended),
     )
+    if own and own.students and own.waits_for_lock and not progress:
+        failure = replace(
+            failure, evidence=replace(failure.any_evidence, locked_out_at=own.students[0].place)
+        )
     return Ending(Verdict.TIMED_OUT, failure, own.testers_place if own else "", headline)
 
 
@@ -227,9 +227,7 @@ def _panic(panic: re.Match[str], output: GoTestOutput, root: Path) -> Ending:
         variant=panic["what"][:LONGEST_LINE],
         observed=f"in {frame}" if frame else "",
         details="\n".join(filter(None, [output.lines, stack_text("a goroutine", stack) if stack else ""])),
-        advice="in the stack, look first at the top line from your own file"
-        if stack and stack.students
-        else "",
+        last_output=output.last_words,
     )
     if stack and frame:
         failure = with_nil_raft(failure, output.dump, stack)
@@ -252,7 +250,7 @@ def _died(code: int, output: GoTestOutput) -> Ending:
         summary=f"the test's process ended during the test: {describe_exit_code(code)}",
         variant=describe_exit_code(code),
         details=output.lines,
-        advice="find log.Fatal or os.Exit in your code, or the last line's words in the tester",
+        last_output=output.last_words,
         evidence=killed(code),
     )
     if code != 1 or not last:  # log.Fatal prints a line, and exits with 1

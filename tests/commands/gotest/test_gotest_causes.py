@@ -50,6 +50,8 @@ func refuses(args *AppendEntriesArgs) bool {
 	switch bug {
 	case "exits":
 		log.Fatal("this server gives up")
+	case "locks":
+		time.Sleep(time.Hour)
 	case "varies":
 		fmt.Printf("main.go:%d\\n", os.Getpid())
 	case "prints":
@@ -163,6 +165,20 @@ def test_the_labs_own_log_fatal_is_a_crash(lab, monkeypatch):
     monkeypatch.setenv("BUG", "exits")
     test = results(lab, TEST, *ONCE)[TEST]
     assert (test["verdict"], test["failure"]["kind"]) == ("crashed", "ProcessDied")
+    failure = test["failure"]
+    assert line_at(lab, failure["code"]["file"], failure["code"]["line"]).startswith("log.Fatal")
+    assert (failure["code"]["path"], "replication.go" in failure["details"]) == ("src/raft/bugs.go", True)
+    assert failure["last_output"][-1].endswith("this server gives up")
+
+
+def test_a_hang_at_a_lock_is_explained_by_its_beginning(lab, monkeypatch):
+    monkeypatch.setenv("BUG", "locks")
+    gotest(lab, TEST, *ONCE, "--json", "report.json")
+    (defect,) = json.loads((lab / "report.json").read_text())["defects"]
+    failure = defect["failure"]
+    assert (failure["kind"], failure["explanation"]["cause"]) == ("TestLimitExceeded", "lock_held")
+    assert failure["watch_note"].startswith("shown up to t=8.")
+    assert [(lab / each["path"]).is_file() for each in defect["places"]][:3] == [True] * 3
 
 
 def test_a_second_run_may_print_other_numbers(lab, monkeypatch):

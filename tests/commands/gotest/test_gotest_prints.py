@@ -150,6 +150,5 @@ def test_a_clerk_that_retries_for_ever_is_shown_with_its_calls(tmp_path: Path) -
     turns, first, second = map(int, counts.groups())
     assert 200 < turns <= 301
     assert {(first + 1) // 2, second} <= {turns - 1, turns}
-    assert "still retrying" in retries["advice"]
     assert "loop" not in waits["observed"]
-    assert "wait for" in waits["advice"]
+    assert retries["advice"] == waits["advice"] == ""

@@ -34,13 +34,13 @@ def written_up_to(part: str, beginning: str) -> str:
             "TestBasicAgree2B",
             "the new arguments.",
             "crash",
-            r"write the To do in _ask_for_votes .*: the new arg",
+            "the new arg",
         ),
         (
             "TestBasicAgree2B",
             "if the log has no entry",
             "crash",
-            r"write the To do in append_entries .*: if the log",
+            "if the log",
         ),
     ],
 )
@@ -49,4 +49,5 @@ def test_the_report_names_the_open_to_do(test, beginning, basis, advice, tmp_pat
     run_raftkit("test", test, "--impl", "raft.py", "--seed", "1", "--json", "report.json", cwd=tmp_path)
     failure = json.loads((tmp_path / "report.json").read_text())["tests"][0]["failure"]
     assert failure["code"]["basis"] == basis
-    assert re.match(advice, failure["advice"])
+    (to_do,) = failure["explanation"]["findings"] if basis == "crash" else [failure]
+    assert (to_do["code"]["basis"], to_do["advice"].startswith(advice)) == ("unwritten", True)

@@ -9,7 +9,9 @@ import pytest
 from watching import REFERENCE, edited, watch
 
 from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.harm import Harm
 from raftkit.model import CodeBasis
+from raftkit.report.short_failure import shown_finding
 
 
 @dataclass(frozen=True)
@@ -221,8 +223,12 @@ def test_every_breach_has_a_bug() -> None:
 def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_path: Path) -> None:
     bug = BUGS[breach]
     failure = watch(edited(tmp_path, *bug.given, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
-    assert failure.explanation.cause == breach.name.lower(), failure.explanation.broken_by
-    assert bool(failure.advice) == (breach is not Breach.SWALLOWED_ERROR)
+    told = failure.explanation
+    if breach is Breach.CANDIDATE_WENT_ON:  # it is a delay, and its test fails by a check, not by a timeout
+        told = failure = shown_finding(failure)
+    assert told.cause == breach.name.lower(), told
+    is_only_overdue = bool(breach.harm & Harm.PROGRESS) and failure.code.basis is not CodeBasis.RULE
+    assert bool(failure.advice) == (breach is not Breach.OUT_OF_RANGE and not is_only_overdue)
     function, line = bug.place()
     is_shown = any(
         each.line == line or (failure.code.basis is CodeBasis.PATH and each.function == function)

@@ -75,13 +75,17 @@ def test_a_next_index_that_stays_behind_does_not_hold_up_a_follower_that_has_all
     assert blamed(tmp_path, "TestAgree", *RESENDS, NO_WAKE).explanation.cause == "not_applied"
 
 
-@pytest.mark.parametrize(("variant", "cause"), [("", "not_applied"), (WRONG_VALUE, "")])
-def test_a_delay_does_not_explain_a_wrong_value(tmp_path, variant, cause):
+def test_a_delay_is_the_cause_of_a_timeout_and_else_a_finding(tmp_path):
     run = watch(edited(tmp_path, NO_WAKE), "TestAgree", tmp_path)
-    failure = Failure(
-        kind="CheckFailed", summary="", variant=variant, explanation=Explanation(source="", rule="")
-    )
-    assert replace(run, result=replace(run.result, failure=failure)).blamed().explanation.cause == cause
+    timeout = run.blamed()
+    assert (timeout.explanation.cause, timeout.advice) == ("not_applied", "")
+    assert "kill" not in [link.function for each in timeout.explanation.waits for link in each.chain]
+    for variant in ("", WRONG_VALUE):
+        check = Failure(
+            kind="CheckFailed", summary="", variant=variant, explanation=Explanation(source="", rule="")
+        )
+        told = replace(run, result=replace(run.result, failure=check)).blamed().explanation
+        assert (told.cause, [each.cause for each in told.findings]) == ("", ["not_applied"])
 
 
 def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path):

@@ -12,7 +12,7 @@ from raftkit.field_rules.recording.log import Entries, Log
 from raftkit.field_rules.recording.numbering import LogPositions
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.saving import _log_difference
-from raftkit.model import SECOND, CodeBasis, Failure
+from raftkit.model import SECOND, CodeBasis, Failure, remedies
 from raftkit.model import paper_rules as paper
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
@@ -180,17 +180,17 @@ def test_the_cause_of_a_crash_says_what_was_raised_before_it_lists_values(tmp_pa
     assert cause_of(failure)[1].endswith(f"{failure.observed}, with 2 items in pair".replace("server ", "S"))
 
 
-# -- advice does not ask for what the code has -------------------------------------
+# -- advice is the rule that the shown step breaks----------------------------------
 
 
 @slow
 @pytest.mark.parametrize(
     "save", ["go rf.persist()", "go func() { rf.mu.Lock(); rf.persist(); rf.mu.Unlock() }()"]
 )
-def test_a_save_in_a_new_goroutine_is_shown_and_not_asked_for(save: str, tmp_path: Path) -> None:
+def test_a_save_in_a_new_goroutine_is_shown_with_the_rule_that_it_breaks(save: str, tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", (SAVES_VOTE, save))
     assert save in shown(failure)
-    assert not failure.advice
+    assert "before any reply or request leaves" in failure.advice
 
 
 @slow
@@ -212,14 +212,15 @@ def test_a_commit_in_a_new_goroutine_is_followed_into_it(tmp_path: Path) -> None
         ("// matches notes", later + "// matches notes"),
     )
     assert "if n > 0 {" in shown(failure)
-    assert (failure.explanation.cause, failure.advice) == ("commit_ignored", "")
+    assert failure.explanation.cause == "commit_ignored"
+    assert bool(failure.advice) is (failure.code.basis is CodeBasis.RULE)
 
 
 @slow
 def test_a_next_index_that_is_lowered_and_raised_again_is_marked_at_the_second_write(tmp_path: Path) -> None:
     lowers, raises = "rf.nextAfterConflict(reply))", "rf.nextIndex[peer] = args.PrevLogIndex + 1"
     failure = in_go(tmp_path, "TestRepair", (lowers, f"{lowers}\n{raises}\nisAnswered = false"))
-    assert (marked(failure), failure.advice) == (raises, "")
+    assert (marked(failure), failure.advice) == (raises, remedies.GO_BACK)
 
 
 # -- a cause is what the failure depends on ----------------------------------------

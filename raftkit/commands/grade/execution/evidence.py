@@ -202,6 +202,7 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
         observed=own_paths(failure.observed, folder),
         advice=own_paths(failure.advice, folder),
         details=own_paths(failure.details, folder),
+        last_output=tuple(own_paths(line, folder) for line in failure.last_output),
     )
 
 

@@ -6,7 +6,17 @@ from functools import cache, partial
 from itertools import pairwise, takewhile
 from typing import TypeVar
 
-from raftkit.explain.instrumented.chain._values import ALL, Damage, Part, Value, call_at, message, only
+from raftkit.explain.instrumented.chain._values import (
+    ALL,
+    Damage,
+    Part,
+    Value,
+    any_call_at,
+    call_at,
+    message,
+    only,
+)
+from raftkit.explain.last_wait import LastWait
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import History
@@ -78,7 +88,7 @@ def _entries_of_false_leader(history: History, leader: int, term: int) -> Iterat
     if (log := history.last_log_in(leader, term)) is None:
         yield Damage(Value(Part.LOG), is_direct=False)
         return
-    index = log.base + 1
+    index = max(log.base, 0) + 1
     while (
         (committed := history.committed_term(index, END)) and log.has(index, committed) and committed < term
     ):
@@ -93,13 +103,13 @@ def _entries_of_false_leader(history: History, leader: int, term: int) -> Iterat
 
 def _exchange(history: History, wrong: WrongStep) -> Iterator[Damage]:
     """A wrong request, or a wrong yes to one, spoils the election or the entries that it is about."""
-    if (call := call_at(wrong.step.place)) is None:
+    if (call := any_call_at(history, wrong.step.place)) is None or call.term is None:
         return
     yield Damage(message(call))
     if call.is_vote_request or wrong.harm & Harm.VOTES:
         yield Damage(Value(Part.TERM, call.source, only(call.term)))
         yield from _entries_of_false_leader(history, call.source, call.term)
-    if not call.is_vote_request:
+    if isinstance(call, PaperCall) and not call.is_vote_request:
         yield from _entries_of_request(history, call, wrong.step.place)
 
 
@@ -145,11 +155,9 @@ def _wrong_log(history: History, server: int, indexes: range, since: int) -> Dam
 
 
 def _snapshot(history: History, wrong: WrongStep) -> Iterator[Damage]:
-    place = wrong.step.place
-    if wrong.breach is Breach.WRONG_SNAPSHOT_TERM:
-        yield _wrong_start(history, place)
-    else:  # all later indexes are counted from a wrong start
-        yield Damage(Value(Part.SNAPSHOT, place.server))
+    """A wrong cut is over with the next snapshot, or when a leader has replaced the entries that it has moved."""
+    start, moved = _wrong_start(history, wrong.step.place), next(_entries(history, wrong))
+    yield start._replace(lasts=lambda position: start.lasts(position) and moved.lasts(position))
 
 
 def _saved_snapshot(history: History, wrong: WrongStep) -> Iterator[Damage]:
@@ -285,7 +293,10 @@ def _until_restart(part: Part) -> _Spoils:
 
 
 def _answer(history: History, wrong: WrongStep) -> Iterator[Damage]:
-    yield Damage(Value(Part.ANSWER, wrong.at.server))
+    if (
+        wrong.at.at_ns >= LastWait(history.trace).began_ns
+    ):  # the steps that rested on older answers have passed
+        yield Damage(Value(Part.ANSWER, wrong.at.server))
 
 
 _BY_RULE: dict[paper.PaperRule, _Spoils] = {

@@ -11,7 +11,7 @@ from raftkit.explain.instrumented.chain._reads import (
     read_by_step,
     read_by_vote,
 )
-from raftkit.explain.instrumented.chain._values import Damage, StateUse, call_at
+from raftkit.explain.instrumented.chain._values import Damage, StateUse, any_call_at, call_at
 from raftkit.explain.instrumented.chain._waits import Standstill
 from raftkit.explain.instrumented.lines import Origin
 from raftkit.field_rules.breaches import Breach
@@ -50,7 +50,12 @@ class Chains:
 
     def from_failure(self, shown: Origin | None) -> list[WrongStep]:
         """Return the steps that lead to the failure, its cause last. ``shown`` is the failure's own statement."""
-        return next(filter(self._explains_traces_cause, map(self._back_from, self._nearest(shown))), [])
+        return next(filter(self._explains_traces_cause, map(self.back_from, self._nearest(shown))), [])
+
+    def stalls(self) -> list[WrongStep]:
+        """Return the first long delay of each rule, whether or not it explains the failure."""
+        standstill = Standstill(self._history, self._failure)
+        return [each for steps in self._by_rule for each in standstill.stalls(steps)[:1]]
 
     def find_source(self, wrong: WrongStep) -> WrongStep | None:
         """Return the step that has spoiled something on which this one depends."""
@@ -62,7 +67,8 @@ class Chains:
         """The same for a statement that depends on the fields with these names."""
         return next(self._spoiling(read_by_statement(self._history, place, names)), None)
 
-    def _back_from(self, step: WrongStep) -> list[WrongStep]:
+    def back_from(self, step: WrongStep) -> list[WrongStep]:
+        """Return a step, and those from which it follows."""
         steps = [step]
         while source := self.find_source(steps[-1]):
             steps.append(source)
@@ -124,7 +130,9 @@ class Chains:
         known = self._failure.explanation
         if known is None or not known.cause or not known.servers or known.bare_cause:
             return True
-        calls = [call for each in steps if (call := call_at(each.step.place))]
+        if steps[0].harm & Harm.THREADS:
+            return True  # a lock that is still held stops its server, and the others show only the effects
+        calls = [call for each in steps if (call := any_call_at(self._history, each.step.place))]
         servers = {each.at.server for each in steps} | {
             end for call in calls for end in (call.source, call.target)
         }

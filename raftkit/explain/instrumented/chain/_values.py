@@ -4,8 +4,9 @@ from collections.abc import Callable
 from enum import Enum, auto
 from typing import NamedTuple
 
+from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Place, TraceMark
-from raftkit.trace.calls import PaperCall
+from raftkit.trace.calls import Call, PaperCall
 
 ALL = range(-END, END)
 
@@ -84,6 +85,11 @@ def call_at(place: Place) -> PaperCall | None:
     return mark.call if mark else None
 
 
-def message(call: PaperCall) -> Value:
+def any_call_at(history: History, place: Place) -> Call | None:
+    """The same, also if it lacks some of the paper's fields."""
+    return call_at(place) or (history.trace.call_of(place.event) if isinstance(place, TraceMark) else None)
+
+
+def message(call: Call) -> Value:
     """Return the value that a request and its reply share."""
     return Value(Part.MESSAGE, None, only(call.request.call))

@@ -1,12 +1,13 @@
 """What a test that has waited in vain was still waiting for, and which steps have held that up."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 
-from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.explain.instrumented.chain._reads import OF_ENTRIES
 from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at
+from raftkit.explain.instrumented.facts import connected_lives
+from raftkit.explain.last_wait import LastWait, is_timeout
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END
@@ -35,24 +36,40 @@ class Standstill:
 
     def __init__(self, history: History, failure: Failure) -> None:
         self._history, self._failure, self._since_ns = history, failure, lately_ns(history.events)
+        self._wait = LastWait(history.trace)
         self._awaits_entries = rule_of(failure.kind) is not paper.ELECTION
         self._minds_waste = has_trait(failure.kind, Trait.TRAFFIC)
         self._awaits_leader = not (has_trait(failure.kind, Trait.PROGRESS) and _has_steady_leader(history))
 
     def delays(self, steps: list[WrongStep]) -> Iterator[WrongStep]:
-        """Yield those steps of one rule that hold up what is awaited, if their delays add up to a standstill."""
-        if self._failure.variant == WRONG_VALUE:
-            return
+        """Yield those steps of one rule that hold up what is awaited, for most of the time."""
         if self._failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
             ignored = (each for each in steps if each.breach is Breach.TERM_IGNORED)
             yield from (each for each in ignored if each.at.state.term == each.at.life.state_at(END).term)
             return
-        recent = [each for each in steps if each.delay_ns and each.at.at_ns + each.delay_ns >= self._since_ns]
+        stalls = self.stalls(steps)
+        if self._minds_waste or self._failure.kind == "EarlyElection":
+            yield from stalls  # the check has counted these very steps, and not the time that they took
+        elif is_timeout(self._failure):
+            spans = defaultdict(list)
+            for each in stalls:
+                # The step that is shown may be the last of many, and not the start of their delay.
+                end_ns = min(_end_ns(each), each.at.life.end_ns)
+                spans[each.breach].append((end_ns - (each.delay_ns or 0), end_ns))
+            # The rules report only those locks that are still held, however late they were taken.
+            long = {kind for kind in spans if kind.rule is paper.LOCKS or self._wait.is_covered(spans[kind])}
+            yield from (
+                each for each in stalls if each.breach in long and _end_ns(each) > self._wait.began_ns
+            )
+
+    def stalls(self, steps: list[WrongStep]) -> list[WrongStep]:
+        """Return the recent delays of one rule that add up to more than a sound design has, the earliest first."""
+        recent = [each for each in steps if each.delay_ns and _end_ns(each) >= self._since_ns]
         total = Counter[Breach]()
         for each in recent:
             total[each.breach] += each.delay_ns or 0
         recent.sort(key=lambda each: each.at.position)
-        yield from (each for each in recent if total[each.breach] >= STALL_NS and self._holds_up(each))
+        return [each for each in recent if total[each.breach] >= STALL_NS and self._holds_up(each)]
 
     def _holds_up(self, delay: WrongStep) -> bool:
         if delay.breach.rule in (paper.LOCKS, paper.CONTRACT) or delay.breach is Breach.SILENT_LEADER:
@@ -76,11 +93,19 @@ class Standstill:
                 got.state.term or 0 for got in history.emitted if got.at_ns >= self._since_ns and got.call
             ]
             values.append(Value(Part.TERM, None, range(min(terms, default=0), END)))
-        if self._awaits_entries:
+        if self._awaits_entries and is_timeout(self._failure):
+            # Nobody waits for a server that is cut off, and an early commit holds nothing up.
+            parts = Part.LOG, Part.SNAPSHOT, Part.APPLIED, Part.MATCH
+            values += (Value(part, life.server) for life in connected_lives(history) for part in parts)
+        elif self._awaits_entries:
             values += (Value(part) for part in (*OF_ENTRIES, Part.MATCH))
         line = line_when_flooding(history.trace) if self._failure.kind == "RpcFlood" else None
         position = next((mark.position for mark in history.emitted if line and mark.line > line), END)
         return [StateUse(value, position) for value in values]
+
+
+def _end_ns(delay: WrongStep) -> int:
+    return delay.at.at_ns + (delay.delay_ns or 0)
 
 
 def _has_steady_leader(history: History) -> bool:

@@ -18,10 +18,7 @@ MANY = 12
 LAST_STEP_NS = SECOND
 """A field that has not moved for this long before the end does not creep: it stands still."""
 _ADVICE = {
-    (
-        Field.NEXT,
-        -1,
-    ): "let a refusal say where the conflicting term begins, or where the log ends, and go back there at once",
+    (Field.NEXT, -1): "after a refusal, go back by a whole term, or to the end of the follower's log",
     (Field.NEXT, 1): "send all entries from next_index on in one request",
     (Field.COMMIT, 1): "commit the highest index that may be committed, and not only the next one",
     (Field.APPLIED, 1): "apply all committed entries before waiting again",

@@ -20,9 +20,6 @@ from raftkit.trace.messages import normalize_name, places_to_retry
 
 SEVERAL, MANY = 4, 12
 """So many refusals in a row are no accident; and so many are a standstill, however quickly they come."""
-_SKIP_SNAPSHOT = (
-    "let a follower skip the entries of a request that its snapshot has, or ask for those after it"
-)
 
 
 class _Refusal(NamedTuple):
@@ -105,7 +102,7 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> WrongStep:
         # A leader that repairs a log by a snapshot may well let its heartbeats be refused meanwhile.
         text += f". S{call.target} has also answered requests of another kind, the last one {other.when}"
         return WrongStep(Breach.REFUSALS_REPEAT, text, Omitted(other, (Field.NEXT,)), delay_ns, advice="")
-    advice = _SKIP_SNAPSHOT if log and lowest < log.base else None
+    advice = "" if log and lowest < log.base else None  # to go back further into a snapshot does not help
     return WrongStep(Breach.REFUSALS_REPEAT, text, _step_after_refusal(got, call), delay_ns, advice=advice)
 
 

@@ -1,7 +1,6 @@
 """A winner does not take over, or a leader does not step down."""
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, VOTE, History
@@ -28,22 +27,12 @@ def win_ignored(history: History) -> Iterator[WrongStep]:
                 f"{got.who} had the votes of {servers_text(voters)} in term {call.term} {got.when}, a majority of "
                 f"{history.quorum.size} servers, and did not become the leader"
             )
+            # A candidate may wait for all replies before it counts, as with ``gather``.
+            asked = (each for each in history.trace.sent_by(got.server) if each.term == call.term)
+            if silent := {each.target for each in asked if each.is_vote_request and each.answer is None}:
+                text += f". {servers_text(silent)} never answered its request"
             step = Omitted(got, (Field.ROLE,), "lead", within_ns=delay_ns)
-            wrong = WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
-            yield (_with_open_call(wrong, history, got.server, call.term) if history.trace.is_app else wrong)
-
-
-def _with_open_call(wrong: WrongStep, history: History, server: int, term: int) -> WrongStep:
-    """Many apps count votes behind ``gather``. So if one can win at all, name the request without a reply."""
-    asked = (each for each in history.trace.sent_by(server) if each.is_vote_request and each.term == term)
-    silent = {each.target for each in asked if each.answer is None}
-    if not silent or not history.trace.appends:
-        return wrong
-    return replace(
-        wrong,
-        text=f"{wrong.text}. {servers_text(silent)} never answered its request",
-        advice="count each vote when it comes, and lead at a majority, without waiting for the other replies",
-    )
+            yield WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
 
 
 @rule(Field.TERM)

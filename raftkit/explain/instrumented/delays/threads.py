@@ -74,7 +74,7 @@ def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Wrong
     )
     if waits_for_same_lock:
         text += f" in {locking.function}, and waits in {waiting.function} to take it again"
-        advice = f"take {lock.name} only once: keep it here, and call a function that does not lock"
+        advice = f"a thread must not take {lock.name} while it still holds it"
     else:
         held_ns = history.trace.end_ns - taken.at_ns
         text += f", and has held it for {seconds(held_ns)} while it waits in {waiting.function}"

@@ -143,11 +143,10 @@ def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tup
         idle=(silence.from_ns, silence.until_ns),
     )
     advice = "in each election, send RequestVote to every other server" if kind is VOTE else None
-    if awaited:
-        advice = "send each request from a thread of its own, and do not wait for its reply before the next"
     if awaited and awaited.stack in serial:
         text += f". The thread that calls one server after the other waits for a reply from t={seconds(awaited.at_ns)}"
         step = Taken(awaited, flaw=Flaw.WAIT)
+        advice = "send to each server without waiting for the reply of another"
     return WrongStep(Breach.SILENT_LEADER, text, step, delay_ns, advice=advice)
 
 
@@ -234,7 +233,7 @@ def _no_election(history: History, reset: Place) -> WrongStep:
     wrong = WrongStep(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
     if role == LEADER:
         text += f". Its {history.name(Field.ROLE)} has been leader since it started"
-        return replace(wrong, text=text, advice="start every server as a follower")
+        return replace(wrong, text=text, advice="")
     old = _last_of_steady_replies(reset, _answers_old_term)
     if old and (restart := _timer_restart(history, old)):
         text += f". Requests of an old term kept restarting its timer, the last one {restart.place.when}"
@@ -245,11 +244,7 @@ def _no_election(history: History, reset: Place) -> WrongStep:
         text += f". It kept refusing votes, and the last refusal restarted its timer {restart.place.when}"
         advice = "restart the election timer for a RequestVote only if the vote is granted"
         return replace(wrong, text=text, step=restart, advice=advice)
-    if old:
-        return replace(wrong, text=f"{text}, while requests of an old term kept coming")
-    if role == CANDIDATE:
-        return replace(wrong, advice="let a candidate start a new election, too, when its timeout ends")
-    return wrong
+    return replace(wrong, text=f"{text}, while requests of an old term kept coming") if old else wrong
 
 
 def _answers_old_term(place: TraceMark) -> bool:

@@ -11,7 +11,8 @@ A fact blames nothing. It helps where the bug is an omission, or lies in another
 ``raftkit/report/field_facts.py``.
 """
 
+from raftkit.explain.instrumented.facts._checked import connected_lives
 from raftkit.explain.instrumented.facts._choice import field_facts
 from raftkit.explain.instrumented.facts._last_change import change_at
 
-__all__ = ["change_at", "field_facts"]
+__all__ = ["change_at", "connected_lives", "field_facts"]

@@ -62,12 +62,6 @@ def checked_paths(history: History, failure: Failure) -> list[str]:
     return [*dict.fromkeys(filter(None, paths))]
 
 
-def is_about_elections(failure: Failure) -> bool:
-    """Whether the rule of a failure's cause knows nothing of logs."""
-    variables = _VARIABLES.get(failure.explanation.rule, ()) if failure.explanation else ()
-    return bool(variables) and set(variables) <= {Field.ROLE, Field.TERM, Field.VOTE}
-
-
 def connected_lives(history: History) -> list[Life]:
     """Return the incarnations that run at the end, other than those that the test has disconnected."""
     changes = (each for each in history.events if isinstance(each, Connected | Disconnected | ServerCrashed))

@@ -7,19 +7,18 @@ from itertools import chain, islice
 from raftkit.explain.instrumented.facts._checked import (
     checked_paths,
     connected_lives,
-    is_about_elections,
     lagging_paths,
     stalled_fields,
 )
 from raftkit.explain.instrumented.facts._last_change import FieldAt, RecordedFields, is_of_constructor
 from raftkit.explain.instrumented.facts._read import read_paths
 from raftkit.explain.instrumented.facts._timers import is_time, timer_fields
-from raftkit.explain.instrumented.facts._unset import LOG_WORDS, unset_request_fields
+from raftkit.explain.instrumented.facts._unset import unset_request_fields
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place
 from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.recording.variables import LEADER, Field
-from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, Failure, FieldFact
+from raftkit.model import Code, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 
 MOST_READ = 2
@@ -34,14 +33,10 @@ def field_facts(history: History, failure: Failure, step: Place | None) -> tuple
     """Return the facts for a failure that has been explained. ``step`` is where the lines of its excerpt ran."""
     if step is None and not history.recording.is_complete:
         return ()  # the fields at the time of the failure are not known
-    changes = _last_changes(RecordedFields(history), failure, step)
-    unset = [*islice(unset_request_fields(history), 1)]
-    # A PrevLogIndex that is never set is a bug, too, but hardly the one that has spoiled an election.
-    is_beside_the_point = is_about_elections(failure) and mentions(LOG_WORDS, [fact.name for fact in unset])
-    unset = [replace(fact, is_background=is_beside_the_point or _is_stuck(failure)) for fact in unset]
-    return tuple(
-        islice(chain(changes, unset) if is_beside_the_point else chain(unset, changes), MOST_FIELD_FACTS)
-    )
+    facts = *islice(unset_request_fields(history), 1), *_last_changes(RecordedFields(history), failure, step)
+    # While threads wait for each other, all fields stand still, and none of them says why.
+    is_stuck = failure.explanation and failure.explanation.waits
+    return tuple(replace(fact, is_background=True) for fact in facts) if is_stuck else facts
 
 
 def _last_changes(fields: RecordedFields, failure: Failure, step: Place | None) -> Iterator[FieldFact]:
@@ -52,23 +47,7 @@ def _last_changes(fields: RecordedFields, failure: Failure, step: Place | None) 
             shown.add(key)
             # A field that has never changed, or only by a restart, is the usual sign of a missing statement.
             is_unchanged = is_of_constructor(field.life, fields.writes_until(field)[-1])
-            is_news = (is_tied or is_unchanged) and not _is_in_excerpt(fact, failure.code)
-            yield replace(fact, is_background=_is_stuck(failure) or not is_news)
-
-
-def _is_stuck(failure: Failure) -> bool:
-    """Whether threads wait for each other. Then all fields stand still, and none of them says why."""
-    return bool(failure.explanation and failure.explanation.waits)
-
-
-def _is_in_excerpt(fact: FieldFact, code: Code | None) -> bool:
-    """Whether the marked line has this very change beside it."""
-    values = (
-        [each.values for each in code.lines if (each.file, each.line) == (fact.file, fact.line)]
-        if code
-        else []
-    )
-    return fact.text.partition(" at t=")[0] in values
+            yield replace(fact, is_background=not (is_tied or is_unchanged))
 
 
 def _fields_in_order(
@@ -94,7 +73,10 @@ def _fields_in_order(
         first += stalled
     yield from ((field, True) for field in first)
 
-    tied = _tied_paths(history, failure, read)
+    # Where no line is known, the rule of the cause says which fields matter.
+    tied = lagging_paths(history, failure) + (
+        checked_paths(history, failure) if cause and not failure.code else read
+    )
     for field in (*_fields_at_step(fields, failure, step, (life, position), read), *stalled):
         yield field, field.path in tied
 
@@ -117,19 +99,6 @@ def _role_of_born_leader(history: History, life: Life) -> list[FieldAt]:
     if life.first.role != LEADER:
         return []
     return [FieldAt(life, history.layout.likely_path(Field.ROLE), life.born.position if life.born else END)]
-
-
-def _tied_paths(history: History, failure: Failure, read: list[str]) -> list[str]:
-    """Return the fields that bear on a failure. ``read`` are those of its excerpt."""
-    code, has_cause = failure.code, bool(failure.explanation and failure.explanation.cause)
-    if code and code.basis is CodeBasis.RULE:  # the other lines only show the way to the proved one
-        marked = tuple(each for each in code.lines if (each.file, each.line) == (code.file, code.line))
-        tied = read_paths(history.program, replace(code, lines=marked), read)
-    elif code is None and has_cause:  # no line is known, but the rule that was broken is
-        tied = checked_paths(history, failure)
-    else:
-        tied = read
-    return [*tied, *lagging_paths(history, failure)]
 
 
 def _fields_at_step(

@@ -115,6 +115,8 @@ class Excerpt:
         """Return the nearest lines with their ranks, in reading order."""
         chosen = [(self._code.file, self._code.line)]
         chosen += self._rest_of_statement(chosen[0], chosen)
+        if (caller := self._code.caller) and (caller.file, caller.line) not in chosen:
+            chosen.append((caller.file, caller.line))
         while len(chosen) < MOST_EXCERPT_LINES and (left := self._distances.keys() - chosen):
             best = min(left, key=lambda key: (self._distances[key] + self._new_pieces(key, chosen), key))
             chosen += [*self._missing_heads([*chosen, best]), best]

@@ -85,4 +85,5 @@ def is_idle(program: Program, site: Site) -> bool:
     call = site.syntax
     is_logger = re.search("(?i)print|debug|log|trace|info|warn", f"{call.owner.key}.{call.callee}")
     ends_thread = call.callee.startswith(("Fatal", "Panic"))
-    return call.form is Form.TEXT or (program.only_prints(site) and bool(is_logger) and not ends_thread)
+    prints = program.only_prints(site) or call.callee in program.asides
+    return call.form is Form.TEXT or (prints and bool(is_logger) and not ends_thread)

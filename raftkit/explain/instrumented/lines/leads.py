@@ -105,8 +105,7 @@ class Leads:
         else:
             earlier = self._flow.earlier
             way = [*takewhile(lambda each: each.at_ns == earlier[0].at_ns, earlier)]
-        loggers = {each.site.syntax.callee for each in way if is_idle(self._program, each.site)} - {""}
-        return [each for each in way if loggers.isdisjoint((each.site.function, each.site.syntax.callee))]
+        return [each for each in way if not is_idle(self._program, each.site)]
 
     # -- a statement that is missing ---------------------------------------------------
 

@@ -81,7 +81,7 @@ def _raises(site: Site) -> bool:
     """Whether a statement ends the thread on purpose: ``raise``, ``panic(...)``, or Go's ``log.Fatalf(...)``."""
     node = site.syntax
     is_fatal_log = node.owner.key == "log" and node.method.startswith(("Fatal", "Panic"))
-    return node.form is Form.RAISE or node.callee == "panic" or is_fatal_log
+    return node.form is Form.RAISE or node.callee in ("panic", "Exit") or is_fatal_log
 
 
 def _source_names(history: History, place: Place, inputs: Inputs) -> set[str]:
@@ -208,6 +208,7 @@ class Origin:
         """Yield the statements to show, the most telling first. The excerpt takes as many as fit."""
         flow, step = self.flow, self.step
         yield self.use
+        yield from self._caller_of_accessor
         yield from self._way_from_step()
         yield from (flow.use(self._execution.unrecorded(number, step.place), 0) for number in step.also)
         use = self._with_assertion()[-1]
@@ -222,6 +223,13 @@ class Origin:
         caller = flow.caller(use)
         if caller and caller.statement.thread == use.statement.thread:
             yield from (caller, *self._tests(caller)[:1])
+
+    @cached_property
+    def _caller_of_accessor(self) -> list[ValueUse]:
+        """For a crash in ``termAt(index)``, the line that has asked for that index."""
+        stack = self.flow.stack if self.step.flaw is Flaw.CRASH else []
+        outside = [each for each in stack if not self.flow.program.is_accessor(each.site)] or stack[-1:]
+        return [each for each in outside[:1] if each is not stack[0]]
 
     def _way_from_step(self) -> list[ValueUse]:
         """The statements between the step and the blamed one: those at the step, then the rest from the far end."""
@@ -289,6 +297,7 @@ class Origin:
             basis=self.basis,
             headline=headline,
             moment=self.moment_of(self.use.statement),
+            caller=next((line for use in self._caller_of_accessor for line in self._lines(use)), None),
         )
         raised = {number for _, each in self._history.records_of(None, Caught) for number in each.stack}
         excerpt = Excerpt(self.flow.program, code, [*self._leads(extra)], {*raised, *self.step.place.stack})

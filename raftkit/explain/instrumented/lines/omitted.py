@@ -19,7 +19,7 @@ from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
 from raftkit.field_rules.recording.program import Program, mentions
 from raftkit.field_rules.recording.records import SiteKind
 from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import Flaw, Omitted, StepAttempt, Taken
+from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcReplied, RpcSent, Started
 
@@ -34,7 +34,7 @@ ROUND_NS = LATE_INDEX_NS // 10
 def instead_of(history: History, execution: Execution, step: Omitted) -> Taken:
     """Return the statement to show for a missing step. The first of these explanations that fits is taken."""
     search = _OmissionSearch(history, execution, step)
-    taken = (
+    return (
         cancelling(history, execution, step)
         or search.blocked_in_own_thread()
         or search.handed_over()
@@ -43,9 +43,6 @@ def instead_of(history: History, execution: Execution, step: Omitted) -> Taken:
         or search.blocked_in_other_thread()
         or search.missing_statement()
     )
-    if taken.attempt is StepAttempt.NONE and search.shows_step(taken):
-        return replace(taken, attempt=StepAttempt.WRITTEN)
-    return taken
 
 
 class _OmissionSearch:
@@ -83,12 +80,6 @@ class _OmissionSearch:
         return [
             *islice((each for each in due if each.at_ns >= since_ns and each.thread not in handlers), LONGEST)
         ]
-
-    def shows_step(self, taken: Taken) -> bool:
-        """Whether the statements that will be shown take the missing step, or call a function that does."""
-        if taken.flaw is Flaw.VALUE:
-            return False  # it writes the variable, but not what the step needs
-        return any(self.distances.get(number, END) <= 1 for number in (*taken.place.stack[:1], *taken.also))
 
     def blocked_in_own_thread(self) -> Taken | None:
         """Return the condition that has turned the own thread away from a target."""
@@ -135,7 +126,7 @@ class _OmissionSearch:
                 taken = self._blame(blocking, self.are_targets_certain)
             else:
                 continue
-            return replace(taken, also=(start.number, *taken.also), attempt=StepAttempt.HANDED_OVER)
+            return replace(taken, also=(start.number, *taken.also))
         return None
 
     def _started_threads(self) -> Iterator[tuple[Statement, list[Statement]]]:

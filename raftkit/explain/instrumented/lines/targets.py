@@ -29,13 +29,13 @@ def _named_targets(history: History, pattern: str) -> set[int]:
     named = {
         number for number, site in enumerate(program.sites) if mentions(pattern, _effects(program, site))
     }
-    return named - {mark.stack[0] for mark in history.emitted if mark.stack}
+    return named - history.recording.asides - {mark.stack[0] for mark in history.emitted if mark.stack}
 
 
 def _effects(program: Program, site: Site) -> Iterator[str]:
     """Yield the names of the fields that a statement sets, and of what it uses from outside the implementation."""
     yield from (part.name for part in site.assigns if not part.is_local)
-    library_calls = [name for name in site.calls if name not in program.functions]
+    library_calls = [name for name in site.calls if name not in program.functions or name in program.asides]
     yield from library_calls
     if program.applies(site):
         yield "applyCh"  # also if the channel has another name

@@ -31,13 +31,9 @@ def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:
         f"{place.who} read {names} at {line(read.shown.site, read.shown.line)}, and {gap.opening.words} "
         f"{line(gap.opening.site)}. Another thread changed {'them' if fields[1:] else 'it'} before {went_on}"
     )
-    if read.is_check:
-        is_unlocked = gap.relock is None and gap.opening.has_released
-        advice = f"check {names} again just before {line(marked)}" + (
-            ", under one lock with it" if is_unlocked else ""
-        )
-    else:  # to read it again may be wrong, too: an applier would skip entries
-        advice = f"check at {line(marked)} whether the value from {line(read.shown.site)} is still right"
+    under_lock = ", under one lock with it" if gap.relock is None and gap.opening.has_released else ""
+    # To read a mere value again may be wrong, too: an applier would skip entries.
+    advice = f"check {names} again just before {line(marked)}{under_lock}" if read.is_check else ""
     return replace(
         cause,
         name=cause.name or STALE_CHECK,

@@ -29,6 +29,7 @@ from raftkit.model import (
 )
 from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import is_overdue, rule_of
+from raftkit.report.crash_rows import own_frames
 from raftkit.report.short_failure import cause_of
 from raftkit.runner.gotest.complaints import (
     OF_APPLIES,
@@ -48,7 +49,7 @@ from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
 from raftkit.trace.run_history import RunHistory
 
 CRASHES = ("Panic", "FatalError")
-_WITH_STACKS = (*CRASHES, "TestLimitExceeded")
+_OF_LOCKS = ("lock_not_released", "lock_held")
 
 
 def explained_in_raft(
@@ -131,8 +132,7 @@ def explained_in_raft(
             moments=moments,
         ),
         observed="" if observed == text else observed,
-        # The advice for a panic or a hang only says how to find its line in the stacks.
-        advice=found.advice or ("" if _has_lines(found) and failure.kind in _WITH_STACKS else failure.advice),
+        advice=found.advice or failure.advice,
         code=found.code,
         fields=found.fields,
         watch_note="" if found.code else found.watch_note,
@@ -190,6 +190,15 @@ def before_flood(result: Result, flood: Flood) -> Result | None:
     return replace(result, failure=replace(failure, watch_note=note))
 
 
+def before_limit(result: Result, stop_ns: int) -> Result | None:
+    """Return what the start of a hang has explained; None unless the test is stuck behind a lock by then."""
+    failure = result.failure
+    if not (failure and failure.explanation and failure.explanation.cause in _OF_LOCKS):
+        return None
+    note = f"{SHOWN_UP_TO}{seconds(stop_ns)}; the test still waited for a lock at its limit"
+    return replace(result, failure=replace(failure, watch_note=note))
+
+
 def _without_cause(
     result: Result, written: WrittenTrace, events: Sequence[Event], recording: Recording | None
 ) -> Result:
@@ -239,6 +248,8 @@ def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) ->
         )
         if failure.kind in CRASHES:
             return [own]
+        if failure.kind == "ProcessDied" and own_frames(failure):  # the lab itself has called os.Exit
+            return [end(replace(own.failure, kind="ProcessExit"))]
         checks = [wrong_apply, objection, own] if failure.kind == "ProcessDied" else [own, objection]
     elif kind in OF_SNAPSHOTS and (at_snapshot := _at_last_snapshot(kind, failure, written, events)):
         checks = [at_snapshot, objection]

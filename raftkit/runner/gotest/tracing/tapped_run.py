@@ -110,7 +110,7 @@ class TappedRun:
 
     @property
     def goroutines(self) -> list[taps.FinalStack]:
-        """The goroutines at the end of a service's test."""
+        """The goroutines at the end of a service's test. Of a Raft's, only the one that has ended it."""
         return [tap for tap in self._run if type(tap) is taps.FinalStack]
 
     @cached_property

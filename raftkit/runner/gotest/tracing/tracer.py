@@ -20,7 +20,7 @@ from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, MachineFault
 from raftkit.explain.instrumented.service import with_service_fields
-from raftkit.field_rules.recording.records import Recording
+from raftkit.field_rules.recording.records import Recording, Waiting
 from raftkit.model import (
     SHOWN_UP_TO,
     WRONG_STEP,
@@ -42,8 +42,20 @@ from raftkit.runner.gotest.nil_raft import NIL_RAFT
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
 from raftkit.runner.gotest.tapped_build import build_with_taps
-from raftkit.runner.gotest.traceable import early_stops, explaining_flood, is_broken_rule, stops_after_step
-from raftkit.runner.gotest.tracing.causes import CRASHES, before_flood, explained_in_raft, explained_rule
+from raftkit.runner.gotest.traceable import (
+    early_stops,
+    explaining_flood,
+    is_broken_rule,
+    lockout_stops,
+    stops_after_step,
+)
+from raftkit.runner.gotest.tracing.causes import (
+    CRASHES,
+    before_flood,
+    before_limit,
+    explained_in_raft,
+    explained_rule,
+)
 from raftkit.runner.gotest.tracing.fewer_pauses import with_pause
 from raftkit.runner.gotest.tracing.field_check import has_step
 from raftkit.runner.gotest.tracing.layout import Group, title_of
@@ -192,8 +204,26 @@ class Tracer:
         if self._recorded and result.failure and (flood := result.failure.any_evidence.flood):
             # The recorded trace ends there, because an earlier version has found a cause in that part.
             return self._with_trace(result, self._whole_run(result, file, repeat, [flood.began_ns]), file)
+        for stop_ns in lockout_stops(result) if schedules.SHORT_LOCKOUTS.is_in(self._mode.schedule) else ():
+            run = self._whole_run(result, file, repeat, [stop_ns])
+            if self._is_locked_out(result, run) and (
+                explained := before_limit(self._explained_by(run, result, file, repeat), stop_ns)
+            ):
+                return explained
         run = self._whole_run(result, file, repeat, [*early_stops(result), None])
         return self._explained_by(run, result, file, repeat)
+
+    def _is_locked_out(self, result: Result, run: _SecondRun) -> bool:
+        """Whether a run ends with a thread at the line at which the test was to wait for a lock until its limit."""
+        recording = self._recording(run.written, len(run.events) - 1) if run.written.group else None
+        if recording is None or result.failure is None:
+            return False
+        sites = (
+            recording.sites[each.stack[0]]
+            for each in recording.records
+            if type(each) is Waiting and each.stack
+        )
+        return result.failure.any_evidence.locked_out_at in {f"{site.file}:{site.line}" for site in sites}
 
     def _explain_step(self, result: Result, file: Path, repeat: _Repeat) -> Result:
         """Record the statements up to a wrong step that a check has found, or as far beyond as it takes to see it."""
@@ -288,7 +318,7 @@ class Tracer:
             recorded_servers = NO_SERVERS if is_broken_rule(result) else ""
         for stop_ns in stops:
             tapped, stack = repeat(recorded_servers, stop_ns)
-            written = tapped.write(file, has_crashed=self._is_in_raft(stack))
+            written = tapped.write(file, has_crashed=_has_panicked(result) and self._is_in_raft(stack))
             run = _SecondRun(tapped, stack, written, list(read_trace(file)), stop_ns)
             if (
                 stop_ns is None
@@ -372,8 +402,9 @@ class Tracer:
                     f"a second run of its seed, in which raftkit records the messages, {difference}"
                 )
             tapped = self._reader.read(ended, result, self._statement)
-            has_crashed = result.failure is not None and result.failure.kind in CRASHES
-            dump = read_output(ended.output).dump if has_crashed else ""
+            dump = read_output(ended.output).dump if _has_panicked(result) else ""
+        if result.failure and result.failure.kind == "ProcessDied" and tapped.goroutines:
+            dump = tapped.goroutines[0].stack.decode("utf-8", "replace")  # Go prints no stack at os.Exit
         return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
 
     def _build(self, layer: Layer) -> Path:
@@ -447,6 +478,10 @@ def _group_run(whole: _SecondRun, group: Group, file: Path, repeat: _Repeat) -> 
     # A group's name has the address of its network, which may differ between two runs of one seed.
     written = tapped.write_group(file, tapped.layout.instances[members[0]].group)
     return _SecondRun(tapped, stack, written, list(read_trace(file)), whole.stop_ns)
+
+
+def _has_panicked(result: Result) -> bool:
+    return result.failure is not None and result.failure.kind in CRASHES
 
 
 def _as_recorded(run: _SecondRun, recorded: TestBegan, file: Path) -> _SecondRun:

@@ -96,7 +96,7 @@ func (w *world) exits() {
 	}
 	stack := ownFrames(string(debug.Stack()))
 	s.raised("crashed", "ProcessExit", summary, place(stack), stack,
-		"a server runs until Kill()", "remove this call: the stack below shows where it is", field{"variant", clip(last)})
+		"a server runs until Kill()", "", field{"variant", clip(last)})
 	w.lastWord()
 }
 

@@ -11,8 +11,7 @@ import (
 const mostStacks = 5000
 
 // writeStacks says where each goroutine is, and for whom it works. Those of stopped servers no longer matter.
-func writeStacks() {
-	left := mostStacks
+func writeStacks(left int) {
 	runtime.RaftkitStacks(func(goroutine uint64, known unsafe.Pointer, state string, pcs []uintptr) {
 		c := contextAt(known)
 		isStopped := c.server != nil && !slices.Contains(running, c.server)
