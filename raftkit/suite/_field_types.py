@@ -21,6 +21,8 @@ class Reader(Protocol):
 
     expressions: list[Expression]
     """Each one that has been read, also in a step that has a mistake."""
+    booleans: dict[str, bool]
+    """The words that mean true or false in this suite."""
 
     def steps(self, node: YamlNode) -> tuple[Any, ...]:
         """Read a list of steps."""
@@ -70,7 +72,7 @@ class ExpressionSpec(Spec):
 
     def read(self, node: YamlNode, reader: Reader) -> Expression:
         """Parse a plain scalar, take a quoted one as a text, and a list as a list of these."""
-        expression = Expression(_tree(node, self.want), node.place, self.want)
+        expression = Expression(_tree(node, self.want, reader.booleans), node.place, self.want)
         reader.expressions.append(expression)
         return expression
 
@@ -82,15 +84,17 @@ class ExpressionSpec(Spec):
         return self.want.doc
 
 
-def _tree(node: YamlNode, want: ValueType) -> Node:
+def _tree(node: YamlNode, want: ValueType, booleans: dict[str, bool]) -> Node:
     if isinstance(node, Mapping):
         raise node.place.error(f"expected {want.doc}, found a mapping")
     if isinstance(node, Sequence):
-        return ListOf(tuple(_tree(item, want) for item in node.items), node.place)
+        return ListOf(tuple(_tree(item, want, booleans) for item in node.items), node.place)
     if node.quoted:
         return Literal(node.text, node.place)
     if not node.text:
         raise node.place.error(f"expected {want.doc}, found nothing")
+    if node.text in booleans:
+        return Literal(booleans[node.text], node.place)
     return parse(node.text, node.place)
 
 

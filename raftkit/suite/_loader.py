@@ -12,6 +12,7 @@ from raftkit.model import NEEDS, SCHEDULE, schedules
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
+from raftkit.suite._booleans import booleans_in, is_true
 from raftkit.suite._draw import draw_tests
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
 from raftkit.suite._mistakes import Mistakes
@@ -27,7 +28,6 @@ from raftkit.suite._model import (
 )
 from raftkit.suite._other_sizes import read_other_sizes, with_other_sizes
 from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
-from raftkit.suite._slow_places import read_switch
 from raftkit.suite._step import Shared, Step, check_steps, read_step
 from raftkit.suite._timeout_order import read_timeouts
 from raftkit.suite._yaml_nodes import (
@@ -118,12 +118,14 @@ class _SuiteReader:
         self.shared_errors: dict[str, SuiteError] = {}
         self.open: list[str] = []
         self.expressions: list[Expression] = []
+        self.booleans: dict[str, bool] = {}
         self.depth = 0
         self.budget = Budget()
 
     def suite(self, node: YamlNode, seed: int = LISTED_SEED, only: str = "") -> Suite:
         """Read the whole document, or all but its other tests."""
         node, drawn = draw_tests(node, seed)
+        self.booleans = booleans_in(node)
         mistakes = Mistakes()
         fields = split_mapping(node, _SUITE_FIELDS, "a suite", required=("part", "tests"), mistakes=mistakes)
         part = title = ""
@@ -462,7 +464,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "cost": _cost,
     "deviations": _whole_number,
     "schedule": read_schedule,
-    "slow_places": read_switch,
+    "slow_places": is_true,
     "must_bite": lambda node: word(node, get_args(Share)),
     "must_happen": lambda node: words(node, tuple(FACTS)),
     "ruled_out_by": lambda node: words(node, tuple(FACTS)),

@@ -3,15 +3,11 @@
 Traces name the lines of a suite. This one can stand at the end of a file, where it moves no line of a recorded run.
 """
 
-from raftkit.suite._field_types import word, words
-from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, YamlNode
+from raftkit.suite._booleans import is_true
+from raftkit.suite._field_types import words
+from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence
 
 FIELD = "slow_places"
-
-
-def read_switch(node: YamlNode) -> bool:
-    """Read ``true`` or ``false``."""
-    return word(node, ("true", "false")) == "true"
 
 
 def with_switch_in_tests(document: Mapping) -> Mapping:
@@ -28,7 +24,7 @@ def with_switch_in_tests(document: Mapping) -> Mapping:
     if isinstance(value, Sequence):
         names = words(value, tuple(tests.entries))
     else:
-        names = tuple(tests.entries) if read_switch(value) else ()
+        names = tuple(tests.entries) if is_true(value) else ()
     switched = dict(tests.entries)
     for name in names:
         title, body = switched[name]

@@ -3,6 +3,7 @@
 Every node knows its line and column, so that a refusal can point at it.
 """
 
+from raftkit.suite._booleans import BOOLEANS, is_true
 from raftkit.suite._draw import draw_tests
 from raftkit.suite._field_types import text, word
 from raftkit.suite._loader import read_schedule
@@ -20,6 +21,7 @@ from raftkit.suite._yaml_nodes import (
 )
 
 __all__ = [
+    "BOOLEANS",
     "DocumentKind",
     "Mapping",
     "Scalar",
@@ -28,6 +30,7 @@ __all__ = [
     "YamlNode",
     "describe",
     "draw_tests",
+    "is_true",
     "parse_document",
     "read_bytes",
     "read_schedule",

@@ -15,6 +15,7 @@ from raftkit.commands.shrink.size import constant, servers_of
 from raftkit.commands.shrink.suite_tree import STEP_LISTS, Tree, nodes, put, test_path, the_test, without
 from raftkit.model import SECOND
 from raftkit.suite.expressions import Duration
+from raftkit.suite.yaml_document import BOOLEANS
 
 Edit: TypeAlias = Callable[[Tree, int], Tree]
 """Returns a suite of one test without something, for a run with this seed. A suite that lacks it stays equal."""
@@ -132,14 +133,14 @@ def _large_commands(tree: Tree, _seed: int) -> Tree:
 
 
 def _only_late_replies(delay: Fields) -> Fields | None:
-    is_for_requests = delay.get("reply") == "false" or "times_out" in delay
+    is_for_requests = BOOLEANS.get(str(delay.get("reply", ""))) is False or "times_out" in delay
     return None if is_for_requests else {**delay, "reply": "true"}
 
 
 def _only_late_requests(delay: Fields) -> Fields | None:
     if "times_out" in delay:
         return delay
-    return None if delay.get("reply") == "true" else {**delay, "reply": "false"}
+    return None if BOOLEANS.get(str(delay.get("reply", ""))) else {**delay, "reply": "false"}
 
 
 def _is_on_one_link(drop: Fields) -> bool:
@@ -159,7 +160,10 @@ def _without_overlap(partition: Fields) -> Fields:
 
 SLOW_THREAD = Ingredient(
     "a slow {thread}",
-    (_field("slow_places", lambda value: value == "true"), _field("handlers", lambda value: value == "slow")),
+    (
+        _field("slow_places", lambda value: BOOLEANS.get(str(value), False)),
+        _field("handlers", lambda value: value == "slow"),
+    ),
     is_in_course=True,  # on a busy machine, such as a grader's
 )
 INGREDIENTS = (

@@ -10,7 +10,7 @@ from raftkit.errors import SuiteError
 from raftkit.model import MS, SECOND
 from raftkit.suite import FIRST_SCHEDULE
 from raftkit.suite.expressions import Duration, Range, Value, fold, parse
-from raftkit.suite.yaml_document import SourceLocation
+from raftkit.suite.yaml_document import BOOLEANS, SourceLocation
 from raftkit.support.text import pluralize
 
 COUNTS = ("repeat", "attempts", "parallel", "background", "times", "clients", "keys", "nth", "count")
@@ -48,7 +48,7 @@ def schedule_of(tree: Tree) -> int:
 def faults_of(tree: Tree) -> int:
     """How many background faults the test has; its slow places count as one."""
     test = the_test(tree)
-    return len(test.get("background", ())) + (test.get("slow_places") == "true")
+    return len(test.get("background", ())) + BOOLEANS.get(str(test.get("slow_places")), False)
 
 
 @lru_cache(maxsize=4096)

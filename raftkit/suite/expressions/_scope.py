@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 
+from raftkit.suite._booleans import BOOLEANS
 from raftkit.suite._yaml_nodes import SourceLocation, close_words, suggest
 from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
 from raftkit.suite.expressions._parser import WORD_OPERATORS
@@ -121,6 +122,8 @@ class Scope:
         advice = suggest(name, [*self.variables, *NAMES])
         if name in FUNCTIONS:
             advice = f"`{name}` is a function: write {name}(5000)"
+        elif name in BOOLEANS:
+            advice = f"write `{str(BOOLEANS[name]).lower()}`"
         elif may_be_text and not close_words(name, [*self.variables, *NAMES]):
             advice = f'for a text, write "{name}"'
         raise place.error(f"`{name}` is unknown here", advice=advice)

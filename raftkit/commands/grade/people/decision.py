@@ -9,10 +9,19 @@ from typing import Any
 
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.question import Topic
-from raftkit.commands.grade.rubric.reader import is_true, percent_of, points_of
+from raftkit.commands.grade.rubric.reader import percent_of, points_of
 from raftkit.commands.grade.submissions.submission import folded
 from raftkit.errors import SuiteError
-from raftkit.suite.yaml_document import Mapping, Scalar, SourceLocation, YamlNode, split_mapping, text, word
+from raftkit.suite.yaml_document import (
+    Mapping,
+    Scalar,
+    SourceLocation,
+    YamlNode,
+    is_true,
+    split_mapping,
+    text,
+    word,
+)
 from raftkit.suite.yaml_document import Sequence as NodeList
 from raftkit.support.paths import relative_path
 

@@ -36,6 +36,7 @@ from raftkit.suite.yaml_document import (
     SourceLocation,
     YamlNode,
     describe,
+    is_true,
     parse_document,
     read_bytes,
     read_schedule,
@@ -193,12 +194,6 @@ def _scale(node: YamlNode) -> float:
     if not (points := points_of(node)):
         raise node.place.error("`scale_to: 0` would give everybody 0 points", advice="scale_to: 100")
     return float(points)
-
-
-def is_true(node: YamlNode) -> bool:
-    """Read ``true`` or ``false``. YAML also has ``True`` and ``TRUE``."""
-    is_word = isinstance(node, Scalar) and node.text.lower() in ("true", "false")
-    return (text(node).lower() if is_word else word(node, ("true", "false"))) == "true"
 
 
 def _late_rule(fields: dict[str, YamlNode]) -> LateRule:
