@@ -148,6 +148,8 @@ OTHER_SIZES = ScheduleChange(6)
 
 # Schedule 7, release 1.5.0
 
+OWN_FOLDER = ScheduleChange(7, is_in_learning=True)
+"""A Go lab runs in a copy of its folders and data files, and a graded Python submission in its own folder."""
 BUSY_KILLS = ScheduleChange(7)
 """With slow places, ``gotest`` holds goroutines over the tester's ``Kill``, and requests until a restart."""
 SHORT_LOCKOUTS = ScheduleChange(7)

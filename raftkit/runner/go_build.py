@@ -27,6 +27,8 @@ from raftkit.worlds.go import (
     go_reader,
     keep_in_cache,
     limits_for,
+    read_lab_files,
+    save_lab_files,
     setting_notes,
     unusable_for_snapshots,
     unusable_method,
@@ -60,10 +62,14 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
         if isolate
         else partial(GoProcess, race=race, processes=processes)
     )
+    package = (location.service.code if location.service else location).path.parent
+    # Also hidden without isolation, which must not change a run.
+    files = read_lab_files(package, location.roots[0], schedule, hidden_with_runs(request))
     if request.probed_program:
         program = Path(request.probed_program)
         start = partial(RecordedGoProcess, race=race, processes=processes)
         forget_recorded_processes(program)
+        save_lab_files(program, files)
 
     def make(seed: str) -> GoWorld:
         process = start(
@@ -75,6 +81,7 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
             make_watchdog,
             schedule=schedule,
             is_instrumented=is_instrumented,
+            files=files,
         )
         keeps_dates = not schedules.GO_OUTPUT_WITHOUT_DATES.is_in(schedule)
         if is_instrumented:

@@ -32,8 +32,10 @@ from raftkit.worlds.go import (
     patch_for_races,
     patch_virtual_time,
     program_flags,
+    read_lab_files,
     refusal,
     run_build,
+    save_lab_files,
     share_gob_engines,
 )
 
@@ -110,6 +112,7 @@ def build_tests(
         for daemon in () if mode.clock is Clock.VIRTUAL else daemons_of(package, isolate=mode.isolate):
             tests.compile_daemon(daemon)
         _copy_test_data(package, folder, isolate=mode.isolate)
+        save_lab_files(tests.program, read_lab_files(package.folder, package.root, mode.schedule))
         return tests.program
 
     return build_from_one_source(package.root, build)

@@ -35,7 +35,8 @@ class Launch:
     Attributes:
         settings: Environment variables besides the user's. An isolated program gets hardly any of those.
         given: A few bytes for its stdin.
-        folder: For its temporary files. An isolated program has only ``place``, its working folder.
+        folder: For its temporary files. An isolated program has only ``place``, its working folder, and the
+            folder above that.
     """
 
     program: Path
@@ -90,7 +91,8 @@ class IsolatedTest:
     """A test that sees no source file, reads its ``testdata``, and writes only in a small folder that ends with it."""
 
     def __init__(self, launch: Launch, limits: Limits, hidden: tuple[str, ...]) -> None:
-        self._folder = folder = os.path.realpath(launch.place)
+        folder = os.path.realpath(launch.place)
+        self._folder = os.path.dirname(folder)
         settings = launch.settings | {"TMPDIR": folder, SHARED: "3"}
         order = SpawnRequest(
             path=str(launch.program.resolve()),
@@ -102,8 +104,8 @@ class IsolatedTest:
             hidden=list(hidden),
             memory_bytes=RESERVED_BYTES + ADDRESS_FACTOR * limits.memory_bytes,
             cpu_seconds=int(min(limits.cpu_seconds * 2 + 10, 1 << 30)),  # real time has no limit
-            tools=[str(link.resolve()) for link in launch.place.iterdir()],
-            command=Command(launch.arguments, settings, folder, 2 * LONGEST_OUTPUT, joins_output=True),
+            tools=[str(link.resolve()) for link in launch.place.iterdir() if link.is_symlink()],
+            command=Command(launch.arguments, settings, self._folder, 2 * LONGEST_OUTPUT, joins_output=True),
         )
         self._process = CommandProcess(order, launch.given, files=(launch.shared, launch.printed))
         self.pid = self._process.pid

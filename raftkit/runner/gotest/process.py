@@ -17,7 +17,7 @@ from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
 from raftkit.runner.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
 from raftkit.runner.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
-from raftkit.worlds.go import RECORDED_SERVERS, runtime_settings
+from raftkit.worlds.go import RECORDED_SERVERS, load_lab_files, make_working_folder, runtime_settings
 from raftkit.worlds.messages import SourceLoaded
 from raftkit.worlds.sandbox import kill_running_thread, sample_of
 
@@ -199,8 +199,7 @@ class GoTestProgram:
 
     def _place(self, folder: Path) -> Path:
         """Make the folder in which a test runs. The tester of 2026 needs ``src`` in its path."""
-        place = folder / "src" / "package"
-        place.mkdir(parents=True)
+        place = make_working_folder(folder / "src", load_lab_files(self.path))
         if (servers := self.path.parent / DAEMONS).is_dir():
             (place.parent / DAEMONS).symlink_to(servers)
         if (data := self.path.with_name(TEST_DATA)).is_dir():

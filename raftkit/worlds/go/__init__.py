@@ -27,6 +27,15 @@ from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
+from raftkit.worlds.go._lab_files import (
+    SUBMITTED,
+    is_lab_data,
+    lab_files_path,
+    load_lab_files,
+    make_working_folder,
+    read_lab_files,
+    save_lab_files,
+)
 from raftkit.worlds.go._modules import godebug_lines, modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
     check_toolchain,
@@ -63,6 +72,7 @@ __all__ = [
     "RECORDED_SERVERS",
     "RESERVED_BYTES",
     "SOURCE_NAMES",
+    "SUBMITTED",
     "BuildInputs",
     "FileRole",
     "GoProcess",
@@ -96,9 +106,13 @@ __all__ = [
     "go_test_remarks",
     "godebug_lines",
     "inspect_module",
+    "is_lab_data",
     "keep_in_cache",
+    "lab_files_path",
     "library_mark",
     "limits_for",
+    "load_lab_files",
+    "make_working_folder",
     "modules_at_hand",
     "notes_file",
     "own_goroutines",
@@ -108,6 +122,7 @@ __all__ = [
     "put_probes",
     "put_slow_places",
     "put_taps",
+    "read_lab_files",
     "recorder_flags",
     "refusal",
     "require_c_compiler",
@@ -115,6 +130,7 @@ __all__ = [
     "run_build",
     "run_go",
     "runtime_settings",
+    "save_lab_files",
     "setting_notes",
     "share_gob_engines",
     "toolchain_for",

@@ -6,6 +6,7 @@ import resource
 import signal
 import sys
 import tempfile
+from collections.abc import Sequence
 from hashlib import sha256
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import Clock, Limits, Verdict
 from raftkit.worlds.go import _crash_dump
 from raftkit.worlds.go._crash_dump import CrashDump, read_dump
+from raftkit.worlds.go._lab_files import LabFile, make_working_folder
 from raftkit.worlds.go._process import DUMP_SECONDS, pause_arguments, read_records, runtime_settings
 from raftkit.worlds.sandbox import (
     ADDRESS_FACTOR,
@@ -54,21 +56,23 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         is_instrumented: bool,
         hidden: tuple[str, ...],
         processes: int = 1,
+        files: Sequence[LabFile] = (),
     ) -> None:
         self._root = root
         self._is_instrumented = is_instrumented
         self._crash_dump = CrashDump(None, "", "", "")
         self.last_records = b""
         self._folder = os.path.realpath(tempfile.mkdtemp(prefix="raftkit-go-"))
+        working = str(make_working_folder(Path(self._folder), files))
         arguments = [str(root), *pause_arguments(seed, schedule), *(["records=3"] if is_instrumented else [])]
-        settings = runtime_settings(clock, limits, processes) | _time_zone() | {"TMPDIR": self._folder}
+        settings = runtime_settings(clock, limits, processes) | _time_zone() | {"TMPDIR": working}
         order = SpawnRequest(
             path=str(program.resolve()),
             roots=[str(root)],
             module="",
             class_name="",
             seed="",
-            cwd=self._folder,
+            cwd=working,
             hidden=[str(Path(name).resolve()) for name in hidden if name],
             memory_bytes=RESERVED_BYTES + ADDRESS_FACTOR * limits.memory_bytes,
             cpu_seconds=int(min(limits.cpu_seconds * 2 + 10, 1 << 30)),  # real time has no limit

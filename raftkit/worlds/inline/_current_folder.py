@@ -1,12 +1,17 @@
 """The real current folder of this process. Servers with files run in another, which takes none.
 
 Relative paths in Python lead to a server's own folder, but code in C uses the real one. There, all servers and all runs
-would share its files.
+would share its files. The other servers of a graded submission run in its folder, which they can only read.
 """
 
 import os
 import posix  # for a server with a folder, the functions of os lead there
 from collections.abc import Callable
+from pathlib import Path
+
+from raftkit.model import schedules
+from raftkit.support.submission_folder import project_folder, submission_folder
+from raftkit.worlds.inline._file_use import FileUse
 
 _ONLY_TO_ENTER = getattr(os, "O_PATH", os.O_RDONLY)
 _left = ""
@@ -17,13 +22,21 @@ def current_folder() -> str:
     return _left or posix.getcwd()
 
 
-class RunElsewhere:
-    """Calls ``run`` in a current folder in which no file can be created. That happens at each step, so it is quick."""
+def folder_for(implementation: Path, use: FileUse, schedule: int) -> str:
+    """Return the real current folder for the servers of a Raft; empty if they run in the user's."""
+    if use.is_adapter and not use.is_without_files:
+        # No file can be created there. macOS and raftkit's sandbox have no /proc, but a read-only root.
+        return "/proc" if os.path.isdir("/proc") else "/"
+    submission = submission_folder(implementation)
+    return str(project_folder(submission)) if submission and schedules.OWN_FOLDER.is_in(schedule) else ""
 
-    def __init__(self, run: Callable[[int], object]) -> None:
+
+class RunElsewhere:
+    """Calls ``run`` in another current folder. That happens at each step, so it is quick."""
+
+    def __init__(self, run: Callable[[int], object], folder: str) -> None:
         self._run, self._path = run, posix.getcwd()
-        # macOS and raftkit's sandbox have no /proc, but a read-only root.
-        paths = (".", "/proc" if os.path.isdir("/proc") else "/")
+        paths = (".", folder)
         self._here, self._there = self._descriptors = [posix.open(path, _ONLY_TO_ENTER) for path in paths]
 
     def __call__(self, until_ns: int) -> None:

@@ -1,6 +1,7 @@
 """Isolated commands: running one to its end, and measuring and removing the folder in which one has written."""
 
 import os
+import shutil
 import subprocess
 import time
 from contextlib import suppress
@@ -106,7 +107,7 @@ def folder_use(folder: str) -> tuple[int, int]:
 def remove_folder(folder: str) -> None:
     """Remove a command's folder. Unlike ``shutil.rmtree``, the system's programs handle any depth and any mode."""
     try:
-        os.rmdir(folder)
-    except OSError:
+        shutil.rmtree(folder)
+    except (OSError, RecursionError):
         for command in (["chmod", "-R", "u+rwx"], ["rm", "-rf"]):
             subprocess.run([*command, folder], stderr=subprocess.DEVNULL, check=False)

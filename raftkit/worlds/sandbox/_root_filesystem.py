@@ -11,6 +11,7 @@ from functools import cache
 from pathlib import Path
 
 import raftkit
+from raftkit.support.submission_folder import submission_folder
 from raftkit.worlds.sandbox._linux import (
     MS_BIND,
     MS_PRIVATE,
@@ -49,6 +50,8 @@ _MASK = "size=64k,mode=755"
 def visible_paths(order: SpawnRequest) -> list[str]:
     """What the implementation may read, outer folders first."""
     own = {path for root in order.roots for path in (_importable(root) if root in _BROAD else [root])}
+    if submission := submission_folder(Path(order.path)):
+        own.add(str(submission))
     return _outermost(own.union(code_paths(), order.tools or (), [order.path]))
 
 
@@ -117,9 +120,22 @@ def _mount_folder(command: Command) -> None:
     mount(
         "raftkit", command.folder, "tmpfs", options=f"size={FOLDER_BYTES},nr_inodes={FOLDER_FILES},mode=777"
     )
-    for entry in os.scandir(_OLD + command.folder):
+    _copy_folder(command.folder)
+
+
+def _copy_folder(folder: str) -> None:
+    """Copy what raftkit has put into a command's folder. The command may run as another user, and may change it all."""
+    for entry in os.scandir(_OLD + folder):
+        copy = os.path.join(folder, entry.name)
         if entry.is_symlink():
-            os.symlink(os.readlink(entry), os.path.join(command.folder, entry.name))
+            os.symlink(os.readlink(entry), copy)
+        elif entry.is_dir():
+            os.mkdir(copy)
+            os.chmod(copy, 0o777)
+            _copy_folder(copy)
+        else:
+            Path(copy).write_bytes(Path(entry).read_bytes())
+            os.chmod(copy, 0o666)
 
 
 def _show(path: str) -> None:

@@ -22,7 +22,7 @@ class Command(msgspec.Struct, frozen=True, gc=False):
     Attributes:
         environment: Variables besides those that every isolated process gets.
         folder: The only folder in which it may write. At the level sealed, its files are in memory and end with it;
-            it begins with the links that the folder has.
+            it begins with a copy of what the folder has.
         file_bytes: The largest file that it may write.
         is_build: Whether it is a compiler, which runs none of the implementation's code. It may start processes, and
             its files stay in the folder.

@@ -13,6 +13,7 @@ from raftkit.commands.grade.course_tests.inspection import inspect
 from raftkit.commands.grade.course_tests.own_code import OwnCode
 from raftkit.commands.grade.gradebook import Suspicion
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, UnpackedSubmission
+from raftkit.commands.grade.submissions.unpack import PLACEHOLDER
 from raftkit.contract import go_module
 from raftkit.course.go.course_files import with_imported
 from raftkit.course.go.reader import GoReader
@@ -21,7 +22,7 @@ from raftkit.course.go.text import imported_folders, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import Package, daemons_of
 from raftkit.support.text import shorten
-from raftkit.worlds.go import go_line, go_reader, requirements
+from raftkit.worlds.go import SUBMITTED, go_line, go_reader, is_lab_data, requirements
 
 GRADED = "graded"
 NO_GO_LAB = "the course's tests need a Go lab, and the submission is not one"
@@ -76,7 +77,8 @@ def lay_out(
         own.take(package, labs, is_module=is_module)
     own.complete()
     files = own.files | handout.files | own.with_fields | handout.vendor[1] | module_file
-    write_files(files, target)
+    data = _own_data(package, handout.labs.get("raft", package.name), is_module=is_module)
+    write_files(files | data, target)
     notes = [
         _note("replaced by the course's", own.replaced),
         _note("not used in the course's tests", own.left_out),
@@ -89,6 +91,18 @@ def lay_out(
     return GradedCopy(
         target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), suspicions, apply_line
     )
+
+
+def _own_data(package: Path, raft: str, *, is_module: bool) -> dict[str, bytes]:
+    """Return the submission's files that are no code. They lie apart, where neither the build nor a test takes them."""
+    data = {f"{SUBMITTED}/{raft}/{PLACEHOLDER}": b""}
+    for file in (package.parent if is_module else package).rglob("*"):
+        first, *rest = file.relative_to(package.parent).parts
+        name = Path(raft if first == package.name else first, *rest)
+        is_other_raft = first == raft != package.name
+        if not is_other_raft and is_lab_data(name) and file.is_file():
+            data[f"{SUBMITTED}/{name.as_posix()}"] = file.read_bytes()
+    return data
 
 
 def write_files(files: dict[str, bytes], root: Path) -> None:

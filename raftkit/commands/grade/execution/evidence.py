@@ -31,8 +31,9 @@ from raftkit.runs.batch.run_folder import (
 )
 from raftkit.support.paths import RESULT_FILE
 from raftkit.support.stored_texts import read_failure
+from raftkit.support.submission_folder import EVIDENCE
 
-EVIDENCE, TRACES = "evidence", "traces"
+TRACES = "traces"
 MESSAGE_CHECK_FILE = "message_check.json"
 UNJUDGED = "unjudged"
 

@@ -6,11 +6,12 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.grade.execution.evidence import EVIDENCE, MESSAGE_CHECK_FILE, TRACES
+from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
 from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
 from raftkit.support.files import AtomicFile
+from raftkit.support.submission_folder import EVIDENCE
 
 
 def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFingerprint) -> None:

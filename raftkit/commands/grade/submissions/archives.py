@@ -11,9 +11,9 @@ import tarfile
 import tempfile
 import zipfile
 import zlib
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import IO, Any
 
@@ -32,6 +32,9 @@ _DOCUMENT = re.compile(
     r"\.(docx|xlsx|pptx|odt|ods|odp|jar|whl|apk|pages|numbers|key|epub|npz|pt|pth|gz|bz2|xz)$", re.I
 )
 """Files of other kinds that are packed in the same way."""
+MOST_EMPTY_LEVELS = 4
+"""How far below a file of code an empty folder is still sought."""
+_CODE_FILE = re.compile(r"(?:^|/)\w[^/]*\.(?:py|go|mod)$")
 _END_OF_ZIP = b"PK\x05\x06"
 _PACKED = (b"PK\x03\x04", _END_OF_ZIP, b"\x1f\x8b", b"BZh", b"\xfd7zXZ")
 
@@ -52,12 +55,15 @@ class PackedFile:
         name: Its path there, untrusted.
         size: Its size as the archive claims it.
         is_link: Whether it is none, but a link or a device: there is nothing to read.
+        empty_folders: Those beside it and below, such as ``logs``. One file of code in a folder carries them, so they
+            follow it to its author, and change no digest.
     """
 
     name: str
     open: Callable[[], IO[bytes]]
     size: int = 0
     is_link: bool = False
+    empty_folders: tuple[str, ...] = ()
 
     @property
     def is_archive(self) -> bool:
@@ -80,7 +86,7 @@ def files_at(path: Path, skip: Collection[Path] = ()) -> tuple[PackedFile, ...]:
         OSError: It cannot be read.
     """
     if path.is_dir() and not path.is_symlink():
-        return tuple(_folder(path, {os.path.realpath(one) for one in skip}))
+        return _with_empty_folders(_folder(path, {os.path.realpath(one) for one in skip}))
     return (_file(path, path.name),)
 
 
@@ -100,8 +106,8 @@ def files_in(archive: PackedFile, stack: ExitStack, *, most_index: int = 0) -> t
         if head.startswith(_PACKED[:2]) or (
             archive.name.lower().endswith(".zip") and not head.startswith(_PACKED)
         ):
-            return tuple(_zip(archive.name, file, stack, most_index or MOST_INDEX_BYTES))
-        return tuple(_tar(file, stack))
+            return _with_empty_folders(_zip(archive.name, file, stack, most_index or MOST_INDEX_BYTES))
+        return _with_empty_folders(_tar(file, stack))
 
 
 @contextlib.contextmanager
@@ -119,13 +125,33 @@ def archive_errors(name: str) -> Iterator[None]:
         raise SubmissionError(f"{name} is an archive that cannot be read: {error}") from None
 
 
-def _folder(folder: Path, skip: set[str]) -> Iterator[PackedFile]:
+def _with_empty_folders(entries: Iterable[PackedFile | str]) -> tuple[PackedFile, ...]:
+    """Return the files. Each other entry names a folder, which goes to the nearest code above it if it has no file."""
+    listed = list(entries)
+    files = [each for each in listed if isinstance(each, PackedFile)]
+    filled = {os.path.dirname(file.name) for file in files}
+    code = {os.path.dirname(file.name): file.name for file in files if _CODE_FILE.search(file.name)}
+    carried: dict[str, list[str]] = {}
+    for folder in sorted({each.rstrip("/") for each in listed if isinstance(each, str)} - filled):
+        parts = folder.rsplit("/", MOST_EMPTY_LEVELS)
+        for cut in reversed(range(len(parts))):
+            if carrier := code.get("/".join(parts[:cut])):
+                carried.setdefault(carrier, []).append("/".join(parts[cut:]))
+                break
+    return tuple(
+        replace(file, empty_folders=tuple(carried[file.name])) if file.name in carried else file
+        for file in files
+    )
+
+
+def _folder(folder: Path, skip: set[str]) -> Iterator[PackedFile | str]:
     for root, folders, files in os.walk(folder, onerror=_raise):
         if skip:
             place = os.path.realpath(root)
             folders[:] = [name for name in folders if os.path.join(place, name) not in skip]
             files = [name for name in files if os.path.join(place, name) not in skip]
         folders.sort()
+        yield from (Path(root, name).relative_to(folder).as_posix() for name in folders)
         for name in sorted([*files, *(name for name in folders if os.path.islink(os.path.join(root, name)))]):
             path = Path(root, name)
             yield _file(path, path.relative_to(folder).as_posix())
@@ -168,13 +194,15 @@ def _bounded(size: int) -> int:
     return size
 
 
-def _zip(name: str, file: IO[bytes], stack: ExitStack, most_index: int) -> Iterator[PackedFile]:
+def _zip(name: str, file: IO[bytes], stack: ExitStack, most_index: int) -> Iterator[PackedFile | str]:
     _check_index(file, most_index)
     archive = stack.enter_context(zipfile.ZipFile(file))
     for info in archive.infolist():
         if info.flag_bits & 1:
             raise SubmissionError(f"{name} is encrypted")
-        if not info.is_dir():
+        if info.is_dir():
+            yield _name(info)
+        else:
             mode = info.external_attr >> 16
             is_link = bool(mode) and stat.S_IFMT(mode) not in (0, stat.S_IFREG)
             opened: Any = lambda info=info: archive.open(info)  # noqa: E731
@@ -206,12 +234,14 @@ def _check_index(file: IO[bytes], most: int) -> None:
     file.seek(0)
 
 
-def _tar(packed: IO[bytes], stack: ExitStack) -> Iterator[PackedFile]:
+def _tar(packed: IO[bytes], stack: ExitStack) -> Iterator[PackedFile | str]:
     plain: Any = stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
     _decompress(packed, plain)
     archive = stack.enter_context(tarfile.open(fileobj=plain, mode="r:"))  # noqa: SIM115
     for member in archive:
-        if not member.isdir():
+        if member.isdir():
+            yield member.name
+        else:
             opened: Any = lambda member=member: archive.extractfile(member)  # noqa: E731
             yield PackedFile(member.name, opened, member.size, is_link=not member.isreg())
 

@@ -239,7 +239,9 @@ def _plain(files: Sequence[PackedFile], *, has_system: bool) -> tuple[list[Submi
             nobody.append(text_of(own[0].name if len(own) == 1 else top))
         else:
             inside = (
-                own if is_file else [replace(file, name=file.name.removeprefix(f"{top}/")) for file in own]
+                [replace(file, empty_folders=()) for file in own]  # those are other students
+                if is_file
+                else [replace(file, name=file.name.removeprefix(f"{top}/")) for file in own]
             )
             people.setdefault(_fold(_without_ending(top, is_file=is_file)), []).append(
                 Attempt(name=top, files=tuple(inside))

@@ -8,7 +8,7 @@ import hashlib
 import os
 import unicodedata
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 from typing import IO
@@ -47,6 +47,9 @@ CODE = (".py", ".go", ".mod", ".sum")
 MISNAMED = ".py.txt"
 """What browsers and mail programs make of ``.py``."""
 TEXT = ".txt"
+PLACEHOLDER = ".keep"
+"""An empty file that keeps its folder in each copy of a submission, also on a cluster."""
+MOST_EMPTY_FOLDERS = 100
 _HINTS = (b"get_state", b"GetState")
 """Every Raft of the lab has this method."""
 
@@ -90,6 +93,7 @@ def unpack(handed_in: Sequence[PackedFile], folder: Path) -> Unpacked:
             with archive_errors(file.name):
                 size, digests[file.name] = _write(file, folder / file.name, left)
             left -= size
+    _keep_folders(files, folder)
     found.files = tuple(sorted(digests))
     names = ["/".join(_parts(PurePosixPath(file.name))) for file in handed_in]
     found.handed_in |= {name: digests[name] for name in names if name in digests}
@@ -260,6 +264,22 @@ def _megabytes(size: int) -> str:
 
 
 # -- Writing them
+
+
+def _keep_folders(files: Sequence[PackedFile], folder: Path) -> None:
+    """A lab may write into ``logs/``, although that was handed in empty, or with only a log that was too large."""
+    paths = {
+        tuple(_parts(PurePosixPath(file.name).parent / name))
+        for file in files
+        for name in (".", *file.empty_folders)
+    }
+    unwanted = JUNK | {"..", "/", "//"}
+    usable = sorted(parts for parts in paths if len(parts) < MOST_DEPTH and unwanted.isdisjoint(parts))
+    missing = [path for parts in usable if not os.path.lexists(path := folder.joinpath(*parts))]
+    for path in missing[:MOST_EMPTY_FOLDERS]:
+        with suppress(OSError, ValueError):  # a file has its name, or no system takes that
+            path.mkdir(parents=True)
+            (path / PLACEHOLDER).touch()
 
 
 def _write(file: PackedFile, path: Path, left: int) -> tuple[int, str]:

@@ -64,7 +64,7 @@ func readPlan() {
 	renewFolder(os.Args[0] + ".run")
 }
 
-// renewFolder gives each start an empty TMPDIR and working folder. A seed gives a temporary file the same name again,
+// renewFolder gives each start a new TMPDIR and working folder. A seed gives a temporary file the same name again,
 // and if that exists, os.CreateTemp draws another random number.
 func renewFolder(folder string) {
 	const working, testData = "/src/package", "/src/package/testdata"
@@ -74,7 +74,40 @@ func renewFolder(folder string) {
 		must(syscall.Mkdir(folder+each, 0o700))
 	}
 	syscall.Rename(old+testData, folder+testData) // most packages have none
+	writeLabFiles(folder + "/src/")
 	must(syscall.Chdir(folder + working))
+}
+
+// writeLabFiles makes the copy of the lab's folders and data. raftkit/worlds/go/_lab_files.py has the format.
+func writeLabFiles(top string) {
+	rest := mapFile("files", 1)
+	next := func() string {
+		end := 0
+		for rest[end] != 0 {
+			end++
+		}
+		word := string(rest[:end])
+		rest = rest[end+1:]
+		return word
+	}
+	for len(rest) > 1 {
+		entry := next()
+		size, err := strconv.Atoi(next())
+		must(err)
+		switch path := top + entry[1:]; entry[0] {
+		case 'd':
+			must(syscall.Mkdir(path, 0o700))
+		case 'l':
+			syscall.Symlink("package", path) // the package may have that very name
+		case 'f':
+			fd, err := syscall.Open(path, syscall.O_WRONLY|syscall.O_CREAT, 0o600)
+			must(err)
+			_, err = syscall.Write(fd, rest[:size])
+			must(err)
+			must(syscall.Close(fd))
+		}
+		rest = rest[size:]
+	}
 }
 
 func mapProgress(name string) *progressFile {

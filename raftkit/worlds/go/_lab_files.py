@@ -1,0 +1,140 @@
+"""Gives each process of a Go lab its own copy of the lab's folders and data files.
+
+``go test`` runs in the package's folder, so a lab may create ``logs/raft.log``, or read ``../config.json``. raftkit runs
+many seeds at once, and none may see what another has written. So each process gets a new folder that looks like the one
+above the package, in which the package is called ``package``.
+"""
+
+import os
+import stat
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from enum import StrEnum
+from itertools import islice
+from pathlib import Path
+from typing import NamedTuple
+
+from raftkit.contract import BUILT
+from raftkit.course.go.course_files import DAEMONS
+from raftkit.course.go.text import TEST_DATA
+from raftkit.model import schedules
+
+WORKING_FOLDER = "package"
+SUBMITTED = ".submitted"
+"""In a module that is graded, this folder has the student's data. The data beside the code is the teacher's, and secret."""
+MOST_FOLDERS = MOST_FILES = 100
+MOST_BYTES = 1 << 20
+"""Each process pays for its copy. A file that does not fit is most likely an old log, and begins empty."""
+_NO_DATA = (*BUILT, ".mod", ".sum", ".test", ".html")
+"""Code, and what ``go test`` leaves behind. An old page would be taken for the history that this run has drawn."""
+_LEFT_OUT = (TEST_DATA, DAEMONS, WORKING_FOLDER, "vendor")
+
+
+class EntryKind(StrEnum):
+    """The letters are those in the file of :func:`save_lab_files`."""
+
+    FOLDER = "d"
+    FILE = "f"
+    LINK = "l"
+
+
+class LabFile(NamedTuple):
+    """One entry of the copy. A link leads from the package's own name to ``package``."""
+
+    kind: EntryKind
+    name: str
+    data: bytes = b""
+
+
+def is_lab_data(path: Path) -> bool:
+    """Whether a file with this path in its module may be in the copy."""
+    return path.suffix not in _NO_DATA and not any(part.lower() in _LEFT_OUT for part in path.parts)
+
+
+def read_lab_files(package: Path, root: Path, schedule: int, hidden: Collection[str] = ()) -> list[LabFile]:
+    """Return what a process of this package begins with. No link is followed, and nothing ``hidden`` is read."""
+    if not schedules.OWN_FOLDER.is_in(schedule):
+        return []
+    root, inside = root.resolve(), package.relative_to(root)
+    package = root / SUBMITTED / inside if (root / SUBMITTED).is_dir() else root / inside
+    if not inside.parts or os.path.realpath(package.parent) != str(package.parent):
+        return []
+
+    def name_of(path: Path) -> str:
+        first, *rest = path.relative_to(package.parent).parts
+        return "/".join([WORKING_FOLDER if first == package.name else first, *rest])
+
+    secrets = {os.path.realpath(name) for name in hidden if name} - {str(package)}
+    listed = dict(islice(_folders(package, secrets), MOST_FOLDERS))
+    folders = [folder for folder in listed if folder not in (package, package.parent)]
+    files = _contents({file: size for sizes in listed.values() for file, size in sizes.items()})
+    return [
+        *(LabFile(EntryKind.FOLDER, name_of(folder)) for folder in folders),
+        *(LabFile(EntryKind.FILE, name_of(file), data) for file, data in files),
+        LabFile(EntryKind.LINK, package.name),
+    ]
+
+
+def _folders(package: Path, secrets: Collection[str]) -> Iterator[tuple[Path, dict[Path, int]]]:
+    """Yield the folders, the nearest first, each with the sizes of its data files."""
+    waiting = [package.parent, package]
+    for folder in waiting:
+        sizes = {}
+        with suppress(OSError):
+            for name in () if folder.is_symlink() else sorted(os.listdir(folder)):
+                if name.endswith(_NO_DATA) or name.lower() in _LEFT_OUT:
+                    continue
+                if (path := folder / name) == package or str(path) in secrets:
+                    continue
+                if stat.S_ISREG((state := path.lstat()).st_mode):
+                    sizes[path] = state.st_size
+                elif os.path.isdir(path) and not name.startswith("."):
+                    waiting.append(path)
+        yield folder, sizes
+
+
+def _contents(sizes: dict[Path, int]) -> Iterator[tuple[Path, bytes]]:
+    """Old logs come in hundreds, so one ``config.json`` goes before many ``*.log`` beside it."""
+    alike, left = Counter((file.parent, file.suffix) for file in sizes), MOST_BYTES
+    chosen = sorted(sizes, key=lambda file: (alike[file.parent, file.suffix], sizes[file]))[:MOST_FILES]
+    for file in sorted(chosen, key=sizes.__getitem__):
+        with suppress(OSError):
+            data = file.read_bytes() if sizes[file] <= left else b""
+            left -= len(data)
+            yield file, data
+
+
+def make_working_folder(top: Path, files: Sequence[LabFile]) -> Path:
+    """Write the copy into a folder, and return the folder in which the process runs."""
+    (top / WORKING_FOLDER).mkdir(parents=True)
+    for kind, name, data in files:
+        if kind is EntryKind.FOLDER:
+            (top / name).mkdir(exist_ok=True)
+        elif kind is EntryKind.FILE:
+            (top / name).write_bytes(data)
+        elif not (top / name).exists():
+            (top / name).symlink_to(WORKING_FOLDER)
+    return top / WORKING_FOLDER
+
+
+def lab_files_path(program: Path) -> Path:
+    """Return the file in which the copy travels with a program. ``probes/plan.go`` reads it under a debugger."""
+    return Path(f"{program}.files")
+
+
+def save_lab_files(program: Path, files: Sequence[LabFile]) -> None:
+    """Write each entry as its kind and name, a zero byte, its size in digits, a zero byte, and its data."""
+    entries = (b"%s\0%d\0%s" % (os.fsencode(kind + name), len(data), data) for kind, name, data in files)
+    lab_files_path(program).write_bytes(b"".join(entries))
+
+
+def load_lab_files(program: Path) -> list[LabFile]:
+    """Read what :func:`save_lab_files` has written for a program, if anything."""
+    files, path = [], lab_files_path(program)
+    rest = path.read_bytes() if path.exists() else b""
+    while rest.lstrip(b"\0"):  # the debugged program pads an empty file
+        name, size, rest = rest.split(b"\0", 2)
+        files.append(LabFile(EntryKind(chr(name[0])), os.fsdecode(name[1:]), rest[: int(size)]))
+        rest = rest[int(size) :]
+    return files
