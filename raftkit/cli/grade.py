@@ -48,7 +48,7 @@ def grade(
         list[Path] | None,
         typer.Option(
             metavar="DIR",
-            help="Also use the results in DIR, which is the --out folder of another grading. You can "
+            help="Also use the results and decisions in DIR, which is the --out folder of another grading. You can "
             "give this option several times.",
             show_default=False,
         ),

@@ -82,7 +82,7 @@ def default_implementation(cwd: Path | None = None, *, service: bool = False) ->
     """
     here = (cwd or Path.cwd()).resolve()
     found = services_in(here) if service else []
-    found = found or _rafts_near(here) or services_in(here)
+    found = found or rafts_near(here) or services_in(here)
     if len(found) > 1:
         raise several_implementations(here, found, here)
     if found:
@@ -91,7 +91,8 @@ def default_implementation(cwd: Path | None = None, *, service: bool = False) ->
     return REFERENCE
 
 
-def _rafts_near(here: Path) -> list[Path]:
+def rafts_near(here: Path) -> list[Path]:
+    """Find the Rafts that a user in this folder may mean. A grading searches a submission in the same way."""
     found = python_rafts_in(here)
     if here / OWN_FILE not in found and not any(map(is_app_adapter, found)):
         found += [file for file in sorted(here.glob(f"[!.]*/{OWN_FILE}")) if defines_raft(file)]

@@ -31,6 +31,10 @@ ALLOWED = {
     ("support/stored_texts.py", "observed"): "the same",
     ("support/stored_texts.py", "details"): "the same",
     ("support/stored_texts.py", "broken_by"): "the same",
+    (
+        "commands/grade/unwritten_parts.py",
+        "summary",
+    ): "journals name a fact by its sentence, which never changes",
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
     ("explain/instrumented/chain/_reads.py", "summary"): "it looks for Go's own message",
     ("explain/from_trace/threads.py", "summary"): "it looks for Python's or Go's own message",

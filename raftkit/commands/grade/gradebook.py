@@ -13,6 +13,8 @@
     DIR/evidence/KEY/submission/                        what that student handed in, as it was run
     DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
     DIR/evidence/KEY/message_check.json                 whether its servers got their commands by messages
+    DIR/versions/N/                                     a grading of the further Rafts in the submissions
+    DIR/joined/NAME/                                    a copy of the decisions of a joined grading
     DIR/trials.json                                     how correct Rafts have done in the teacher's own tests
     DIR/asked.json  journal.jsonl                       by which a grading goes on after a kill
 
@@ -76,6 +78,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         not_read: The same for the second run that explains the failure of a course's test. It changes no verdict.
         warnings: Those of the kept failure, such as why it has no cause.
         is_claim: Whether it passed only by the submission's own claim, which the audit did not repeat.
+        is_unwritten: Whether it is vacuous because the part that it tests is not written. Then it counts as failed.
     """
 
     seed: int
@@ -93,6 +96,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     not_read: tuple[NotJudged, ...] = ()
     warnings: tuple[str, ...] = ()
     is_claim: bool = False
+    is_unwritten: bool = False
 
     @property
     def has_passed(self) -> bool:
@@ -111,7 +115,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def is_vacuous(self) -> bool:
         """Whether nothing broke, and what the test is about never happened, or cannot happen."""
-        if self.broke is not None and self.broke.kind in MISSING_PARTS:
+        if self.is_unwritten or (self.broke is not None and self.broke.kind in MISSING_PARTS):
             return False  # missing work, not a design: it gets no points
         return self.verdict in (Verdict.VACUOUS, Verdict.NOT_APPLICABLE)
 

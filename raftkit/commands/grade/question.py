@@ -21,6 +21,8 @@ class Topic(StrEnum):
     DATES = "dates"
     LATE = "late"
     NO_GRADE = "no-grade"
+    WHICH = "which"
+    ZERO = "zero"
     APART = "apart"
     COPY = "copy"
     CODE = "code"
@@ -45,6 +47,8 @@ TITLES = {
     Topic.DATES: "Unknown dates",
     Topic.LATE: "Late work",
     Topic.NO_GRADE: "No grade",
+    Topic.WHICH: "Several Rafts",
+    Topic.ZERO: "No test passed",
     Topic.APART: "Failures only with separate processes",
     Topic.COPY: "Copies",
     Topic.CODE: "Code to read",
@@ -64,11 +68,18 @@ class PasteChoice(msgspec.Struct, frozen=True):
         meaning: What it does, in a few words.
         lines: YAML. Whatever a submission has chosen is escaped.
         file: Where the lines go: ``decisions`` or ``rubric``. In the rubric, they replace a line with the same key.
+        effect: What it does to the grades, such as ``10 → 0 points``; empty if that is not known, as in a preview.
     """
 
     meaning: str
     lines: tuple[str, ...]
     file: str = "decisions"
+    effect: str = ""
+
+    @property
+    def comment(self) -> str:
+        """Its meaning with its effect."""
+        return ": ".join(filter(None, (self.meaning, self.effect)))
 
 
 class GradeQuestion(msgspec.Struct, frozen=True, kw_only=True):

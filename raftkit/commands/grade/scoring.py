@@ -40,6 +40,7 @@ from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.commands.grade.submissions.shared_variables import shared_variables
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.total_time import Overrun, find_overruns
+from raftkit.commands.grade.unwritten_parts import unwritten_tests
 from raftkit.model import SECOND, RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.batch.run_folder import repeat_gotest
@@ -66,7 +67,7 @@ def test_points(test: GradedTest, runs: Sequence[RunGrade]) -> Fraction | None:
     if len(runs) < len(test.seeds) or plain < ENOUGH * len(test.seeds):
         return None
     passed, disputed = sum(run.has_passed for run in judged), sum(run.is_disputed for run in runs)
-    vacuous = sum(run.verdict is Verdict.VACUOUS for run in judged)
+    vacuous = sum(run.verdict is Verdict.VACUOUS and run.is_vacuous for run in judged)
     shares = {
         test.points_for.share(passed, len(judged)),
         test.points_for.share(passed, len(judged) + disputed),
@@ -129,16 +130,18 @@ class Grader:
 
     def students(self, prepared: UnpackedSubmission) -> tuple[StudentGrade, ...]:
         """Return the grade of each author of a submission, as far as it is known."""
-        people = prepared.submission.people
-        grades: dict[bool | None, StudentGrade] = {None: self._student(prepared)}
-        if (comparison := self.comparison(prepared)).differs:
-            grades = self._by_decision(prepared, grades[None], comparison)
+        grades = self.by_apart(prepared)
         return tuple(
             msgspec.structs.replace(
                 grades.get(self._decisions.of(person.key).apart, grades[None]), **_identity(person)
             )
-            for person in people
+            for person in prepared.submission.people
         )
+
+    def by_apart(self, prepared: UnpackedSubmission) -> dict[bool | None, StudentGrade]:
+        """Return a submission's grade under None, and under each value of ``apart`` if that decision changes it."""
+        grade, comparison = self._student(prepared), self.comparison(prepared)
+        return self._by_decision(prepared, grade, comparison) if comparison.differs else {None: grade}
 
     def comparison(self, prepared: UnpackedSubmission) -> ApartComparison:
         """Say whether a submission fails only with a process for each server, or which runs can tell."""
@@ -210,6 +213,8 @@ class Grader:
         overruns = [] if refused else list(find_overruns(self._rubric, find))
         enforced = [] if self._rubric.total_ns is None else overruns
         every = [tuple(self._runs(prepared, *each, enforced)) for each in zip(tests, counted, strict=True)]
+        if not any(each.missing for each in counted):
+            every = _with_unwritten(list(zip(tests, every, strict=True)))
         is_zero = refused and has_cost_all(prepared, self._journal)
         points = [
             Fraction(0) if is_zero or each.is_lost else test_points(test, runs)
@@ -316,6 +321,16 @@ class Grader:
             where = ["--impl", _package(prepared, lab), "--seed", str(seed)]
             return shlex.join(["raftkit", "gotest", *names, *where, *options, *total])
         return repeat_command(names, prepared.implementation, seed, [*run_options(limits, mode), *total])
+
+
+def _with_unwritten(results: Sequence[tuple[GradedTest, tuple[RunGrade, ...]]]) -> list[tuple[RunGrade, ...]]:
+    unwritten = unwritten_tests(results)
+    return [
+        tuple(msgspec.structs.replace(run, is_unwritten=run.is_vacuous) for run in runs)
+        if test in unwritten
+        else runs
+        for test, runs in results
+    ]
 
 
 def _package(prepared: UnpackedSubmission, lab: str) -> str:

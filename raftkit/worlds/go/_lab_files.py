@@ -1,7 +1,7 @@
 """Gives each process of a Go lab its own copy of the lab's folders and data files.
 
-``go test`` runs in the package's folder, so a lab may create ``logs/raft.log``, or read ``../config.json``. raftkit runs
-many seeds at once, and none may see what another has written. So each process gets a new folder that looks like the one
+``go test`` runs in the package's folder, so a lab may create ``logs/raft.log``, or read ``../config.json``. raftkit
+runs many seeds at once, and none may see what another has written. So each process gets a new folder like the one
 above the package, in which the package is called ``package``.
 """
 
@@ -22,7 +22,7 @@ from raftkit.model import schedules
 
 WORKING_FOLDER = "package"
 SUBMITTED = ".submitted"
-"""In a module that is graded, this folder has the student's data. The data beside the code is the teacher's, and secret."""
+"""In a graded module, this folder has the student's data. The data beside the code is the teacher's, and secret."""
 MOST_FOLDERS = MOST_FILES = 100
 MOST_BYTES = 1 << 20
 """Each process pays for its copy. A file that does not fit is most likely an old log, and begins empty."""

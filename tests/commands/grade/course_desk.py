@@ -4,12 +4,13 @@ import csv
 from functools import cache
 from pathlib import Path
 
-from course_model import SECOND_TEST
+from course_model import COPIES, SECOND_TEST
 from grade_fakes import FakePool
 
 from raftkit.commands.grade import grading, read_gradebook, session
 from raftkit.commands.grade.execution.worker import GradingOutcome
 from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.commands.grade.submissions.same_code import SameCode
 
 OUT = Path("grades")
 _fingerprint = grading.resume_fingerprint
@@ -20,6 +21,8 @@ class WordPool(FakePool):
     """The first word of a submission says how its runs end."""
 
     def end_of(self, task):
+        if Path(task.implementation).read_text().startswith("dead"):
+            return "fails"
         kind = Path(task.implementation).read_text().split()[0] if task.test.id == SECOND_TEST else "good"
         return {"flaky": "fails" if task.seed == 1 else "passes", "vacuous": "does nothing"}.get(
             kind, "passes"
@@ -43,6 +46,12 @@ def _cached_fingerprint(rubric, terms, schedule):
     return _fingerprints[key]
 
 
+def _copies(prepared, _):
+    for one in prepared:
+        if one.implementation and (one.folder / one.implementation).read_text().startswith(COPIES):
+            yield SameCode("a known solution", (one.submission,), is_shipped=True)
+
+
 class Desk:
     def __init__(self, monkeypatch):
         self.pool = WordPool()
@@ -53,7 +62,7 @@ class Desk:
         for name in ("session.write_student", "session.write_feedback", "output.write_class_page"):
             monkeypatch.setattr(f"raftkit.commands.grade.{name}", lambda *_, **__: None)
         monkeypatch.setattr(grading.Grading, "examine", lambda *_: None)
-        monkeypatch.setattr(grading, "same_code", lambda *_, **__: ())
+        monkeypatch.setattr(grading, "same_code", _copies)
 
     def grade(self, out=OUT, pool=None, **more):
         self.pool = pool or WordPool()

@@ -16,8 +16,10 @@ NAMES = {"11": "Ann One", "12": "Bo Two", "13": "Cy Three", "14": "Di Four"}
 DUE = datetime(2026, 9, 24, 23, 59)
 DAY = timedelta(days=1)
 FIRST_TEST, SECOND_TEST = "TestInitialElection2A", "TestReElection2A"
-SHARES = {"good": 1, "flaky": 0.5, "vacuous": 1}
+SHARES = {"good": 1, "flaky": 0.5, "vacuous": 1, "borrowed": 1}
 """Of the second test's points; the first test always passes. The teacher gives all points if no run says anything."""
+COPIES = ("borrowed", "stolen")
+"""raftkit names both, and the teacher has allowed the first. Work that is `dead` passes no test."""
 WORDS = {
     "en": (
         "Identifier,Full name,Status,Group,Grade,Maximum Grade,Last modified (submission),Last modified (grade)",
@@ -43,6 +45,8 @@ class Work:
     at: datetime = DUE - DAY
     version: int = 0
     upload: int = 100
+    draft: str = ""
+    """The name of a dead Raft, beside which the real one is final.py."""
 
 
 @dataclass
@@ -57,6 +61,7 @@ class CourseModel:
     owner: dict[str, str] = field(default_factory=dict)
     moodle_group: tuple[str, ...] = ()
     extensions: dict[str, datetime] = field(default_factory=dict)
+    due_dates: dict[str, datetime] = field(default_factory=dict)
     marks: dict[str, str] = field(default_factory=dict)
     uploaded: dict[str, str] = field(default_factory=dict)
     by_hand: dict[str, tuple[int, object]] = field(default_factory=dict)
@@ -82,16 +87,19 @@ class CourseModel:
 
     def late_days(self, student):
         owner = student if student in self.moodle_group else self.owner.get(student, student)
-        due = self.extensions.get(owner, DUE)
+        due = self._due(owner)
         if self.system == "Moodle":
-            due = self.extensions.get(student, due)
+            due = self.extensions.get(student, max(due, self._due(student)))
         return max(0, math.ceil((self.work_of(student).at - due) / DAY))
+
+    def _due(self, student):
+        return self.extensions.get(student, self.due_dates.get(student, DUE))
 
     def points(self, student):
         work = self.work_of(student)
         if (by_hand := self.points_by_hand(student)) is not None:
             return by_hand
-        if work is None or work.kind == "broken":
+        if work is None or work.kind in ("broken", "dead", "stolen"):
             return 0
         earned = 10 + self.second_points * SHARES[work.kind]
         earned *= max(0, 1 - self.late_percent / 100 * self.late_days(student))
@@ -114,12 +122,19 @@ class CourseModel:
         with zipfile.ZipFile("download.zip", "w") as archive:
             for student in (each for each in students if each in self.work):
                 work = self.work[student]
-                archive.writestr(self._file_name(student), f"{work.kind} {student} {work.version}")
+                files = {"raft.py": f"{work.kind} {student} {work.version}"}
+                if work.draft:
+                    files = {"final.py": files["raft.py"] + "\nclass Raft", work.draft: "dead\nclass Raft"}
+                for name, text in files.items():
+                    archive.writestr(self._file_name(student).replace("raft.py", name), text)
         if self.system == "Canvas":
             rows = [["Student", "ID", "Section", "Lab (7)"], ["    Points Possible", "", "", self.maximum]]
             rows += [[NAMES[each], each, "A", self._cell(each)] for each in students]
         else:
             rows = [WORDS[self.language][0].split(","), *map(self._worksheet_row, students)]
+            if self.due_dates:
+                cells = ["Due date", *(_date(self.due_dates.get(each, DUE)) for each in students)]
+                rows = [[*row[:4], cell, *row[4:]] for row, cell in zip(rows, cells, strict=True)]
         with open("roster.csv", "w", newline="", encoding="utf-8") as file:
             csv.writer(file).writerows(rows)
 
@@ -137,7 +152,7 @@ class CourseModel:
     def _worksheet_row(self, student):
         group = "Team" if student in self.moodle_group else ""
         work = self.work_of(student) if group else self.work.get(student)
-        due = self.extensions.get(student, DUE)
+        due = self._due(student)
         status = ["Submitted for grading"] if work else ["No submission", "Assignment is overdue by: 9 days"]
         if work and work.at > due:
             status.append(self._delay(work.at - due))

@@ -42,7 +42,7 @@ def test_who_is_asked_about(tmp_path, code, apart, together, points, is_asked, e
     hand_in_texts(tmp_path, {"a": code})
     book = graded(tmp_path, pool := BySeeds(apart, together))
     assert (book.students[0].points, len(pool.compared), book.is_complete) == (points, extra_runs, True)
-    assert [each.topic for each in book.to_decide] == ["apart"] * is_asked
+    assert [each.topic for each in book.to_decide] == ["apart"] * is_asked + ["zero"] * (points == 0)
     assert redact_for_student(book.students[0]).apart_only is None
     write_student(book.students[0], "", tmp_path / "out")
     assert ("its own process" in (tmp_path / "out/students/a/report.html").read_text()) == (points is None)

@@ -248,7 +248,7 @@ def test_a_disguised_python_copy_is_a_question_and_costs_no_points(tmp_path: Pat
     own = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
     hand_in_texts(tmp_path, {"a": own, "b": disguised(own), "c": RAFT})
     book = graded(tmp_path, FakePool())
-    assert [(each.topic, each.students) for each in book.to_decide] == [("copy", ("a",)), ("copy", ("b",))]
+    assert [(each.topic, each.students) for each in book.to_decide] == [("copy", ("a", "b"))]
     assert [each.points for each in book.students] == [40] * 3
 
 

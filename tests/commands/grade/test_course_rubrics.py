@@ -74,7 +74,9 @@ def graded_copy(folder, files, teachers=None):
     copy = lay_out(
         handout, ["raft"], prepare(submission_at(folder / "one", "one"), folder / "evidence/submission")
     )
-    return copy, {file.relative_to(copy.root).as_posix(): file.read_text() for file in copy.root.rglob("*.*")}
+    return copy, {
+        file.relative_to(copy.root).as_posix(): file.read_text() for file in copy.root.rglob("?*.*")
+    }
 
 
 def test_the_teachers_files_replace_the_submissions_and_the_solution_stays_out(tmp_path):

@@ -19,7 +19,9 @@ from grade_fakes import Killed
 
 FIRST_WEEK, LAST_WEEK = map(int, os.environ.get("RAFTKIT_WEEKS", "1..8").split(".."))
 DAYS = 7
-MOST_ROUNDS = 6
+MOST_ROUNDS = 8
+KINDS = ("good", "good", "flaky", "broken", "vacuous", "dead", "borrowed", "stolen")
+ALL_COPIES = "whole class: {checked: copy}"
 FILES = Path("decisions.yaml"), Path("decisions.yml"), OUT / "decisions.yaml"
 
 
@@ -53,9 +55,8 @@ class Week:
         hours = random.choice((-30, -2, 0, 3, 22, 24, 48, 100))
         at = DUE + timedelta(hours=hours, seconds=random.choice((-60, 20, 1500)))
         self.uploads += 1
-        work = Work(
-            random.choice(("good", "good", "flaky", "broken", "vacuous")), at, self.uploads, self.uploads
-        )
+        draft = random.choice(("", "", "", "raft.py", "draft.py"))
+        work = Work(random.choice(KINDS), at, self.uploads, self.uploads, draft)
         if student in course.work and random.random() < 0.25:  # the same code once more
             work = replace(course.work[student], at=at, upload=self.uploads)
         course.work[student] = work
@@ -65,6 +66,24 @@ class Week:
         self.course.extensions[student] = DUE + DAY * (
             9 if self.course.system == "Canvas" else self.random.randint(1, 3)
         )
+
+    def move_due_date(self, student):
+        """Members of groups are preferred: Moodle has no submission in their rows."""
+        course = self.course
+        if course.system == "Moodle" and course.language != "unknown":
+            course.due_dates[self.random.choice([*course.owner] or [student])] = (
+                DUE + DAY * self.random.randint(1, 5)
+            )
+
+    def delegate(self, student):
+        """An assistant grades a share and deducts points there. The teacher joins that folder only once."""
+        folder = Path(f"assistant-{len(list(Path().glob('assistant-*')))}")
+        self.grade(out=folder, share=(self.random.randint(1, 2), 2))
+        before = len(self.lines)
+        self.deduct(student)
+        (folder / "decisions.yaml").write_text("\n".join(self.lines[before:]))
+        del self.lines[before:]
+        self.grade(join=(folder,))
 
     def enter_mark(self, student):
         if not self.course.marks.pop(student, None):
@@ -121,7 +140,11 @@ class Week:
     def answer(self, question):
         lines, leave = question.choices[0].lines, question.choices[-1].lines
         student = leave[0].partition(":")[0]
-        if question.topic == "total":
+        if chosen := [each for each in question.choices if "run: final.py" in each.lines[0]]:
+            self.lines += chosen[0].lines
+        elif question.topic == "copy":
+            self.lines += lines if self.course.work_of(student).kind == "stolen" else self.allow_copies(leave)
+        elif question.topic == "total":
             (self.course.scale_line,) = lines
         elif question.topic == "late":
             days = (self.course.late_days(line.partition(":")[0]) for line in lines)
@@ -137,8 +160,13 @@ class Week:
             ]
             del self.course.by_hand[student]
         else:
-            assert question.topic in ("mark", "changed", "dates", "unused", "failed-test"), question
+            assert question.topic in ("mark", "changed", "dates", "unused", "failed-test", "zero"), question
             self.lines += leave
+
+    def allow_copies(self, lines):
+        """If all copies are harmless, the teacher writes one line for the class. Tomorrow's may not be."""
+        is_harmless = all(work.kind != "stolen" for work in self.course.work.values())
+        return [ALL_COPIES] if is_harmless and ALL_COPIES not in self.lines else lines
 
     # --- the grading ---
 
@@ -188,9 +216,11 @@ def test_an_empty_list_means_the_right_upload(seed, tmp_path, monkeypatch):
         week.change_rubric,
         week.form_group,
         week.deduct,
+        week.move_due_date,
+        week.delegate,
     ]
     for _ in range(DAYS):
-        for event in random.choices(events, k=2):
+        for event in random.choices(events, k=3):
             event(random.choice(students))
         if random.random() < 0.2:
             week.interrupt()

@@ -203,7 +203,7 @@ def test_a_spreadsheets_table_says_the_same(folder: Path, encoding: str, separat
     ("text", "message", "line"),
     [
         pytest.param("who,points\n,5\n", "does not name a student", 2, id="nobody"),
-        pytest.param("who,points,grade?\nlate,5,x\n", "`grade?` is not a possible heading", 2, id="heading"),
+        pytest.param("who,late,pionts\nlate,5,1\n", "`pionts` is not a possible heading", 2, id="heading"),
         pytest.param('who,points\nlate,"1.000"\n', "expected points", 2, id="a-thousand-or-one"),
         pytest.param("few,5\nrar,6\n", "no row with headings", 1, id="no-headings"),
     ],
@@ -240,7 +240,7 @@ def test_an_empty_name_means_nobody(folder: Path) -> None:
 
 def test_a_grading_without_decisions_has_nothing_to_remember() -> None:
     decisions = Decisions()
-    decisions.remember(decisions.record)
+    decisions.remember(decisions.record, {}, ())
     assert (decisions.record.shown, decisions.outdated("a")) == ({}, [])
 
 

@@ -256,6 +256,33 @@ def test_a_time_zone_that_nothing_confirms(teacher, hours, topics):
     assert teacher.topics() == []
 
 
+@pytest.mark.parametrize(("due", "topics", "points"), [(3, ["late"], 40), (0, [], 32)])
+def test_a_due_date_is_that_of_one_member(teacher, due, topics, points):
+    teacher.course.work, teacher.course.due_dates = {"11": Work(at=DUE + 1.5 * DAY)}, {"12": DUE + due * DAY}
+    teacher.lines = ["11: {group: [12]}"]
+    assert (teacher.topics(), upload()) == (topics, {"11": 32, "12": points})
+
+
+def test_the_choices_about_a_grade_in_the_course_system_say_which_one_stays(teacher):
+    teacher.course.marks = {"12": "35.00"}
+    teacher.topics()
+    comments = [choice.comment for choice in teacher.questions[0].choices]
+    assert comments == ["keep that grade: still 35", "replace that grade: 35 → 40 points"]
+
+
+def test_the_effect_of_late_days_includes_the_other_deductions(teacher):
+    teacher.course.system, teacher.lines = "Canvas", ["11: {minus: 5}"]
+    teacher.course.work["11"] = Work(at=DUE + DAY)
+    teacher.topics()
+    assert [choice.effect for choice in teacher.questions[0].choices] == ["35 → 31 points", "still 35 points"]
+
+
+def test_further_columns_of_a_table_are_named_and_decide_nothing(teacher, capsys):
+    Path("decisions.csv").write_text("Section,who,minus,Test group,Notes\nA,11,2,x,seen\nB,12,,y,\n")
+    assert (teacher.topics(), upload()) == ([], {"11": 38, "12": 40})
+    assert "decide nothing: Section, Test group, Notes" in capsys.readouterr().out
+
+
 def test_a_grading_of_1_3_0_keeps_its_points_apart_from_the_corrected_ones(teacher):
     OUT.mkdir()
     for file in STORED.iterdir():

@@ -1,9 +1,14 @@
 """Who handed in what, and where in it the implementation is."""
 
+from pathlib import Path
+
 import pytest
+from small_course import write
 
 from raftkit.commands.grade.submissions.archives import SubmissionError
 from raftkit.commands.grade.submissions.implementation_search import implementation_in
+from raftkit.contract import default_implementation
+from raftkit.errors import ContractError
 
 FOUND = [
     pytest.param(("raft.py",), "raft.py", id="at-the-top"),
@@ -24,14 +29,19 @@ FOUND = [
 ]  # fmt: skip
 
 
-def go_labs(files: tuple[str, ...]) -> list[str]:
-    return [file for file in files if file.endswith("raft.go")]
+RAFT = "class Raft: ...\n"
+
+
+def found_among(folder: Path, files: tuple[str, ...]) -> str:
+    go = "package raft\n\ntype Raft struct{}\n"
+    write(folder, {file: go * file.endswith("raft.go") + f"// {file}" for file in files})
+    return implementation_in(folder, files)
 
 
 @pytest.mark.parametrize(("files", "expected"), FOUND)
-def test_the_implementation_is_found(files: tuple[str, ...], expected: str) -> None:
+def test_the_implementation_is_found(tmp_path: Path, files: tuple[str, ...], expected: str) -> None:
     """At the top, one folder down, as a package, or alone."""
-    assert implementation_in(files, go_labs=go_labs(files)) == expected
+    assert found_among(tmp_path, files) == expected
 
 
 @pytest.mark.parametrize(
@@ -46,16 +56,33 @@ def test_the_implementation_is_found(files: tuple[str, ...], expected: str) -> N
         pytest.param(("one.py", "two.py"), "found       one.py, two.py", id="neither-is-called-so"),
     ],
 )
-def test_what_is_not_found_is_told_with_what_was_looked_for(files: tuple[str, ...], message: str) -> None:
+def test_what_is_not_found_is_told_with_what_was_looked_for(
+    tmp_path: Path, files: tuple[str, ...], message: str
+) -> None:
     """So that a student can hand in again."""
     with pytest.raises(SubmissionError) as refused:
-        implementation_in(files, go_labs=go_labs(files))
+        found_among(tmp_path, files)
     assert message in str(refused.value)
 
 
-def test_where_names_do_not_tell_the_one_file_with_a_raft_in_it_is_found() -> None:
-    """A test, a helper or notes beside it are none."""
-    files = ("my_raft.py", "test_my_raft.py", "helper.py")
-    assert implementation_in(files, lambda file: file == "my_raft.py") == "my_raft.py"
-    with pytest.raises(SubmissionError, match="more than one implementation: my_raft"):
-        implementation_in(files, lambda file: True)
+@pytest.mark.parametrize(
+    ("files", "expected"),
+    [
+        (("my_raft.py", "test_my_raft.py"), "my_raft.py"),
+        (("my_raft.py", "notes/old/raft.py"), "my_raft.py"),
+        (("src/lab/node.py", "tests/fakes/raft.py"), "src/lab/node.py"),
+        (("my_raft.py", "old/raft.py"), None),
+        (("my_raft.py", "helper.py"), None),
+    ],
+)
+def test_a_grading_finds_what_the_student_tests(
+    tmp_path: Path, files: tuple[str, ...], expected: str | None
+) -> None:
+    write(tmp_path, {file: f"{RAFT}# {file}" for file in files})
+    if expected:
+        assert implementation_in(tmp_path, files) == default_implementation(tmp_path) == expected
+        return
+    with pytest.raises(SubmissionError, match="more than one implementation"):
+        implementation_in(tmp_path, files)
+    with pytest.raises(ContractError, match="several implementations"):
+        default_implementation(tmp_path)

@@ -176,7 +176,8 @@ def test_the_preview_has_the_lines_of_the_last_screen(capsys):
     _, *groups, _ = capsys.readouterr().out.split("\n\n")
     grade()
     assert len(groups) == 6
-    assert set("\n".join(groups).splitlines()) <= set(capsys.readouterr().out.splitlines())
+    screen = capsys.readouterr().out  # its comments go on with the effects
+    assert [line for line in "\n".join(groups).splitlines() if f"\n{line}" not in screen] == []
 
 
 @pytest.mark.slow
@@ -209,7 +210,7 @@ def test_dates_without_a_deadline_are_asked_about():
 def test_a_choice_among_versions_can_be_pasted(capsys):
     with zipfile.ZipFile("download.zip", "w") as archive:
         for name in ("a/old/raft.py", "a/new, final/raft.py", "b.py", "b/raft.py"):
-            archive.writestr(name, name)
+            archive.writestr(name, "unlucky" if "old" in name else name)
     Path("rubric.yaml").write_text(RUBRIC)
     assert grade() == 3
     paste(capsys.readouterr().out, 'a: {run: "new', "b: {attempt: b.py}")

@@ -1,9 +1,10 @@
 """The list of what to decide, on the console."""
 
+import textwrap
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from raftkit.commands.grade.question import TITLES, GradeQuestion, PasteChoice, under_headings
+from raftkit.commands.grade.question import TITLES, GradeQuestion, PasteChoice, Topic, under_headings
 from raftkit.support.text import pluralize
 
 MOST_DETAILS = 5
@@ -17,9 +18,11 @@ def question_lines(questions: Sequence[GradeQuestion], width: int | None = None)
         yield f"{title}. {consequence}", "bold yellow"
         for question in group:
             yield f"  {question.who}{': ' * bool(question.who)}{question.text}", ""
-            for detail in question.details[:MOST_DETAILS]:
+            # One line confirms all zeros, so none may be left out.
+            most = len(question.details) if question.topic is Topic.ZERO else MOST_DETAILS
+            for detail in question.details[:most]:
                 yield f"  -  {detail}", ""
-            if (more := len(question.details) - MOST_DETAILS) > 0:
+            if (more := len(question.details) - most) > 0:
                 yield f"  -  and {more} more", ""
             for choice in question.choices:
                 yield from ((line, "cyan") for line in _choice_lines(choice, width))
@@ -30,10 +33,11 @@ def question_lines(questions: Sequence[GradeQuestion], width: int | None = None)
 def _choice_lines(choice: PasteChoice, width: int | None) -> list[str]:
     """A comment that the terminal would break is no YAML any more, so then it gets a line of its own."""
     lines = [f"    {'in the rubric:  ' * (choice.file == 'rubric')}{line}" for line in choice.lines]
-    commented = f"{lines[0]:<48}  # {choice.meaning}"
+    commented = f"{lines[0]:<48}  # {choice.comment}"
     if len(lines) == 1 and (width is None or len(commented) <= width):
         return [commented]
-    return [f"    # {choice.meaning}:", *lines]
+    comment = textwrap.wrap(choice.comment, max(20, (width or len(commented)) - len("    # ")))
+    return [*(f"    # {line}" for line in comment), *lines]
 
 
 def count_line(questions: Sequence[GradeQuestion]) -> str:

@@ -35,14 +35,15 @@ def entries_in(path: Path, fields: Sequence[str]) -> list[tuple[Scalar, YamlNode
         # Blanks and empty lines keep each character in its place, for error messages.
         documents += ["\n" * text.count("\n", 0, match.start()) + match[0] for match in form.finditer(text)]
         text = form.sub(lambda match: re.sub(".", " ", match[0]), text)
-    found = [each for document in (text, *documents) for each in _entries(document, path)]
+    found = [each for document in (text, *documents) for each in entries_of(document, str(path))]
     return sorted(found, key=lambda each: each[0].place.line)
 
 
-def _entries(text: str, path: Path) -> list[tuple[Scalar, YamlNode]]:
+def entries_of(text: str, file: str) -> list[tuple[Scalar, YamlNode]]:
+    """Return the entries of one YAML document, or raise SuiteError."""
     if all(line.partition("#")[0].strip() in ("", "---", "...") for line in text.splitlines()):
         text = " " * len(text) + "{}"  # a file that is too large is still refused
-    node = parse_document(text.encode(), str(path), KIND)
+    node = parse_document(text.encode(), file, KIND)
     if not isinstance(node, Mapping):
         raise node.place.error("expected students with their decisions", advice="some-name: {points: 0}")
     return list(node.entries.values())

@@ -3,7 +3,7 @@
 The record only causes questions. Points follow from the submissions, the rubric, the roster and the decisions alone.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -12,6 +12,8 @@ import msgspec
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.commands.grade.gradebook import StudentGrade, read_gradebook
+from raftkit.commands.grade.people.stamps import with_subject
+from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
 from raftkit.support.files import AtomicFile
@@ -38,11 +40,21 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
         lines: By the identity of each line, the stamps of the submissions that it was about.
         shown: By :func:`record_keys`, each person's work in the last session.
         exported: By the same keys, all points that the import files have had.
+        covered: By the identity of each line for the whole class, the sets of submissions that the staff has seen
+            together. There is one for each joined share. Release 1.4.0 had a single set, in ``lines``.
+        zeros: By its stamp, the submissions that each question about zeros has shown.
     """
 
     lines: dict[str, list[str]] = {}
     shown: dict[str, ShownWork] = {}
     exported: dict[str, list[float]] = {}
+    covered: dict[str, list[list[str]]] = {}
+    zeros: dict[str, list[str]] = {}
+
+    @property
+    def has_session(self) -> bool:
+        """Whether it says whose work the staff has seen."""
+        return any(work != _EARLIER for work in self.shown.values())
 
     def last_shown(self, person: Person) -> ShownWork | None:
         """Return a person's work in the last session; None if the person is new."""
@@ -63,17 +75,37 @@ def record_keys(person: Person | StudentGrade) -> list[str]:
     return [f"{kind} {name}" for kind, name in names.items() if name]
 
 
-def read_record(folders: Sequence[Path], prepared: Sequence[UnpackedSubmission]) -> DecisionRecord:
-    """Return what a grading and those that it joins remember. The first folder that knows something counts.
+def personal_stamp(key: str, stamp: str) -> str:
+    """A copy has the stamp of its original, so the record of a line about several people also says whose it is."""
+    return f"{stamp} of {key}"
+
+
+def zeros_shown(grades: Iterable[StudentGrade]) -> tuple[str, list[str]]:
+    """Return the stamp of a question about these zeros, and what it covers."""
+    shown = sorted(personal_stamp(grade.key, grade.digest) for grade in grades)
+    return with_subject("", " ".join(shown)), shown
+
+
+def read_records(
+    folder: Path, join: Sequence[Path], prepared: Sequence[UnpackedSubmission]
+) -> tuple[DecisionRecord, dict[Path, DecisionRecord], set[str]]:
+    """Return what a grading remembers, the same for each that it joins, and the keys of the people in its share.
 
     Raises:
         GradeError: A record is damaged.
     """
+    share = {person.key for one in prepared for person in one.submission.people}
+    return _record_in(folder, prepared), {each.resolve(): _record_in(each, prepared) for each in join}, share
+
+
+def merged(records: Sequence[DecisionRecord]) -> DecisionRecord:
+    """Return what they remember about single people. The first that knows something counts."""
     record = DecisionRecord()
-    for own in (_record_in(folder, prepared) for folder in reversed(folders)):
+    for own in reversed(records):
         record.lines |= own.lines
         record.shown |= own.shown
         record.exported |= own.exported
+        record.zeros |= own.zeros
     return record
 
 
@@ -92,6 +124,14 @@ def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> Decision
             "  try: delete it, and check that your decisions still fit the submissions"
         ) from None
     if book is not None:
+        listed = {key for grade in book.students for key in record_keys(grade)}
+        record.shown = {
+            key: work for key, work in record.shown.items() if key in listed
+        }  # not another share's
+        for question in (each for each in book.to_decide if each.topic is Topic.ZERO):
+            record.zeros.update(
+                [zeros_shown(each for each in book.students if each.key in question.students)]
+            )
         for grade in book.students:
             if (points := book.scaled(grade.points)) is not None:
                 for key in record_keys(grade):

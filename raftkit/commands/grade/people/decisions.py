@@ -13,7 +13,13 @@ from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.commands.grade.people.decided_points import decided_grade
 from raftkit.commands.grade.people.decision import FIELDS, UNDECIDED, Decision, add_up, read_decision
 from raftkit.commands.grade.people.decision_lines import entries_in, yaml_text
-from raftkit.commands.grade.people.decision_record import DecisionRecord, ShownWork, record_keys
+from raftkit.commands.grade.people.decision_record import (
+    DecisionRecord,
+    ShownWork,
+    merged,
+    personal_stamp,
+    record_keys,
+)
 from raftkit.commands.grade.people.decisions_table import decisions_in
 from raftkit.commands.grade.people.groups import join_groups, people_called, submission_of
 from raftkit.commands.grade.people.late_days import LateRule
@@ -21,6 +27,7 @@ from raftkit.commands.grade.people.stamps import NOTHING, dates_of, files_part, 
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, folded
 from raftkit.course.names import name_among
+from raftkit.support.paths import relative_path
 
 DECISIONS_FILE, DECISIONS_TABLE = "decisions.yaml", "decisions.csv"
 WHOLE_CLASS = "whole class"
@@ -41,14 +48,18 @@ START = """\
 class Decisions:
     """All of a class, from the files that people edit: YAML, or tables; none where there is no file."""
 
-    def __init__(self, *paths: Path) -> None:
-        """Read them.
+    def __init__(self, *paths: Path, joined: Sequence[Path] = ()) -> None:
+        """Read them; ``joined`` are the files of other gradings.
 
         Raises:
             SuiteError: One is not well-formed; the refusal names line and column.
             TableError: One should be a table, and is none.
         """
         self.record = DecisionRecord()
+        self.notes: list[str] = []
+        """What was not read."""
+        self._joined = set(map(str, joined))
+        self._add_dates: Callable[[Submission], Submission] = lambda one: one
         self._lines: list[Decision] = []
         self._class_lines: list[Decision] = []
         self._people: list[Person] = []
@@ -59,10 +70,21 @@ class Decisions:
         self._lines_of: dict[str, list[Decision]] = {}
         self._sums: dict[str, Decision] = {}
         self._names: dict[str, str] = {}
-        for path in paths:
-            read = decisions_in if ".csv" in path.name.lower() else entries_in
-            for key, body in read(path, FIELDS):
-                self._add(read_decision(key, body))
+        for path in (*paths, *joined):
+            # The staff may have copied a line from one grading to another, and it must not deduct twice.
+            known = {(line.identity, line.reason) for line in self._lines} if path in joined else set()
+            for line in self._read(path):
+                if (line.identity, line.reason) not in known:
+                    self._add(line)
+
+    def _read(self, path: Path) -> list[Decision]:
+        is_table = ".csv" in path.name.lower()
+        entries, ignored = decisions_in(path, FIELDS) if is_table else (entries_in(path, FIELDS), [])
+        if ignored:
+            self.notes.append(
+                f"these columns of {relative_path(str(path))} decide nothing: {', '.join(ignored)}"
+            )
+        return [read_decision(key, body) for key, body in entries]
 
     def _add(self, line: Decision) -> None:
         if folded(line.who.text) != WHOLE_CLASS or not line.checked:
@@ -93,14 +115,31 @@ class Decisions:
             SuiteError: A name matches no student or several, there is no such attempt or test, or two lines
                 contradict each other.
         """
-        submissions = [replace(one, stamp=files_stamp(one)) for one in submissions]
-        self._deadline = deadline
+        self._deadline, self._add_dates = deadline, add_dates
         self._lines = [_with_rubric_names(line, tests) for line in self._lines]
+        return self._apply([replace(one, stamp=files_stamp(one)) for one in submissions])
+
+    def with_lines(self, lines: Sequence[Decision]) -> tuple["Decisions", list[Submission]]:
+        """Try lines from the list: return the decisions and the submissions of the people whom they concern.
+
+        Raises:
+            SuiteError: They contradict a line that is there.
+        """
+        names = {name.text for line in lines for name in (line.who, *line.group)}
+        named = (work for key, work in self._graded_work.items() if self._names.get(key) in names)
+        keys = [person.key for work in named for person in work.people]
+        trial = Decisions()
+        trial._deadline, trial._add_dates = self._deadline, self._add_dates
+        trial._lines = [*{id(line): line for key in keys for line in self._lines_of[key]}.values(), *lines]
+        own = {self._own_work[key].key: self._own_work[key] for key in keys}
+        return trial, trial._apply(list(own.values())) if own else []
+
+    def _apply(self, submissions: Sequence[Submission]) -> list[Submission]:
         self._people = [person for one in submissions for person in one.people]
         self._own_work = _by_person(submissions)
         joined = join_groups(submissions, self._lines)
         self._assign_lines(joined)
-        found = [add_dates(self._with_chosen_code(one)) for one in joined]
+        found = [self._add_dates(self._with_chosen_code(one)) for one in joined]
         self._graded_work = _by_person(found)
         self._sums = {
             key: add_up([line for line in lines if self.counts(line, key)])
@@ -152,29 +191,60 @@ class Decisions:
 
     # --- which lines are outdated ---
 
-    def remember(self, earlier: DecisionRecord) -> None:
-        """Make ``record`` from that of the last session.
+    def remember(
+        self, own: DecisionRecord, joined: Mapping[Path, DecisionRecord], share: Collection[str]
+    ) -> None:
+        """Make ``record`` from those of the last session and of the joined gradings.
 
         A new line is taken to be about the submission of that session, which the staff has seen: they may have
         written the line first, and downloaded again afterwards.
         """
-        self.record = DecisionRecord(exported=earlier.exported)
+        earlier = merged([own, *joined.values()])
+        self.record = DecisionRecord(exported=earlier.exported, zeros=earlier.zeros)
         seen = {}
         for person in self._people:
             today = ShownWork(own=self.own_stamp(person.key), graded=self.dated_stamp(person.key))
             self.record.shown |= dict.fromkeys(record_keys(person), today)
             seen[person.key] = earlier.last_shown(person) or today
-        for line in (*self._lines, *self._class_lines):
+        for line in self._lines:
             self.record.lines[line.identity] = earlier.lines.get(line.identity) or self._subjects(line, seen)
+        at_first = [[personal_stamp(key, seen[key].own) for key in sorted(share) if key in seen]]
+        for line in self._class_lines:
+            covered = self.record.covered.setdefault(self._record_key(line), [])
+            covered += [each for each in self._covered(line, own, joined) or at_first if each not in covered]
+
+    def _record_key(self, line: Decision) -> str:
+        """A teacher who repeats an assistant's line for the whole class has seen more than that share."""
+        return line.identity + "; joined" * (line.who.place.file in self._joined)
+
+    def _covered(
+        self, line: Decision, own: DecisionRecord, joined: Mapping[Path, DecisionRecord]
+    ) -> list[list[str]]:
+        """Return what the author of a line for the whole class has seen; nothing if no list has been shown yet."""
+        key, file = self._record_key(line), Path(line.who.place.file)
+        if str(file) not in self._joined:
+            return self._seen(own, key) or [
+                each for other in joined.values() for each in self._seen(other, key)
+            ]
+        for folder, other in joined.items():
+            if file.is_relative_to(folder):
+                return self._seen(other, line.identity if file.parent == folder else key) or [[]]
+        return own.covered.get(key, [[]])
+
+    def _seen(self, record: DecisionRecord, key: str) -> list[list[str]]:
+        if key in record.covered or not record.has_session:
+            return record.covered.get(key, [])
+        shown = {person.key: work for person in self._people if (work := record.last_shown(person))}
+        if key in record.lines:
+            return [[stamp for stamp in record.lines[key] if stamp.rpartition(" ")[2] in shown]]
+        return [[personal_stamp(person, work.own) for person, work in shown.items()]]
 
     def _subjects(self, line: Decision, seen: Mapping[str, ShownWork]) -> list[str]:
         """Return the stamps that a new line is about. One about several people also gets each one's own."""
-        if line in self._class_lines:
-            return [_personal(key, work.own) for key, work in seen.items()]
         named = people_called(self._people, line.who.text)
         members = self._graded_work[named[0].key].people if line.group else ()
         graded = [seen[person.key].graded for person in named]
-        return graded + [_personal(person.key, seen[person.key].own) for person in members]
+        return graded + [personal_stamp(person.key, seen[person.key].own) for person in members]
 
     def _is_current(self, line: Decision, key: str) -> bool:
         if line.about or line.identity not in self.record.lines:
@@ -184,7 +254,7 @@ class Decisions:
     def _has_seen(self, line: Decision, key: str) -> bool:
         """Whether this person's own submission was there when a line about several people was written."""
         stamps = self.record.lines.get(line.identity)
-        return stamps is None or _personal(key, self._own_work[key].stamp) in stamps
+        return stamps is None or personal_stamp(key, self._own_work[key].stamp) in stamps
 
     def outdated(self, key: str) -> list[Decision]:
         """Return the lines that were about another submission of this person, less what a newer line decides."""
@@ -203,11 +273,28 @@ class Decisions:
         """Return the stamp of what a person has submitted, even if a partner's work is graded."""
         return self._own_work[key].stamp if key in self._own_work else ""
 
-    def is_checked(self, topic: Topic, key: str = "", subject: str = "") -> bool:
-        """Whether the staff has looked at a topic as it is now: for the class, or for the person with this key."""
+    def _covers(self, line: Decision, keys: Sequence[str]) -> bool:
+        """Whether the author of a line for the whole class has seen the work of these people in one list."""
+        stamps = [personal_stamp(work.key, work.stamp) for work in map(self._graded_work.__getitem__, keys)]
+        sets = self.record.covered.get(self._record_key(line), [stamps])
+        return any(all(stamp in seen for stamp in stamps) for seen in sets)
+
+    def confirmed_zeros(self) -> dict[str, list[str]]:
+        """Return the stamps of the lines that confirm a question about zeros, with what it is known to have shown."""
+        stamps = (line.about for line in self._class_lines if Topic.ZERO in line.checked)
+        return {stamp: self.record.zeros.get(stamp, []) for stamp in stamps}
+
+    def is_checked(
+        self, topic: Topic, key: str = "", subject: str = "", partners: Collection[str] = ()
+    ) -> bool:
+        """Whether the staff has looked at a topic as it is now: for the class, or for the person with this key.
+
+        Args:
+            partners: The keys of others whose work the question is also about.
+        """
         for line in self._class_lines:
             is_same_question = topic in line.checked and line.about in ("", self.stamp("", subject))
-            if is_same_question and (not key or self._has_seen(line, self._graded_work[key].key)):
+            if is_same_question and (not key or self._covers(line, [key, *partners])):
                 return True
         return any(
             line.about in ("", self.stamp(key), self.stamp(key, subject)) and self._is_current(line, key)
@@ -244,11 +331,6 @@ class Decisions:
 
 def _by_person(submissions: Sequence[Submission]) -> dict[str, Submission]:
     return {person.key: one for one in submissions for person in one.people}
-
-
-def _personal(key: str, stamp: str) -> str:
-    """A copy has the stamp of its original, so the record of a line about several people also says whose it is."""
-    return f"{stamp} of {key}"
 
 
 def _with_rubric_names(line: Decision, tests: Collection[str]) -> Decision:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Collection, Sequence
+from difflib import get_close_matches
 from pathlib import Path
 
 from raftkit.commands.grade.people.roster import HEADINGS
@@ -18,27 +19,32 @@ MOST_HEAD = 30
 _NUMBER = re.compile(r"(\d+)[.,](\d+)(\s?%)?")
 
 
-def decisions_in(path: Path, fields: Collection[str]) -> list[tuple[Scalar, YamlNode]]:
-    """Read the table as the entries that a YAML file would have; ``fields`` are those of a decision.
+def decisions_in(path: Path, fields: Collection[str]) -> tuple[list[tuple[Scalar, YamlNode]], list[str]]:
+    """Return the entries that a YAML file would have, and the headings of the other columns, such as ``Section``.
+
+    ``fields`` are those of a decision.
 
     Raises:
         TableError: It is no table.
-        SuiteError: A heading is unknown, or a decision names no student.
+        SuiteError: A heading is misspelled or missing, or a decision names no student.
     """
     rows = read_table(path).rows
     head = next((row for row in range(min(MOST_HEAD, len(rows))) if _known(rows[row], fields)), None)
     if head is None:
         if not any(cell.strip() for row in rows for cell in row):
-            return []
+            return [], []
         raise SourceLocation(str(path), 1, 1).error(
             "there is no row with headings", advice=f"possible headings: who, {', '.join(fields)}"
         )
     headings = [_plain(cell) for cell in rows[head]]
     names = _people_columns(headings, fields)
+    others = [
+        column for column, text in enumerate(headings) if column not in names and _is_other(text, fields)
+    ]
     entries: list[tuple[Scalar, YamlNode]] = []
     for number, row in enumerate(rows[head + 1 :], head + 2):
         place = SourceLocation(str(path), number, 1)
-        said = _said(row, headings, names, place, fields)
+        said = _said(row, headings, [*names, *others], place, fields)
         if not said.entries:
             continue
         who = next((_whole(row[column]) for column in names if column < len(row) and row[column].strip()), "")
@@ -47,7 +53,13 @@ def decisions_in(path: Path, fields: Collection[str]) -> list[tuple[Scalar, Yaml
                 "this row does not name a student", advice="write a number, login, e-mail address or name"
             )
         entries.append((Scalar(who, True, place), said))
-    return entries
+    return entries, [headings[column] for column in others]
+
+
+def _is_other(heading: str, fields: Collection[str]) -> bool:
+    """A column ``pionts`` is meant to decide something, and a cell without a heading may be half of ``12,5``."""
+    is_test = heading.startswith(TEST) and " " not in heading and heading not in ("Tester", "Tested")
+    return bool(heading) and not is_test and not get_close_matches(heading.casefold(), fields, cutoff=0.8)
 
 
 def _plain(cell: str) -> str:
@@ -68,7 +80,7 @@ def _people_columns(headings: Sequence[str], fields: Collection[str]) -> list[in
 def _said(
     row: Sequence[str],
     headings: Sequence[str],
-    names: Sequence[int],
+    skipped: Sequence[int],
     place: SourceLocation,
     fields: Collection[str],
 ) -> Mapping:
@@ -77,7 +89,7 @@ def _said(
     tests: dict[str, tuple[Scalar, YamlNode]] = {}
     for column, cell in enumerate(row):
         text = cell.strip()
-        if column in names or not text:
+        if column in skipped or not text:
             continue
         heading = headings[column] if column < len(headings) else ""
         field, where = heading.casefold(), place.shifted(column)

@@ -118,13 +118,22 @@ def with_worksheet_dates(
         return one
     first, dated = next(iter(rows.values())), {}
     for key, row in rows.items():
-        if (
-            row.date != first.date
-        ):  # Moodle does not know this group, so only an extension is the member's own
-            row = first._replace(status=" - ".join(filter(None, (_extension(row.status), first.status))))
-        attempt = with_worksheet_date(one.attempt, rule, *row)
+        attempt = with_worksheet_date(
+            one.attempt, rule, *(row if row.date == first.date else _as_member(row, first))
+        )
         dated[key] = attempt if counts or not rule.days(attempt) else replace(attempt, at="")
     return replace(one, attempts=(*one.attempts[:-1], next(iter(dated.values()))), dated=dated)
+
+
+def _as_member(own: DateCells, first: DateCells) -> DateCells:
+    """Moodle does not know this group, so only an extension or a later due date is the member's own."""
+    if extension := _extension(own.status):
+        return first._replace(status=" - ".join(filter(None, (extension, first.status))))
+    ours, theirs = read_date(own.due), read_date(_extension(first.status) or first.due)
+    if own.due.strip("- ") in ("", first.due) or (ours and theirs and max(ours) <= min(theirs)):
+        return first
+    without_extension = (remark for remark in _remarks(first.status) if not _YEAR.search(remark))
+    return DateCells(first.date, " - ".join(without_extension), own.due)
 
 
 def with_worksheet_date(attempt: Attempt, rule: LateRule, date: str, status: str, due: str) -> Attempt:

@@ -1,11 +1,13 @@
-"""Finds the implementation in what was handed in, wherever it lies and whatever it is called."""
+"""Finds the implementation in a submission, as ``raftkit test`` and ``gotest`` do in the student's own folder."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Sequence
 from itertools import groupby
-from pathlib import PurePosixPath
+from pathlib import Path
 
 from raftkit.commands.grade.submissions.archives import SubmissionError
-from raftkit.contract import SERVICE_FILE
+from raftkit.commands.grade.submissions.versions import are_same
+from raftkit.contract import SERVICE_FILE, go_labs, rafts_near
+from raftkit.support.submission_folder import project_folder
 
 WANTED = ("raft.py", "raft/raft.py", "raft/__init__.py")
 MOST_TOLD = 8
@@ -19,66 +21,40 @@ class SeveralImplementations(SubmissionError):
         self.files = files
 
 
-def implementation_in(
-    files: Sequence[str], is_raft: Callable[[str], bool] = lambda file: False, go_labs: Sequence[str] = ()
-) -> str:
-    """Return the implementation's path among these, which are relative to the submission's folder.
-
-    Looked for are ``raft.py`` and a package ``raft``, those at the top before those in folders; then a Go lab;
-    and at last the one file with a Raft in it. A lone Python file is it. A key/value service is found beside its
-    Raft later; without a Raft, it is the implementation.
+def implementation_in(folder: Path, files: Sequence[str], *, prefers_go: bool = False) -> str:
+    """Return the implementation's path among the files of a submission.
 
     Args:
-        is_raft: Whether a Python file defines a Raft; asked only where names do not tell.
-        go_labs: The Go labs among the files, as ``raftkit test`` finds them.
+        prefers_go: Whether a Go lab hides the Python beside it, as it does for ``gotest``.
 
     Raises:
-        SeveralImplementations: There is more than one.
+        SeveralImplementations: There is more than one, and they differ.
         SubmissionError: There is none.
     """
-    top = _common_folder(files)
-    inside = [file.removeprefix(top) for file in files]
-    python = [file for file in inside if file.lower().endswith(".py")]
-    if len(python) == 1 and not go_labs:
-        return top + python[0]
-    for found in _candidates(inside, [file.removeprefix(top) for file in go_labs]):
-        if len(found) > 1:
-            raise SeveralImplementations([top + file for file in found])
-        if found:
-            return top + found[0]
-    rafts = [file for file in python if is_raft(top + file)]
-    if len(rafts) > 1:
-        raise SeveralImplementations([top + file for file in rafts])
-    if rafts:
-        return top + rafts[0]
-    if SERVICE_FILE in inside:
-        return top + SERVICE_FILE
-    raise SubmissionError(
-        "the submission has no implementation\n"
-        "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file",
-        _told(inside) or "no file at all",
-    )
+    project = project_folder(folder)
+    rafts = (go_labs(project) if prefers_go else []) or rafts_near(project)
+    found = [raft.relative_to(folder).as_posix() for raft in rafts] or found_by_name(folder, files)
+    if not found:
+        raise SubmissionError(
+            "the submission has no implementation\n"
+            "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file",
+            _told([(folder / file).relative_to(project).as_posix() for file in files]) or "no file at all",
+        )
+    if len(found) > 1 and not are_same(folder, found):
+        raise SeveralImplementations(found)
+    return found[0]
 
 
-def _candidates(inside: list[str], go_labs: list[str]) -> Iterator[list[str]]:
-    """What is called as the lab calls it, the likeliest first."""
-    yield _named(inside, 0)
-    yield _named(inside, 1)
-    yield go_labs
-    for depth in range(2, max((file.count("/") for file in inside), default=0) + 1):
-        yield _named(inside, depth)
-
-
-def _common_folder(files: Iterable[str]) -> str:
-    """The folder, with a slash behind it, in which everything lies; but not a package of that name."""
-    parents = [PurePosixPath(file).parent.parts for file in files]
-    common: list[str] = []
-    for names in zip(*parents, strict=False):
-        package = "/".join([*common, names[0], "__init__.py"])
-        if len(set(names)) > 1 or package in files:
-            break
-        common.append(names[0])
-    return "".join(f"{name}/" for name in common)
+def found_by_name(folder: Path, files: Sequence[str]) -> list[str]:
+    """Return the Python files that are meant if none defines a Raft. Loading one tells the student what is wrong."""
+    python = [file for file in files if file.endswith(".py")]
+    if len(python) == 1:
+        return python
+    for depth in range(max((file.count("/") for file in python), default=0) + 1):
+        if named := _named(python, depth):
+            return named
+    service = (project_folder(folder) / SERVICE_FILE).relative_to(folder).as_posix()
+    return [service] if service in files else []
 
 
 def _named(files: list[str], depth: int) -> list[str]:

@@ -7,7 +7,17 @@ To ask a new question, add a topic to ``question.py``, and a function to one of 
 """
 
 from raftkit.commands.grade.question import GradeQuestion, Topic
-from raftkit.commands.grade.to_decide import _code, _decided, _lateness, _points, _tests, _upload
+from raftkit.commands.grade.to_decide import (
+    _code,
+    _copies,
+    _decided,
+    _effects,
+    _lateness,
+    _points,
+    _tests,
+    _upload,
+    _zeros,
+)
 from raftkit.commands.grade.to_decide._facts import ClassFacts
 
 __all__ = ["ClassFacts", "list_questions"]
@@ -22,6 +32,8 @@ _ABOUT_THE_CLASS = (
     _lateness.rule,
     _lateness.zone,
     _lateness.dates,
+    _zeros.zeros,
+    _copies.copies,
 )
 _ABOUT_A_SUBMISSION = (
     _upload.strangers,
@@ -29,6 +41,7 @@ _ABOUT_A_SUBMISSION = (
     _upload.marks,
     _lateness.late_work,
     _points.no_grade,
+    _points.better_rafts,
     _points.apart_only,
     _points.total_limit,
     _points.doubtful_runs,
@@ -36,7 +49,6 @@ _ABOUT_A_SUBMISSION = (
     _decided.new_work_of_members,
     _decided.unused,
     _decided.bonus,
-    _code.copies,
     _code.suspicions,
     _code.audit,
     _code.skipped_checks,
@@ -49,4 +61,5 @@ def list_questions(facts: ClassFacts) -> tuple[GradeQuestion, ...]:
     found += [
         question for one in facts.prepared for ask in _ABOUT_A_SUBMISSION for question in ask(facts, one)
     ]
+    found = [_effects.with_effects(facts, question) for question in found]
     return tuple(sorted(found, key=lambda question: list(Topic).index(question.topic)))

@@ -1,40 +1,11 @@
-"""Questions about points that may not be earned: copies, cheats, and checks that could not look."""
+"""Questions about points that may not be earned: cheats, and checks that could not look."""
 
 from raftkit.commands.grade.question import Topic
-from raftkit.commands.grade.submissions.same_code import some_names
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Offer, Questions
+from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
 
 POINTS_STAY = "no points are deducted"
 NO_POINTS = ("points: 0", "give no points")
-LARGEST_GROUP = 5
-
-
-def copies(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
-    """Ask about code that comes with raftkit, or that others have submitted, too."""
-    texts: list[str] = []
-    offers: list[Offer] = [NO_POINTS]
-    found = facts.copies_of.get(one.submission.key, [])
-    for copy in found:
-        others = [each for each in copy.submissions if each.key != one.submission.key]
-        if copy.is_shipped:
-            texts.append(f"it has {copy.what.removesuffix(',')}")
-            continue
-        texts.append(f"{copy.what} was submitted by {some_names([each.student for each in others])}")
-        if len(others) < LARGEST_GROUP:
-            first, *partners = (each.people[0] for each in copy.submissions)
-            offers.append(facts.grouping(first, partners, "they are a group"))
-    if texts:
-        # A new partner is a new question. A share that has changed with the rest of the class is none.
-        keys = {each.key for copy in found if not copy.is_shipped for each in copy.submissions}
-        yield from facts.ask(
-            Topic.COPY,
-            facts.undecided(one),
-            *texts,
-            otherwise=POINTS_STAY,
-            offers=list(dict.fromkeys(offers))[:MOST_CHOICES],
-            about=" ".join(sorted(keys)),
-        )
 
 
 def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:

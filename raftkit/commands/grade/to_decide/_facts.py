@@ -1,6 +1,6 @@
 """What is known of a class, and how that becomes a question with lines to paste."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -18,14 +18,15 @@ from raftkit.commands.grade.suite_trial import SuiteTrials
 from raftkit.support.text import sanitize_line
 
 MOST_CHOICES = 5
+LEAVE = "leave it so"
 Questions = Iterator[GradeQuestion]
 Offer = tuple[str, str] | PasteChoice
 """The fields of a decision, such as ``late: 0``, with their meaning; or a finished choice."""
 
 
-def in_rubric(line: str, meaning: str) -> PasteChoice:
+def in_rubric(line: str, meaning: str, effect: str = "") -> PasteChoice:
     """Return the choice to paste a line into the rubric."""
-    return PasteChoice(meaning, (line,), "rubric")
+    return PasteChoice(meaning, (line,), "rubric", effect)
 
 
 def stamped_line(name: str, fields: str, stamp: str) -> str:
@@ -47,6 +48,10 @@ class ClassFacts:
         grades: Those whose runs have ended, by the keys of the people. A preview has none.
         is_complete: Whether all runs have ended.
         trials: Those of the teacher's own tests. A preview has none.
+        unchanged: The keys of the submissions that are the handout.
+        other_rafts: By the same keys, their further Rafts, each with its grade if it has been tried.
+        earned: Takes a submission's key, the Raft that a decision chooses, and a rubric. Returns what the runs earn
+            before any deduction, by the decision's ``apart``; nothing if they have not been made.
     """
 
     rubric: Rubric
@@ -59,6 +64,21 @@ class ClassFacts:
     grades: Mapping[str, StudentGrade] = field(default_factory=dict)
     is_complete: bool = False
     trials: SuiteTrials | None = None
+    unchanged: Collection[str] = ()
+    other_rafts: Mapping[str, Mapping[str, StudentGrade | None]] = field(default_factory=dict)
+    earned: Callable[[str, str, Rubric], Mapping[bool | None, StudentGrade]] = lambda *_: {}
+
+    @cached_property
+    def by_key(self) -> dict[str, UnpackedSubmission]:
+        """The submissions by their keys."""
+        return {one.submission.key: one for one in self.prepared}
+
+    def better_rafts(self, one: UnpackedSubmission) -> list[str]:
+        """Return its further Rafts that earn more than the one that was run."""
+        key = one.submission.key
+        others = {file: grade for file, grade in self.other_rafts.get(key, {}).items() if grade}
+        own = _sure_points(self.earned(key, "", self.rubric)[None]) if others else 0
+        return [file for file, grade in others.items() if _sure_points(grade) > own]
 
     @cached_property
     def strangers(self) -> set[Person]:
@@ -70,15 +90,6 @@ class ClassFacts:
                 self.decisions.of(person.key).group for person in people
             ):
                 found.update(unknown)
-        return found
-
-    @cached_property
-    def copies_of(self) -> dict[str, list[SameCode]]:
-        """The copies by the keys of their submissions."""
-        found: dict[str, list[SameCode]] = {}
-        for copy in self.copies:
-            for submission in copy.submissions:
-                found.setdefault(submission.key, []).append(copy)
         return found
 
     def grade_of(self, one: UnpackedSubmission) -> StudentGrade | None:
@@ -107,10 +118,12 @@ class ClassFacts:
         otherwise: str,
         offers: Sequence[Offer] = (),
         about: str = "",
+        leave: str = LEAVE,
     ) -> Questions:
         """Yield a question about those of the people for whom the topic is not checked, if there are any.
 
-        A checked question comes back if the submission changes, or the text ``about``.
+        A checked question comes back if the submission changes, or the text ``about``. ``leave`` says what checking it
+        means.
         """
         if people := [person for person in people if not self.decisions.is_checked(topic, person.key, about)]:
             key = people[0].key
@@ -125,7 +138,7 @@ class ClassFacts:
                 details=tuple(sanitize_line(each) for each in details if each),
                 if_undecided=otherwise,
                 choices=_choices(
-                    topic, list(dict.fromkeys(map(self.decisions.name_of, people))), offers, stamp
+                    topic, list(dict.fromkeys(map(self.decisions.name_of, people))), offers, stamp, leave
                 ),
             )
 
@@ -155,11 +168,15 @@ class ClassFacts:
         return PasteChoice(meaning, (f"{self.decisions.name_of(person)}: {{group: [{names}]}}",))
 
 
+def _sure_points(grade: StudentGrade) -> float:
+    return round(sum(test.points or 0 for test in grade.tests), 2)
+
+
 def _choices(
-    topic: Topic, names: Sequence[str], offers: Sequence[Offer], stamp: str
+    topic: Topic, names: Sequence[str], offers: Sequence[Offer], stamp: str, leave: str = LEAVE
 ) -> tuple[PasteChoice, ...]:
     if topic in CHECKABLE:
-        offers = [*offers, (f"checked: {topic}", "leave it so")]
+        offers = [*offers, (f"checked: {topic}", leave)]
     return tuple(
         offer
         if isinstance(offer, PasteChoice)

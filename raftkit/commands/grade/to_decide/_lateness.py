@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from datetime import datetime
+from fractions import Fraction
 
 from raftkit.commands.grade.people.decision import Decision
 from raftkit.commands.grade.people.late_days import LateRule
@@ -10,6 +11,7 @@ from raftkit.commands.grade.people.stamps import NOTHING
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.same_code import some_names
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, UnpackedSubmission
+from raftkit.commands.grade.to_decide._effects import effect_of_rubric
 from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, in_rubric
 from raftkit.support.text import pluralize
 
@@ -29,12 +31,17 @@ def rule(facts: ClassFacts) -> Questions:
         if not names:
             return
         text = f"the rubric has no deduction for late days, but some work is late: {some_names(names)}"
-        offer = in_rubric("late: 10%", "or another deduction for each day")
+        offer = in_rubric(
+            "late: 10%",
+            "or another deduction for each day",
+            _effect(facts, replace(late, share=Fraction(1, 10))),
+        )
     elif late.deadline and late.needs_zone(one.attempt for one in submissions):
         text = f"{facts.delivery.system} gives times in UTC, but the deadline has no time zone"
         offer = in_rubric(
             f"deadline: {late.deadline.astimezone():%Y-%m-%d %H:%M %z}",
             "instead of its deadline; the zone is this machine's",
+            _effect(facts, replace(late, deadline=late.deadline.astimezone())),
         )
     elif late.deadline is None and any(one.attempt.at or one.attempt.written_date for one in submissions):
         text = "the submissions have dates, but the rubric has no `deadline:`"
@@ -44,6 +51,15 @@ def rule(facts: ClassFacts) -> Questions:
     yield from facts.ask_class(
         Topic.DEADLINE, text, otherwise="the dates cost no points", offers=[offer], about=offer.meaning
     )
+
+
+def _effect(facts: ClassFacts, late: LateRule) -> str:
+    submissions = [one.submission for one in facts.prepared]
+    effect = effect_of_rubric(facts, replace(facts.rubric, late=late), submissions)
+    has_open_days = any(
+        one.attempt.is_late and late.known_days(one.attempt) is None for one in _without_late_days(facts)
+    )
+    return f"{effect}; raftkit then asks for unknown late days" if effect and has_open_days else effect
 
 
 def zone(facts: ClassFacts) -> Questions:

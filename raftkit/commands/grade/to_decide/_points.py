@@ -1,12 +1,14 @@
 """Questions about points that the runs leave open."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from raftkit.commands.grade.gradebook import OTHER_SEED, StudentGrade, TestGrade, refusal_line
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.to_decide._effects import effect_of_rubric
 from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Offer, Questions, in_rubric
 from raftkit.model import SECOND, Limits
 from raftkit.support.option_values import size_text
@@ -35,11 +37,28 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         if not one.submission.attempts and facts.strangers:
             details.append("first see whether work that is not in the roster is this student's")
         yield from facts.ask(
-            Topic.NO_GRADE, people, text, *details, otherwise=otherwise, offers=[*_versions(one), BY_HAND]
+            Topic.NO_GRADE,
+            people,
+            text,
+            *details,
+            otherwise=otherwise,
+            offers=[*_versions(facts, one), BY_HAND],
         )
     elif grade:
         for alike in _with_same_tests(facts, people):
             yield from _open_tests(facts, alike, facts.grades[alike[0].key])
+
+
+def better_rafts(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask which Raft counts, if another earns more than the one that ``raftkit test`` would take."""
+    if (grade := facts.grade_of(one)) and not grade.refused and (better := facts.better_rafts(one)):
+        yield from facts.ask(
+            Topic.WHICH,
+            facts.undecided(one),
+            f"{one.implementation} was graded, but {' or '.join(better)} earns more points",
+            otherwise="the Raft that `raftkit test` finds counts",
+            offers=_versions(facts, one),
+        )
 
 
 def _with_same_tests(facts: ClassFacts, people: Sequence[Person]) -> list[list[Person]]:
@@ -51,9 +70,12 @@ def _with_same_tests(facts: ClassFacts, people: Sequence[Person]) -> list[list[P
     return list(found.values())
 
 
-def _versions(one: UnpackedSubmission) -> list[Offer]:
+def _versions(facts: ClassFacts, one: UnpackedSubmission) -> list[Offer]:
     attempts = [each.name for each in one.submission.attempts] if one.submission.problem else []
-    versions = [*(("attempt", name) for name in attempts), *(("run", name) for name in one.candidates)]
+    versions = [
+        *(("attempt", name) for name in attempts),
+        *(("run", name) for name in one.candidates or facts.better_rafts(one)),
+    ]
     return [
         (f"{key}: {yaml_text(name)}", "grade this one")
         for key, name in versions[:MOST_CHOICES]
@@ -130,8 +152,8 @@ def apart_only(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         ),
         otherwise=f"there is no grade, and {LEFT_OUT}" if found.is_systematic else "the failures count",
         offers=[
-            ("apart: false", f"allow one process: {together} points"),
-            ("apart: true", f"the failures count: {apart} points"),
+            ("apart: false", "allow one process"),
+            ("apart: true", "the failures count"),
         ],
     )
 
@@ -139,13 +161,17 @@ def apart_only(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
 def total_limit(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask about a submission over the lab's total limit, unless the rubric says what that costs."""
     if (grade := facts.grade_of(one)) and grade.over_total_limit and facts.rubric.total_ns is None:
-        line = _limits_line(facts.rubric.limits, max(each.limit_seconds for each in grade.over_total_limit))
+        seconds = max(each.limit_seconds for each in grade.over_total_limit)
+        line = _limits_line(facts.rubric.limits, seconds)
+        effect = effect_of_rubric(
+            facts, replace(facts.rubric, total_ns=round(seconds * SECOND)), [one.submission]
+        )
         yield from facts.ask(
             Topic.TIME,
             facts.undecided(one),
             grade.total_limit_note,
             otherwise="no points are deducted",
-            offers=[in_rubric(line, "enforce it; this replaces any `limits`")],
+            offers=[in_rubric(line, "enforce it for all, in place of any `limits`", effect)],
         )
 
 

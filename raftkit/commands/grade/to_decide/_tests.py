@@ -6,6 +6,7 @@ from raftkit.commands.grade.gradebook import RunGrade, TestGrade
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.suite_trial import designs_for
 from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
+from raftkit.commands.grade.to_decide._zeros import has_passed_nothing
 
 TEST_COUNTS = "the test counts"
 MEND_IT = "correct the test, or take it out of the rubric"
@@ -42,6 +43,8 @@ def failed_by_all(facts: ClassFacts) -> Questions:
         return
     unfair = [test for test, trial in facts.trials.results() if trial.design] if facts.trials else []
     grades = [grade for one in facts.prepared if (grade := facts.grade_of(one))]
+    if len(facts.rubric.tests) > 1 and all(each.refused or has_passed_nothing(each) for each in grades):
+        return  # no single test is the reason, and the question about zeros shows them all
     for position, test in enumerate(facts.rubric.tests):
         results = [(grade.tests[position].passed, _failed_run(grade.tests[position])) for grade in grades]
         failed = [run for _, run in results if run]

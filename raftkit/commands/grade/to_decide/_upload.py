@@ -25,7 +25,15 @@ def totals(facts: ClassFacts) -> Questions:
             f"the rubric gives up to {number(ours)} points, but the column {roster.grade_heading} has {number(theirs)}",
             otherwise=f"a perfect lab gets {number(ours)} of {number(theirs)}"
             + ", which the import may refuse" * (ours > theirs),
-            offers=[in_rubric(f"scale_to: {number(theirs)}", "scale the imported points")] if theirs else [],
+            offers=[
+                in_rubric(
+                    f"scale_to: {number(theirs)}",
+                    "scale the import",
+                    f"{number(ours)} → {number(theirs)} points for a perfect lab",
+                )
+            ]
+            if theirs
+            else [],
             about=f"{number(ours)} of {number(theirs)}",
         )
 
@@ -46,7 +54,13 @@ def unknown_total(facts: ClassFacts) -> Questions:
         Topic.TOTAL,
         text,
         otherwise=f"a perfect lab gets {ours} points",
-        offers=[] if facts.rubric.scale_to else [in_rubric("scale_to: 100", "or the column's real maximum")],
+        offers=[]
+        if facts.rubric.scale_to
+        else [
+            in_rubric(
+                "scale_to: 100", "or the column's real maximum", f"{ours} → 100 points for a perfect lab"
+            )
+        ],
         about=f"{ours} of {written[:1]}",
     )
 
@@ -78,6 +92,7 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 otherwise="the import files leave the student out",
                 offers=[("overwrite: true", "import the points")],
                 about=mark,
+                leave="keep the excuse",
             )
         elif mark and differs and not is_from_here:
             yield from facts.ask(
@@ -87,6 +102,7 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 otherwise="the import replaces that grade",
                 offers=[("overwrite: false", "keep that grade")],
                 about=number(theirs) or mark,
+                leave="replace that grade",
             )
 
 

@@ -1,0 +1,90 @@
+"""Questions about code that comes with raftkit, or that others have submitted, too. Those who share code get one."""
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
+from raftkit.commands.grade.submissions.same_code import SKELETON, SameCode, some_names
+from raftkit.commands.grade.submissions.submission import Person, Submission
+from raftkit.commands.grade.to_decide._code import POINTS_STAY
+from raftkit.commands.grade.to_decide._facts import LEAVE, ClassFacts, Questions, label, stamped_line
+from raftkit.support.text import sanitize_line
+
+LARGEST_GROUP = 5
+
+
+def copies(facts: ClassFacts) -> Questions:
+    """Ask once about each set of submissions that are linked by shared code."""
+    found: dict[str, list[SameCode]] = {}
+    for copy in (each for each in facts.copies if not _is_handout(facts, each)):
+        for submission in copy.submissions:
+            found.setdefault(submission.key, []).append(copy)
+    partners = {
+        key: sorted({each.key for copy in own if not copy.is_shipped for each in copy.submissions})
+        for key, own in found.items()
+    }
+    for keys in _linked(partners):
+        # A new partner is a new question. A share that has changed with the rest of the class is none.
+        stamps = {
+            person: facts.decisions.stamp(person.key, " ".join(partners[key]))
+            for key in keys
+            for person in facts.undecided(facts.by_key[key])
+            if not facts.decisions.is_checked(Topic.COPY, person.key, " ".join(partners[key]), partners[key])
+        }
+        if stamps:
+            submissions = [facts.by_key[key].submission for key in keys]
+            text, *details = dict.fromkeys(_text(copy, keys) for key in keys for copy in found[key])
+            yield GradeQuestion(
+                topic=Topic.COPY,
+                students=tuple(person.key for person in stamps),
+                who="; ".join(map(label, stamps)),
+                text=text,
+                details=tuple(details),
+                if_undecided=POINTS_STAY,
+                choices=tuple(_choices(facts, submissions, stamps)),
+            )
+
+
+def _is_handout(facts: ClassFacts, copy: SameCode) -> bool:
+    """A handout that earns points is the staff's solution, and then its copies matter."""
+    keys = [each.key for each in copy.submissions]
+    has_points = any(test.points for key in keys if key in facts.grades for test in facts.grades[key].tests)
+    is_unchanged = not copy.is_shipped and all(key in facts.unchanged for key in keys)
+    return copy.what == SKELETON or (is_unchanged and not has_points)
+
+
+def _linked(partners: Mapping[str, Sequence[str]]) -> Iterator[list[str]]:
+    left = set(partners)
+    while left:
+        keys = [min(left)]
+        for key in keys:
+            left.discard(key)
+            keys += (new := left.intersection(partners[key]))
+            left -= new
+        yield sorted(keys)
+
+
+def _text(copy: SameCode, keys: Sequence[str]) -> str:
+    if len(keys) == 1:
+        return f"it has {copy.what.removesuffix(',')}"
+    return f"{copy.what} was submitted by {some_names([one.student for one in copy.submissions if one.key in keys])}"
+
+
+def _choices(
+    facts: ClassFacts, submissions: Sequence[Submission], stamps: Mapping[Person, str]
+) -> Iterator[PasteChoice]:
+    def no_points_for(people: Sequence[Person], meaning: str) -> PasteChoice:
+        """The others are checked, or the same matter would come back for them."""
+        fields = {person: "points: 0" if person in people else f"checked: {Topic.COPY}" for person in stamps}
+        lines = (stamped_line(facts.decisions.name_of(each), fields[each], stamps[each]) for each in stamps)
+        return PasteChoice(meaning, tuple(lines))
+
+    yield no_points_for(list(stamps), "give no points")
+    if 1 < len(submissions) <= LARGEST_GROUP:
+        asked = [one for one in submissions if stamps.keys() & set(one.people)]
+        for one in asked if len(asked) > 1 else ():
+            yield no_points_for(one.people, "only one has copied")
+        for one in submissions:
+            others = [each.people[0] for each in submissions if each is not one]
+            meaning = f"they are a group, and the work of {sanitize_line(one.student)} counts"
+            yield facts.grouping(one.people[0], others, meaning)
+    yield no_points_for([], LEAVE)

@@ -1,0 +1,69 @@
+"""The one question about all submissions that have passed no test.
+
+The cause may be a folder, a package or the sandbox, and not the Raft. This question does not depend on knowing it.
+"""
+
+from raftkit.commands.grade.gradebook import StudentGrade
+from raftkit.commands.grade.people.decision_record import personal_stamp, zeros_shown
+from raftkit.commands.grade.people.decisions import WHOLE_CLASS
+from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
+from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, label, stamped_line
+from raftkit.support.text import pluralize, sanitize_line, shorten, without_numbers
+
+LONGEST_ERROR = 200
+
+
+def has_passed_nothing(grade: StudentGrade) -> bool:
+    """Whether it was run, and each test has earned 0 points."""
+    return any(test.runs for test in grade.tests) and all(test.points == 0 for test in grade.tests)
+
+
+def zeros(facts: ClassFacts) -> Questions:
+    """Ask about the zeros that nobody has looked at, grouped by their first error."""
+    confirmed = facts.decisions.confirmed_zeros()
+    seen = {stamp for shown in confirmed.values() for stamp in shown}
+    grades = {person: facts.grades[person.key] for one in facts.prepared for person in _with_zero(facts, one)}
+    grades = {
+        person: each for person, each in grades.items() if personal_stamp(each.key, each.digest) not in seen
+    }
+    stamp, _ = zeros_shown(grades.values())
+    if not grades or stamp in confirmed:
+        return
+    groups: dict[str, list[Person]] = {}
+    for person, grade in grades.items():
+        groups.setdefault(without_numbers(_first_error(grade)), []).append(person)
+    yield GradeQuestion(
+        topic=Topic.ZERO,
+        students=tuple(person.key for person in grades),
+        who=pluralize(len(grades), "student"),
+        text="check that each first error is the student's own fault; "
+        "if not, write a decision such as `NAME: {points: 5}`",
+        details=tuple(
+            f"{'; '.join(map(label, people))}: {_first_error(grades[people[0]])}"
+            for people in sorted(groups.values(), key=len, reverse=True)
+        ),
+        if_undecided="these students get 0 points",
+        choices=(
+            PasteChoice("confirm these", (stamped_line(WHOLE_CLASS, f"checked: {Topic.ZERO}", stamp),)),
+        ),
+    )
+
+
+def _with_zero(facts: ClassFacts, one: UnpackedSubmission) -> list[Person]:
+    """Leave out those whose zero another question shows, or has shown."""
+    grade = facts.grade_of(one)
+    if not grade or grade.apart_only or one.submission.key in facts.unchanged or facts.better_rafts(one):
+        return []
+    return [
+        person
+        for person in facts.undecided(one, lambda decision: bool(decision.tests))
+        if has_passed_nothing(facts.grades[person.key])
+        and not (facts.kept_mark(person) or facts.decisions.is_checked(Topic.ZERO, person.key))
+    ]
+
+
+def _first_error(grade: StudentGrade) -> str:
+    failed = (run for test in grade.tests for run in test.runs if not (run.has_passed or run.unjudged))
+    errors = (run.broke.summary if run.broke else run.verdict.value for run in failed)
+    return sanitize_line(shorten(next(errors, "no run has failed"), LONGEST_ERROR))

@@ -1,0 +1,62 @@
+"""What the folder of a Go lab's process begins with."""
+
+import os
+from random import Random
+
+import pytest
+
+from raftkit.model import SCHEDULE
+from raftkit.worlds.go import load_lab_files, make_working_folder, read_lab_files, save_lab_files
+from raftkit.worlds.go._lab_files import MOST_BYTES, MOST_FILES, MOST_FOLDERS, EntryKind, LabFile
+
+
+@pytest.fixture
+def package(tmp_path):
+    (folder := tmp_path / "src/raft").mkdir(parents=True)
+    (folder / "config.json").write_text("settings")
+    return folder
+
+
+def copy_of(package, schedule=SCHEDULE, hidden=()):
+    files = read_lab_files(package, package.parent, schedule, hidden)
+    working = make_working_folder(package.parents[1] / "run", files)
+    return {str(path.relative_to(working)): path.is_dir() or path.read_text() for path in working.rglob("*")}
+
+
+def test_no_code_link_pipe_or_hidden_file_is_copied(package, tmp_path):
+    for path in (tmp_path / "secret", package / "raft.go", package / "suite.yaml"):
+        path.write_text("secret")
+    (package / "link").symlink_to(tmp_path / "secret")
+    (package / "logs").symlink_to(tmp_path)
+    os.mkfifo(package / "pipe")
+    assert copy_of(package, hidden=[str(package / "suite.yaml")]) == {"config.json": "settings", "logs": True}
+
+
+def test_a_link_cannot_pose_as_the_data_of_a_grading(package, tmp_path):
+    (package.parent / ".submitted").symlink_to(tmp_path)
+    assert read_lab_files(package, package.parent, SCHEDULE) == []
+
+
+def test_old_logs_do_not_crowd_out_the_settings(package):
+    for number in range(150):
+        (package / f"{number}.log").touch()
+        (package / f"run-{number}").mkdir()
+    (package / "debug.txt").write_text("x" * MOST_BYTES)
+    copy = copy_of(package)
+    assert (copy["config.json"], copy["debug.txt"]) == ("settings", "")
+    assert len(copy) <= MOST_FILES + MOST_FOLDERS
+
+
+def test_a_recorded_run_of_an_earlier_schedule_keeps_its_empty_folder(package):
+    assert copy_of(package, schedule=6) == {}
+
+
+def test_any_files_travel_with_a_program(tmp_path):
+    for seed in range(50):
+        draw = Random(seed)
+        names = draw.choices(["a b", "é\n", "1", "\udcff"], k=seed % 4)
+        files = [
+            LabFile(draw.choice(list(EntryKind)), name, bytes(draw.choices(b"\x001f", k=3))) for name in names
+        ]
+        save_lab_files(tmp_path / "tests", files)
+        assert load_lab_files(tmp_path / "tests") == files, seed
