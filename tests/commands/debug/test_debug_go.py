@@ -170,13 +170,17 @@ def test_a_lab_that_prints_much_and_leaves_files_repeats_at_each_start(tmp_path)
     """A file of an earlier start would change the random numbers, or end the run. Its panic is the reported line."""
     begins = "func (rf *Raft) ticker() {"
     habits = """os.CreateTemp("", "page"); os.Stdout.WriteString(strings.Repeat("a line\\r\\n", 50000))
-        if os.Mkdir(string(rune('a'+rf.me)), 0o700) != nil { os.Exit(1) }"""
+        if text, _ := os.ReadFile("../raft/logs/name"); string(text) != "mine" { os.Exit(1) }
+        if os.Mkdir("logs/"+string(rune('a'+rf.me)), 0o700) != nil { os.Exit(1) }"""
     changes = {
         "package raft": 'package raft; import ("os"; "strings")',
         begins: begins + habits,
         "return rf.log.last(),": "return rf.nextIndex[9],",
     }
-    failure = fail(changed_lab(tmp_path, "raft/raft.go", changes), "gotest", "TestBasicAgree2B")
+    lab = changed_lab(tmp_path, "raft/raft.go", changes)
+    (logs := next(tmp_path.rglob("raft/raft.go")).with_name("logs")).mkdir()
+    (logs / "name").write_text("mine")
+    failure = fail(lab, "gotest", "TestBasicAgree2B")
     first, _, again, panic, last = session(failure, "restart; continue; continue")
     assert all(re.search(r"=>.*nextIndex\[9\]", each) for each in (first, again))
     assert "index out of range" in panic or "boundsError" in panic
