@@ -96,9 +96,9 @@ def test_what_was_decided_counts_and_is_told(folder: Path) -> None:
     assert {name for name, value in undecided.items() if value is None} == {
         "rar",
         "twice",
-        "two",
         "partner.pdf",
     }
+    assert undecided["two"] == 40  # both of its Rafts earn that
     pool = FakePool()
     book = grade(folder, DECIDED, resume=True, pool=pool)
     assert points(book) == {

@@ -4,14 +4,13 @@ The cause may be a folder, a package or the sandbox, and not the Raft. This ques
 """
 
 from raftkit.commands.grade.gradebook import StudentGrade
+from raftkit.commands.grade.output.pages._failure_groups import failing, problems
 from raftkit.commands.grade.people.decision_record import personal_stamp, zeros_shown
 from raftkit.commands.grade.people.decisions import WHOLE_CLASS
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, label, stamped_line
-from raftkit.support.text import pluralize, sanitize_line, shorten, without_numbers
-
-LONGEST_ERROR = 200
+from raftkit.support.text import pluralize, sanitize_line, without_numbers
 
 
 def has_passed_nothing(grade: StudentGrade) -> bool:
@@ -64,6 +63,4 @@ def _with_zero(facts: ClassFacts, one: UnpackedSubmission) -> list[Person]:
 
 
 def _first_error(grade: StudentGrade) -> str:
-    failed = (run for test in grade.tests for run in test.runs if not (run.has_passed or run.unjudged))
-    errors = (run.broke.summary if run.broke else run.verdict.value for run in failed)
-    return sanitize_line(shorten(next(errors, "no run has failed"), LONGEST_ERROR))
+    return sanitize_line(next((each.headline for each in problems(failing([grade]))), "no run has failed"))
