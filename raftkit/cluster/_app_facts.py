@@ -5,11 +5,12 @@ from enum import Enum, auto
 from typing import Any, NamedTuple
 
 from raftkit.errors import ContractError, RunFailed
-from raftkit.model import INFERRED, NO_SAVING, NO_SNAPSHOTS, Failure, Verdict
+from raftkit.model import INFERRED, NO_SAVING, NO_SNAPSHOTS, NOT_OFFERED, Failure, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, is_unsafe
 from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.trace import Event, Started, Trace
 from raftkit.worlds.messages import (
+    AppCommandTooLarge,
     AppCompacted,
     AppEntryLost,
     AppLogCut,
@@ -69,6 +70,7 @@ class AppFacts:
             AppCompacted: self._on_compacted,
             AppLogCut: self._on_cut,
             AppEntryLost: self._on_entry_lost,
+            AppCommandTooLarge: self._on_too_large,
             AppWarning: self._on_warning,
             SetUpMistake: self._on_mistake,
         }
@@ -195,6 +197,10 @@ class AppFacts:
             observed=f"the committed part of its log{command} has changed from log[{output.position}] on",
             servers=[output.server],
         )
+
+    def _on_too_large(self, output: AppCommandTooLarge) -> None:
+        summary = "this test has a command that is too large for a datagram, so the app cannot get it"
+        raise RunFailed.of(NOT_OFFERED, summary, variant=INFERRED, verdict=Verdict.NOT_APPLICABLE)
 
     def _on_warning(self, output: AppWarning) -> None:
         if output.text not in self.warnings and len(self.warnings) < MOST_WARNINGS:

@@ -15,9 +15,13 @@ APP_ADAPTER_FILE = "raftkit_adapter.py"
 MOST_APP_FILES = 2_000
 TRANSPORTS = {
     "grpc": "gRPC",
+    "xmlrpc.server": "XML-RPC",
     **dict.fromkeys(("flask", "fastapi", "starlette", "uvicorn", "aiohttp", "http.server"), "HTTP"),
 }
 """What an app speaks that imports one of these."""
+OPENS_PORT = re.compile(
+    r"\.(?:listen|recvfrom|start_server|create_server|create_datagram_endpoint)\(|\.bind\(\(|(?:TCP|UDP)Server\b"
+)
 _CLUSTER_SIZE = re.compile(r"^[ \t]+cluster_size(?: *: *int)? *= *(\d{1,3})\b", re.MULTILINE)
 _SAVES = re.compile(r"^[ \t]+saves(?: *:[^=\n]+)? *= *(True|False)\b", re.MULTILINE)
 
@@ -56,6 +60,8 @@ def imported_names(text: str) -> set[str]:
 
 
 def transports_of(project: Path) -> list[str]:
-    """Return which of gRPC and HTTP a project serves, by its imports."""
-    imported = {name for file in app_files(project) for name in imported_names(read_text(file))}
-    return list(dict.fromkeys(transport for name, transport in TRANSPORTS.items() if name in imported))
+    """Return what a project serves: by its imports, or else by a call that opens a port."""
+    texts = [*map(read_text, app_files(project))]
+    imported = {name for text in texts for name in imported_names(text)}
+    found = list(dict.fromkeys(transport for name, transport in TRANSPORTS.items() if name in imported))
+    return found or ["sockets"] * any(map(OPENS_PORT.search, texts))

@@ -42,7 +42,7 @@ def refuse_other_raft(folder: Path) -> None:
 
 
 def app_without_adapter(project: Path) -> ContractError | None:
-    """Return the refusal of a project with gRPC or HTTP whose Raft knows nothing of raftkit; None for any other."""
+    """Return the refusal of a project with its own network whose Raft knows nothing of raftkit; None for any other."""
     rafts = [file for file in app_files(project) if not is_generated(file) and _looks_like_raft(file)]
     if not rafts or any("raftkit" in imported_names(read_text(file)) for file in rafts):
         return None

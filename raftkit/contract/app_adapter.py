@@ -1,4 +1,4 @@
-"""The base class of an adapter for an *app*: a Raft in Python with a command line, which speaks gRPC or HTTP.
+"""The base class of an adapter for an *app*: a Raft in Python with a command line, which has its own network.
 
 The app runs unchanged, once for each server. The adapter says how to start it, and how a client gives it a command::
 
@@ -90,6 +90,13 @@ class AppAdapter:
     def files(self) -> Mapping[str, str | bytes | None]:
         """Return this server's config files, by their paths. None hides a file or a folder of the project."""
         return {}
+
+    def decode(self, data: bytes) -> Mapping[str, Any] | None:
+        """Return the fields of a message on a socket, as ``{"type": "request_vote", "term": 3}``.
+
+        raftkit reads JSON and pickle by itself. Return None for those, and if the message is not whole yet.
+        """
+        return None
 
     # -- for the subclass to call ----------------------------------------------
 

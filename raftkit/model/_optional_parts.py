@@ -12,6 +12,8 @@ NOT_OFFERED = "NotOffered"
 """The same for a Raft without an optional part that a test needs."""
 OTHER_SIZE = "OtherSize"
 """The same for an app that cannot run with the test's number of servers."""
+APP_PART_UNREAD = "(not read)"
+"""In ``Result.app_variables``, a log and a commit index that a test of elections has done without."""
 INFERRED = "inferred"
 """The variant of a result that is not applicable by what raftkit has concluded, and not by a declaration.
 

@@ -156,5 +156,13 @@ SHORT_LOCKOUTS = ScheduleChange(7)
 """If a test of ``gotest`` hangs at a lock, its trace ends once that hang shows, and not at the time limit."""
 CRASHES_AFTER_SAVES = ScheduleChange(7)
 """A hunt and the whole ``test`` crash servers after each kind of save."""
+APP_RESETS = ScheduleChange(7)
+"""An app's call of gRPC or HTTP ends with a reset, and not as refused, if its server crashes meanwhile."""
+APP_HOST_NAMES = ScheduleChange(7, is_in_learning=True)
+"""An app's ``gethostname()`` gives the host of its address, and not always ``localhost``."""
+GRPC_POOLS = ScheduleChange(7)
+"""The handlers of gRPC run in the app's own executor, if the app has kept that."""
+ELECTIONS_WITHOUT_LOG = ScheduleChange(7)
+"""A test without commands does not wait for an app's log and commit index to appear."""
 EARLY_FINDINGS = ScheduleChange(7)
 """A finding is shown by a run in which it comes early. In ``gotest``, its trace ends soon after its wrong step."""

@@ -14,7 +14,7 @@ from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report import lab_output
 from raftkit.report.advised_commands import more_text, with_argument
-from raftkit.report.app_notes import COVERED, variable_lines
+from raftkit.report.app_notes import covered_lines, variable_lines
 from raftkit.report.check_summary import NO_CHECKS, CheckSummary
 from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.lab_output import LEGEND, heading
@@ -176,7 +176,7 @@ class Console:
         self._headed = ""
         self._seed_shown: int | None = None
         self._warned: set[str] = set()
-        self._is_app = False
+        self._covered: list[str] = []
 
     def first_line(self, seeds_text: str, why: str) -> None:
         """Say what is tested and with which seed, before anything else."""
@@ -202,8 +202,8 @@ class Console:
         ``is_explained_later`` gets its report from :meth:`explained`.
         """
         result = record.result
-        if result.app_variables and not self._is_app:
-            self._is_app = True
+        if result.app_variables and not self._covered:
+            self._covered = covered_lines(result.app_variables)
             for line in () if self.is_quiet else variable_lines(result.app_variables):
                 self._screen.line(line)
         for warning in result.warnings:
@@ -318,7 +318,7 @@ class Console:
             )
         if self._failures or checks.findings:
             last = in_one_row(last, self._screen.width)
-        below = [*(COVERED if self._is_app and ending.has_passed else ()), *next_step.splitlines()]
+        below = [*(self._covered if ending.has_passed else ()), *next_step.splitlines()]
         if checks.extent.reason or checks.findings or not self.is_quiet:
             below[:0] = checked
         if self._failures:

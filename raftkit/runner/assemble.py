@@ -53,6 +53,7 @@ def assemble_test(
         checks_snapshots=has_snapshots and schedules.GO_SNAPSHOT_FIELDS.is_in(schedule),
         calls_killed=may_be_slow(request, test),
         is_app=request.location.is_app,
+        needs_log=test.needs_log or not schedules.ELECTIONS_WITHOUT_LOG.is_in(schedule),
     )
     if test.clerks and (service := request.location.service) is not None:
         # One more clerk makes the calls of the checks.
@@ -74,7 +75,13 @@ def assemble_test(
 
 
 def assemble_side_run(
-    request: RunRequest, test: Test, seed: str, trace: Trace, collector: "RecordCollector | None" = None
+    request: RunRequest,
+    test: Test,
+    seed: str,
+    trace: Trace,
+    collector: "RecordCollector | None" = None,
+    *,
+    needs_log: bool = True,
 ) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
     # It must end as it did beside the first run, so it has no debugger's probes, and a recorder only of its own.
@@ -83,7 +90,11 @@ def assemble_side_run(
     if collector is not None:
         collector.attach(simulation, trace, plain)
     options = ClusterOptions(
-        servers=test.servers, voters=test.voters, disk=request.mode.disk, is_app=request.location.is_app
+        servers=test.servers,
+        voters=test.voters,
+        disk=request.mode.disk,
+        is_app=request.location.is_app,
+        needs_log=needs_log,
     )
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
 

@@ -127,6 +127,11 @@ class Test:
         return names.union(each.fault.name for each in self.background)
 
     @property
+    def needs_log(self) -> bool:
+        """Whether a Raft gets commands, or is asked for them."""
+        return bool(self.step_names & steps_with(StepTrait.ONLY_FOR_RAFT))
+
+    @property
     def needs_persister(self) -> bool:
         """Whether a server has to save its state. ``restart: crashed`` alone restarts no server."""
         restarted = (step.servers.node for step in every_step(self.steps) if isinstance(step, Restart))

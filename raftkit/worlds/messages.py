@@ -55,6 +55,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
     the run's first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
     With ``checks_snapshots``, a Go lab's world sends ``SnapshotFieldLacking``, and drops an unusable snapshot.
+    Without ``needs_log``, an app is up as soon as its term and its role can be read.
     """
 
     call: int
@@ -80,6 +81,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     commit_offset: int | None = None
     awaits_load: bool = False
     checks_snapshots: bool = False
+    needs_log: bool = True
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -230,6 +232,26 @@ class SetReach(_Message, frozen=True, tag="SetReach", gc=False):
     targets: tuple[Reach, ...]
 
 
+class SegmentKind(StrEnum):
+    """What passes over an app's TCP connection besides its requests and replies."""
+
+    OPEN = "open"
+    ACCEPT = "accept"
+    FINISH = "finish"
+    RESET = "reset"
+    NEWLINE = "newline"  # one that the app has written apart from its message
+
+
+class DeliverSegment(_Message, frozen=True, tag="DeliverSegment", gc=False):
+    """A ``Segment`` of ``source`` arrives, or the harness resets a connection in its place."""
+
+    server: int
+    source: int
+    connection: int
+    kind: SegmentKind
+    ports: tuple[int, int]
+
+
 class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
     """The service has taken this server's oldest pending ApplyMessage: its ``put`` may return."""
 
@@ -317,6 +339,13 @@ class AppCompacted(_Message, frozen=True, tag="AppCompacted", gc=False):
     is_declared: bool = False
 
 
+class AppCommandTooLarge(_Message, frozen=True, tag="AppCommandTooLarge", gc=False):
+    """The adapter cannot submit a command, because it does not fit into a datagram."""
+
+    server: int
+    incarnation: int
+
+
 class AppWarning(_Message, frozen=True, tag="AppWarning", gc=False):
     """Something that an app survives, but that its author should know, such as an exception in a handler."""
 
@@ -342,7 +371,7 @@ class SetUpMistake(_Message, frozen=True, tag="SetUpMistake", gc=False):
 
 class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):
     """Server ``source`` calls ``method`` of server ``target``. ``view`` (MessagePack) is for people;
-    empty when ``args`` are MessagePack themselves."""
+    empty when ``args`` are MessagePack themselves. Only a message on an app's TCP socket has a ``connection``."""
 
     call: int
     source: int
@@ -351,6 +380,18 @@ class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):
     method: str
     args: bytes
     view: bytes
+    connection: int = 0
+
+
+class Segment(_Message, frozen=True, tag="Segment", gc=False):
+    """An app's server opens, accepts or ends a TCP connection. ``ports`` are its own and that of ``target``."""
+
+    server: int
+    incarnation: int
+    target: int
+    connection: int
+    kind: SegmentKind
+    ports: tuple[int, int]
 
 
 class ConnectLost(_Message, frozen=True, tag="ConnectLost", gc=False):
@@ -369,6 +410,7 @@ class RpcReply(_Message, frozen=True, tag="RpcReply", gc=False):
     incarnation: int
     reply: bytes
     view: bytes
+    connection: int = 0
 
 
 class ApplyMessage(_Message, frozen=True, tag="ApplyMessage", gc=False):
@@ -621,6 +663,7 @@ ToWorld = (
     | Invoke
     | DeliverRequest
     | DeliverReply
+    | DeliverSegment
     | SetReach
     | TakeApply
     | ReportLocks
@@ -632,9 +675,11 @@ ToHarness = (
     | AppCompacted
     | AppLogCut
     | AppEntryLost
+    | AppCommandTooLarge
     | AppWarning
     | SetUpMistake
     | ConnectLost
+    | Segment
     | RpcRequest
     | RpcReply
     | ApplyMessage

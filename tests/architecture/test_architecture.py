@@ -92,9 +92,14 @@ STANDS_IN = {
 ALLOWED = {
     *(("simulator/_audit_hook.py", name) for name in ("_thread", "_thread.get_ident", "threading")),
     *(("simulator/stdlib/_fakes.py", name) for name in ("select", "socket")),
+    *((f"worlds/inline/app/sockets/{file}.py", "socket") for file in ("_modules", "_socket")),
+    ("worlds/inline/app/sockets/_host.py", "socket.*"),
+    *((f"worlds/inline/app/sockets/{file}.py", "selectors.*") for file in ("_loop", "_select")),
+    *(("worlds/inline/app/sockets/_select.py", name) for name in ("select.*", "selectors")),
+    *(("worlds/inline/app/sockets/_modules.py", name) for name in ("select", "selectors")),
 }
 """The guard asks which real thread it is in, and sees others begin; it starts none. Stand-ins have the names of what
-they refuse."""
+they refuse or simulate."""
 OWN_NAMES = {
     "simulator/stdlib/_threading.py": {"threading.Thread"},
     "contract/adapter.py": {"threading.Thread", "threading.Lock", "time.sleep"},
@@ -245,7 +250,7 @@ def test_no_wall_clock_no_global_chance_no_threads_no_sockets(room: str) -> None
         if _room(path) != room or _name(path).startswith(IN_REAL_TIME):
             continue
         for name, line in _imports(path):
-            if (_name(path), name) in ALLOWED:
+            if (_name(path), name) in ALLOWED or (_name(path), f"{name.rpartition('.')[0]}.*") in ALLOWED:
                 continue
             if _reaches_out(name) or (
                 _name(path) not in STANDS_IN and name in ("random", "time", "threading")

@@ -9,6 +9,8 @@ import raftkit
 
 ROOT = Path(raftkit.__file__).parent
 EXCEPTIONS = {
+    "worlds/inline/app/sockets/_message.py": "it asks only whether a message has such a field",
+    "worlds/inline/app/sockets/_pairing.py": "it finds a reply's request, before there is a trace",
     "oracles/shared/unreadable_messages.py": "it asks only whether a reply has such a field",
     "oracles/must_happen/_sound_designs.py": "a refused PreVote only excuses a Raft, and may have any method's name",
 }

@@ -19,6 +19,7 @@ from raftkit.cluster.network._message_faults import (
 )
 from raftkit.cluster.network._name_translation import Learned, NameTranslator
 from raftkit.cluster.network._network import Network, RpcCall, Statistics
+from raftkit.cluster.network._tcp import TcpNetwork
 
 __all__ = [
     "LEARNS_AFTER_MS",
@@ -34,5 +35,6 @@ __all__ = [
     "Rule",
     "SentMessage",
     "Statistics",
+    "TcpNetwork",
     "Weather",
 ]

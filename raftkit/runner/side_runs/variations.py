@@ -119,7 +119,11 @@ def _first_timeouts(request: RunRequest, test: Test, servers: int) -> list[int]:
     trace = Trace()
     trace.subscribe(note, RpcSent)
     group = assemble_side_run(
-        request, replace(test, servers=servers, deviations=None, service="plain"), SEED, trace
+        request,
+        replace(test, servers=servers, deviations=None, service="plain"),
+        SEED,
+        trace,
+        needs_log=test.needs_log,
     )
     cluster = group.cluster
     run_unjudged(cluster.simulation, main, LONGEST_NS)

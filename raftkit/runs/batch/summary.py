@@ -11,7 +11,7 @@ import msgspec
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
 from raftkit.report.advised_commands import advised_commands, more_text
-from raftkit.report.app_notes import COVERED, variable_lines
+from raftkit.report.app_notes import covered_lines, variable_lines
 from raftkit.report.console import in_one_row
 from raftkit.report.defects import Defect
 from raftkit.report.ending import count_texts
@@ -241,7 +241,10 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
         if progress.spec.in_turn and progress.planner.size is None:
             yield "with --sequential, the first test runs until the end unless you add -n", "yellow"
     if progress.app_variables and progress.ending.has_passed:
-        yield from ((line, "") for line in (*variable_lines(progress.app_variables), *COVERED))
+        yield from (
+            (line, "")
+            for line in (*variable_lines(progress.app_variables), *covered_lines(progress.app_variables))
+        )
     yield from left_lines(progress)
     yield from _folder_lines(progress)
     cpu = progress.session_cpu_seconds

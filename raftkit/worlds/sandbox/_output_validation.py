@@ -16,6 +16,7 @@ from raftkit.model import MOST_DRIFT_PPM, Verdict
 from raftkit.model.slow_places import LONGEST_PAUSE_NS
 from raftkit.worlds.messages import (
     Answer,
+    AppCommandTooLarge,
     AppCompacted,
     AppEntryLost,
     AppLogCut,
@@ -44,6 +45,7 @@ from raftkit.worlds.messages import (
     RpcRequest,
     SaveDone,
     SaveRefused,
+    Segment,
     ServerRaised,
     SetUpMistake,
     SnapshotFieldLacking,
@@ -112,9 +114,19 @@ class OutputValidator:
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
             Declared: self._declared,
-            ConnectLost: self._connect_lost,
+            ConnectLost: self._connecting,
+            Segment: self._connecting,
             **dict.fromkeys(
-                (AppStarted, AppCompacted, AppLogCut, AppEntryLost, AppWarning, SetUpMistake), self._of_app
+                (
+                    AppStarted,
+                    AppCompacted,
+                    AppLogCut,
+                    AppEntryLost,
+                    AppCommandTooLarge,
+                    AppWarning,
+                    SetUpMistake,
+                ),
+                self._of_app,
             ),
             RpcRequest: self._request,
             RpcReply: self._reply,
@@ -195,14 +207,21 @@ class OutputValidator:
             raise InvalidOutput(f"a lease for clocks that drift by {output.parts.lease_drift_ppm} ppm")
 
     def _of_app(
-        self, output: AppStarted | AppCompacted | AppLogCut | AppEntryLost | AppWarning | SetUpMistake
+        self,
+        output: AppStarted
+        | AppCompacted
+        | AppLogCut
+        | AppEntryLost
+        | AppCommandTooLarge
+        | AppWarning
+        | SetUpMistake,
     ) -> None:
         if not self._is_app:
             raise InvalidOutput(f"{type(output).__name__}, although it is no app")
         self._from(output, output.server, output.incarnation)
         self._text(*(each for each in msgspec.structs.astuple(output) if type(each) is str))
 
-    def _connect_lost(self, output: ConnectLost) -> None:
+    def _connecting(self, output: ConnectLost | Segment) -> None:
         if not self._is_app or not 0 <= output.target < self._servers:
             raise InvalidOutput(f"an attempt to connect to {output.target}, which is no server of an app")
         self._from(output, output.server, output.incarnation)

@@ -11,11 +11,12 @@ import pytest
 from app_runs import EXAMPLES, changed_example
 from raftkit_command import run_raftkit
 
-from raftkit.report.app_notes import COVERED
+from raftkit.report.app_notes import covered_lines
 from raftkit.support.manual import read_page
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
+COVERED = covered_lines("")
 NO_MAJORITY = {"[-self.majority]": "[-1]"}
 
 

@@ -45,8 +45,7 @@ MISTAKES = {
     "dbm": (at_start("import dbm; dbm.open('a', 'c')"), "", "dbm", "saves = False"),
     "stream": (at_start("grpc.insecure_channel('a:1').unary_stream('/Raft/Watch')(b'')"), "", "stream /Raft/Watch", "Adapter"),
     "TLS": (at_start("grpc.secure_channel('a:1', None)"), "", "TLS", "Adapter"),
-    "raw socket": (at_start("import socket; socket.socket()"), "", "raw sockets", "Adapter"),
-    "xmlrpc": (at_start("import xmlrpc.server as x; x.SimpleXMLRPCServer(('127.0.0.1', 0))"), "", "xmlrpc", "Adapter"),
+    "raw socket": (at_start("import socket; socket.socket(type=socket.SOCK_RAW)"), "", "SOCK_RAW", "Adapter"),
     "subprocess": (at_start("os.system('true')"), "", "os.system", "one process"),
 }  # fmt: skip
 

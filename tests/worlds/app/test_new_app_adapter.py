@@ -5,6 +5,7 @@ import sys
 import pytest
 from app_runs import changed_example
 from raftkit_command import run_raftkit
+from socket_rafts import socket_raft
 
 from raftkit.commands.new_app_adapter import adapter_for
 from raftkit.support import installing
@@ -40,8 +41,61 @@ def test_an_app_that_uvicorn_starts_is_recognised(tmp_path):
     )
     made = adapter_for(tmp_path)
     assert (made.transports, made.missing) == (["HTTP"], ["nobody_has_this"])
-    assert '["uvicorn", "main:api", "--port", 5000 + self.me]' in made.text
-    assert 'self.http("PUT", "/kv/k", {"value": word})' in made.text
+    assert '["uvicorn", "main:api", "--port", 5000 + self.me]' in made.drafts[0].text
+    assert 'self.http("PUT", "/kv/k", {"value": word})' in made.drafts[0].text
+
+
+def first_draft(folder, code="", readme=""):
+    (folder / "node.py").write_text(f"{code}\nserver.listen()")
+    (folder / "README.md").write_text(readme)
+    exec(adapter_for(folder).drafts[0].text, names := {})
+    adapter = names["Raft"](None, 1, 3)
+    return " ".join(
+        [*(f"{name}={value}" for name, value in adapter.env().items()), *map(str, adapter.argv())]
+    )
+
+
+@pytest.mark.parametrize(("shown", "second"), [
+    ("python3 node.py n1 8001 n2:8002,n3:8003", "node.py n2 8002 n1:8001,n3:8003"),
+    ("$ python node.py 8001 8002 8003 &", "node.py 8002 8001 8003"),
+    ("python node.py --id A --port=8000 --peers http://10.0.0.7:8000,http://10.0.0.8:8000 --timeout 5", "node.py --id B --port 8001 --peers http://127.0.0.1:8000,http://127.0.0.1:8002 --timeout 5"),
+    ("ID=1 PEERS=2,3 python -m node", "ID=2 PEERS=1,3 -m node"),
+    ("python node.py 1 '{1/0}'", "node.py"),
+])  # fmt: skip
+def test_a_command_in_the_readme_gives_that_of_another_server(tmp_path, shown, second):
+    assert first_draft(tmp_path, readme=shown) == second
+
+
+@pytest.mark.parametrize(("code", "second"), [
+    ("p.add_argument('--node-id')\np.add_argument('--port')\np.add_argument('--peers')\np.add_argument('--fast')", "node.py --node-id 1 --port 5001 --peers 127.0.0.1:5000,127.0.0.1:5002"),
+    ("me, port = sys.argv[1], int(sys.argv[2])", "node.py 1 5001"),
+    ("os.getenv('NODE_ID', 'node1')\nos.environ['NUM_NODES']", "NODE_ID=node2 NUM_NODES=3 node.py"),
+])  # fmt: skip
+def test_the_options_and_variables_of_the_code_get_values(tmp_path, code, second):
+    assert first_draft(tmp_path, code) == second
+
+
+@pytest.mark.slow
+def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(tmp_path):
+    changes = {
+        "0.4, 0.8": "6, 9",
+        "sys.argv[2:]": "[f'localhost:{7001 + i}' for i in range(4)]",
+        "python node.py": "",
+    }
+    (adapter := socket_raft(tmp_path, "udp", changes) / "raftkit_adapter.py").unlink()
+    done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
+    assert "runs the app" in done.stdout
+    assert "test 2A 2B --profile library --clock-factor 10" in done.stdout
+    assert all(each in adapter.read_text() for each in ("cluster_size = 4", "7001 + i"))
+    assert "To do" not in adapter.read_text()
+
+
+@pytest.mark.slow
+def test_the_file_is_written_although_the_trial_fails(tmp_path):
+    (tmp_path / "node.py").write_text("import os\nint(os.environ['COLOUR'])\nserver.listen()")
+    done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
+    assert (done.returncode, "ValueError" in done.stdout) == (0, True)
+    assert "# To do: The app asks for COLOUR." in (tmp_path / "raftkit_adapter.py").read_text()
 
 
 def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):

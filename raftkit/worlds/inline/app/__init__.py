@@ -1,4 +1,4 @@
-"""Runs an *app*: an unchanged Raft program that speaks gRPC or HTTP, as an ``AppAdapter`` describes it.
+"""Runs an *app*: an unchanged Raft program with sockets, gRPC or HTTP, as an ``AppAdapter`` describes it.
 
 ::
 
@@ -9,6 +9,7 @@
                        └──────▶ _network    carries its real bytes; _views says what the oracles see of them
                                    ▲
     the app ──▶ grpc, flask, ... ──┴── packages/ has one file for each, which replaces its use of sockets
+            ──▶ socket, asyncio, ... ── sockets/ has TCP and UDP
 
 Only a world with an app imports this package.
 """

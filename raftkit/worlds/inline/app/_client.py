@@ -1,5 +1,6 @@
 """The test's client of one server: it runs the adapter's ``submit``, and waits until the word is in the log."""
 
+import errno
 import json
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
@@ -7,12 +8,14 @@ from typing import TYPE_CHECKING, Any
 from raftkit.contract.app_adapter import HttpAnswer
 from raftkit.model import MS, SECOND
 from raftkit.worlds.inline._calls import spawn
-from raftkit.worlds.inline._tracebacks import safe_repr, stems_from
+from raftkit.worlds.inline._tracebacks import safe_repr
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._network import GRPC, AppRequest
 from raftkit.worlds.inline.app._state import Appended
 from raftkit.worlds.inline.app._words import word_of
+from raftkit.worlds.inline.app.packages import is_failed_call
+from raftkit.worlds.messages import AppCommandTooLarge
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
@@ -85,7 +88,9 @@ class AppClient:
         try:
             self._server.adapter.submit(word)
         except Exception as error:
-            if not stems_from(error, ConnectionError):
+            if isinstance(error, OSError) and error.errno == errno.EMSGSIZE:
+                self._server.world.emit(AppCommandTooLarge(self._server.number, self._server.incarnation))
+            elif not is_failed_call(error):
                 self._server.refuse(_mistakes.adapter_raised(error))
             self._answer = safe_repr(error)
 

@@ -5,6 +5,7 @@ from itertools import islice
 from typing import Any, NamedTuple
 
 from raftkit.contract.app_adapter import AppAdapter
+from raftkit.model import APP_PART_UNREAD
 from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 
 TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
@@ -61,7 +62,7 @@ class Getters:
 
     error: tuple[str, Exception]
 
-    def __init__(self, adapter: AppAdapter, variables: AppVariables) -> None:
+    def __init__(self, adapter: AppAdapter, variables: AppVariables, *, needs_log: bool = True) -> None:
         self.places: dict[str, AppVariable] = {}
         self.fitting: dict[str, list[AppVariable]] = {}
         self._read: dict[str, Callable[[], Any]] = {}
@@ -74,6 +75,13 @@ class Getters:
                     fitting[0],
                     fitting[0].reader(),
                 )
+        self._unread: tuple[str, ...] = ()
+        if not needs_log and not self._read.keys() >= {"log", "commit_index"}:
+            self._unread = ("log", "commit_index")  # neither means anything without the other
+            self._read.update(log=list, commit_index=int)
+            for name in self._unread:
+                self.places.pop(name, None)
+                self.fitting.pop(name, None)
         self.has_own_numbering = not {"log", "commit_index"} & self.places.keys()
         self.missing = [name for name in TITLES if name not in self._read]
         role, snapshot = self.places.get("is_leader"), variables.find_snapshot_index()
@@ -97,6 +105,8 @@ class Getters:
 
     def source_of(self, name: str) -> str:
         """Name the variable or the method from which a part is read."""
+        if name in self._unread:
+            return APP_PART_UNREAD
         return self.places[name].text if name in self.places else f"the adapter's {name}()"
 
     def try_read_role(self) -> bool | None:

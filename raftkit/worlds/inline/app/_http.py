@@ -1,6 +1,7 @@
 """HTTP messages for all packages: as requests and replies of the network, as fields for the trace, and as bytes."""
 
 import re
+import xmlrpc.client
 from collections.abc import Iterable
 from contextlib import suppress
 from http.client import responses
@@ -11,6 +12,7 @@ import msgspec
 
 from raftkit.model import schedules
 from raftkit.worlds.inline.app._network import DROPPED, AppCall, AppReply, AppRequest, Served
+from raftkit.worlds.inline.app.sockets import LARGEST_MESSAGE, plain_data
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
@@ -24,6 +26,8 @@ _NOT_CARRIED = frozenset({
     "transfer-encoding", "user-agent",
 })  # fmt: skip
 """The packages add these. They name real times and versions, and would count as the Raft's own bytes."""
+_XML_METHOD = re.compile(rb"<\?xml[^<]*<methodCall>\s*<methodName>(?:\w+\.)*(\w+)<")
+_XML_RPC = re.compile(rb"<\?xml[^<]*<method(?:Call|Response)>")
 _NUMBER = re.compile(r"-?\d{1,18}", re.ASCII)
 
 
@@ -36,7 +40,8 @@ def send(server: "AppServer", address: str, verb: str, path: str, headers: Heade
     fields = _fields(request.headers, body)
     if "?" in path and type(fields) is dict:
         fields = _form(path.partition("?")[2]) | fields
-    return server.network.call(address, request, fields)
+    method = _XML_METHOD.match(body)
+    return server.network.call(address, request, fields, method[1].decode() if method else "")
 
 
 def served(status: int, headers: Headers, body: bytes) -> Served:
@@ -58,6 +63,12 @@ def _carried(headers: Headers) -> list[tuple[str, str]]:
 def _fields(headers: list[tuple[str, str]], body: bytes) -> Any:
     with suppress(msgspec.DecodeError, UnicodeError, RecursionError):
         return msgspec.json.decode(body or b"{}")
+    if _XML_RPC.match(body) and len(body) <= LARGEST_MESSAGE:
+        with suppress(Exception):  # a Fault, or XML that is damaged
+            values = plain_data(xmlrpc.client.loads(body, use_builtin_types=True)[0])
+            if len(values) != 1:
+                return {f"arg{i}": each for i, each in enumerate(values)}
+            return _fields([], values[0].encode()) if type(values[0]) is str else values[0]
     text = body.decode(errors="replace")
     return _form(text) if "urlencoded" in dict(headers).get("content-type", "") else text[:LONGEST_TEXT]
 

@@ -25,7 +25,7 @@ class Shelf(dict, contextlib.AbstractContextManager):
 shelves = {}
 shelve.open = lambda p, *_, **__: shelves.setdefault(p, Shelf())"""
 _OTHER_NETWORKS = (
-    f"raftkit runs unary gRPC and plain HTTP, with the packages that {_PAGE} lists. "
+    f"raftkit runs TCP, UDP, unary gRPC and plain HTTP, as {_PAGE} describes. "
     "For any other network, write an Adapter: `raftkit docs library`"
 )
 
@@ -98,7 +98,7 @@ def never_listens(port: int, ports: list[int], argv: Sequence[str], stack: str, 
             f'def address(self, i): return f"127.0.0.1:{{{ports[0]} + i}}"',
         )
     return ContractError(
-        "the app never listens for gRPC or HTTP",
+        "the app never listens at a port",
         where=shlex.join(argv),
         found=f"its main thread waits at\n{stack.rstrip()}"
         if stack
@@ -147,7 +147,7 @@ def unsupported(what: str) -> ContractError:
 
 
 def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
-    """The guard has refused a call. It is named by the package that the app has called, such as ``xmlrpc``."""
+    """The guard has refused a call. It is named by the package that the app has called, such as ``zmq``."""
     package = ""
     for each, _ in traceback.walk_stack(frame):
         if not is_harness_frame(file := each.f_code.co_filename):
@@ -157,7 +157,7 @@ def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
     if what.startswith("a database"):
         return _unseen_database(call)
     if what == "a socket" or "asyncio" in call or "loop." in call:
-        return unsupported(f"raw sockets ({call})" if package in ("", "socket") else f"a socket of {package}")
+        return unsupported(call if package in ("", "socket", "asyncio") else f"a socket of {package}")
     return ContractError(
         f"the app asks for {what}, by {call}, which raftkit does not simulate",
         advice="let argv() start one server, in one process, and turn this feature off if the app has an option",

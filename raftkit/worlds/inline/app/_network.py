@@ -2,9 +2,10 @@
 
 import asyncio
 import re
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -16,7 +17,7 @@ from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._lock_over_call import report_lock_over_call
 from raftkit.worlds.inline._waits import Wait, loop_future
 from raftkit.worlds.inline.app import _mistakes
-from raftkit.worlds.inline.app._views import request_view, title_of
+from raftkit.worlds.inline.app._views import packed_view, request_view, title_of
 from raftkit.worlds.messages import ConnectLost, DeliverRequest, Reach, RpcReply, RpcRequest
 
 if TYPE_CHECKING:
@@ -86,6 +87,7 @@ class AppLinks:
     """What one server meets when it connects to the others, as the harness has last told."""
 
     def __init__(self) -> None:
+        self.crashes = Counter[int]()  # of each server, as far as this one has seen them
         self._targets: tuple[Reach, ...] = ()
         self._watchers: dict[Callable[[], None], None] = {}
 
@@ -95,6 +97,9 @@ class AppLinks:
 
     def set_reach(self, targets: tuple[Reach, ...]) -> None:
         """Take a change."""
+        self.crashes.update(
+            i for i, now in enumerate(targets) if now is Reach.REFUSED and self.reach(i) is not now
+        )
         self._targets, watchers, self._watchers = targets, self._watchers, {}
         for watcher in watchers:
             watcher()
@@ -129,9 +134,9 @@ class AppCall:
             self._is_given_up = self._is_aborted = True
             self._on_end()
 
-    def end(self, data: bytes | None) -> None:
+    def end(self, data: bytes | None, status_if_lost: int = REFUSED) -> None:
         """Take the reply, or None if the network has lost the call."""
-        self._reply = AppReply(REFUSED) if data is None else _decode_reply(data)
+        self._reply = AppReply(status_if_lost) if data is None else _decode_reply(data)
         if not self._is_given_up:
             self._on_end()
         elif data is not None:
@@ -195,38 +200,47 @@ class AppNetwork:
         self._unreachable = {host_and_port(address) for address in adapter.unreachable}
         self._listening = SyncPoint()
         self.listeners: dict[int, Listener] = {}
-        self.port = self._ends[server.number][1]
+        self.own_host, self.port = self._ends[server.number]
         self.default_timeout: float | None = None
 
     def listen(self, port: int, listener: Listener) -> None:
         """Give the requests for a port to a listener."""
         self.listeners[port] = listener
         self._server.world.hand_over(self._listening)
-        self._server.on_listening(listener)
+        self._server.on_listening(listener.loop, *listener.holdings)
 
     # -- calls that it makes -------------------------------------------------------
 
-    def call(self, address: str, request: AppRequest, fields: Any) -> AppCall:
-        """Send a request, whose ``fields`` the trace shows."""
+    def call(self, address: str, request: AppRequest, fields: Any, method: str = "") -> AppCall:
+        """Send a request, whose ``fields`` the trace shows. Without a ``method``, its path names it."""
         server, world = self._server, self._server.world
-        target, port = self._find(address)
+        target, port = self.find(address)
         if target in (None, server.number):
             return self.call_itself(port, request)
         assert target is not None
-        title, view = title_of(request.path), server.state.without_dummy(request_view(fields, server.number))
+        title = title_of(method or request.path)
+        view = server.state.without_dummy(request_view(fields, server.number))
         call = AppCall(server, f"the reply of S{target} to {title}")
         call.is_connected = server.links.reach(target) is Reach.OPEN
         if not server.cut:
-            call.number = world.begin_call(call.end)
+            call.number = world.begin_call(partial(self._end, call, target, server.links.crashes[target]))
             # The receiver adds the usual Host again. On the network, it would count as the Raft's own bytes.
             usual_host = self._host_header(target, port)
             request.headers = [each for each in request.headers if each != usual_host]
             data = _encode((port, request))
             world.emit(
-                RpcRequest(call.number, server.number, server.incarnation, target, title, data, _packed(view))
+                RpcRequest(
+                    call.number, server.number, server.incarnation, target, title, data, packed_view(view)
+                )
             )
             server.state.on_sent(title, view)
         return call
+
+    def _end(self, call: AppCall, target: int, crashes_before: int, data: bytes | None) -> None:
+        is_reset = data is None and call.is_connected and self._server.links.crashes[target] > crashes_before
+        call.end(
+            data, DROPPED if is_reset and schedules.APP_RESETS.is_in(self._server.world.schedule) else REFUSED
+        )
 
     def call_itself(self, port: int, request: AppRequest) -> AppCall:
         """Send a request to this very server. No fault strikes it, and the trace does not show it."""
@@ -241,16 +255,21 @@ class AppNetwork:
 
     def reach(self, address: str) -> Reach:
         """Return what an attempt to connect to an address meets now."""
-        target, _ = self._find(address)
+        target, _ = self.find(address)
         if target is None:
             return Reach.REFUSED
         return Reach.OPEN if target == self._server.number else self._server.links.reach(target)
 
     def try_to_connect(self, address: str) -> None:
         """Begin to connect without a request. Only a cut link has to know of that."""
-        server, (target, _) = self._server, self._find(address)
+        server, (target, _) = self._server, self.find(address)
         if target is not None and self.reach(address) is Reach.CUT and not server.cut:
             server.world.emit(ConnectLost(server.number, server.incarnation, target))
+
+    def host_of(self, server: int) -> str:
+        """Return the host from which a server's connections and datagrams come."""
+        host = self._ends[server][0]
+        return "127.0.0.1" if host == "localhost" else host
 
     def _host_header(self, server: int, port: int) -> tuple[str, str]:
         """Return the header of a request to the address that the adapter gives."""
@@ -259,7 +278,7 @@ class AppNetwork:
         host = self._addresses[server].rpartition(":")[0].rpartition("/")[2]
         return "host", f"{host or 'localhost'}:{port}"
 
-    def _find(self, address: str) -> tuple[int | None, int]:
+    def find(self, address: str) -> tuple[int | None, int]:
         """Return the server at an address, and the port. A server may have more ports, as one for its clients."""
         end = host_and_port(address)
         if end is not None:
@@ -286,7 +305,7 @@ class AppNetwork:
                 server.state.on_spoken()
                 data = _encode(reply)
                 server.world.emit(
-                    RpcReply(message.call, server.number, server.incarnation, data, _packed(view))
+                    RpcReply(message.call, server.number, server.incarnation, data, packed_view(view))
                 )
 
         name = f"{message.method} from S{message.source}"
@@ -301,6 +320,8 @@ class AppNetwork:
         answer: Callable[[AppReply, Any], None],
     ) -> None:
         server, world, listener = self._server, self._server.world, self.listeners.get(port)
+        if listener is None and port in server.sockets.ports:
+            server.report(_mistakes.unsupported("a package of gRPC or HTTP to call a plain socket"))
         if listener is None or not _takes(listener, request):
             spawn(server, name, answer, AppReply(REFUSED), {"error": "connection refused"})
             return
@@ -341,14 +362,3 @@ class AppNetwork:
 def _takes(listener: Listener, request: AppRequest) -> bool:
     is_running = listener.loop is None or not listener.loop.is_closed()
     return is_running and (request.verb == GRPC) == (listener.grpc_methods is not None)
-
-
-def _packed(view: Any) -> bytes:
-    try:
-        return _encode(view)
-    except (
-        OverflowError,
-        UnicodeError,
-        RecursionError,
-    ):  # JSON has numbers and texts that MessagePack has not
-        return _encode("(cannot be shown)")

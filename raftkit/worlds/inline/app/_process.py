@@ -40,6 +40,9 @@ class _Input(io.TextIOBase):
 
     read = readline
 
+    def fileno(self) -> int:
+        return 0
+
 
 class AppProcess:
     """The process of one incarnation.
@@ -115,7 +118,7 @@ class AppProcess:
         return line.removesuffix("\n")
 
     def _replace_system(self) -> None:
-        space, network, stdin = self._space, self._server.network, _Input(self._server)
+        space, stdin = self._space, _Input(self._server)
         # `src` is where `pip install -e .` would find the project's packages.
         added = [*filter(None, self._environ.get("PYTHONPATH", "").split(os.pathsep)), "src"]
         space.path[1:1] = [str(self._project / folder) for folder in added]
@@ -125,11 +128,6 @@ class AppProcess:
         )
         vars(space.import_module("sys")).update(argv=self._arguments, stdin=stdin, __stdin__=stdin)
         vars(space.import_module("os")).update(environ=self._environ, _exit=self._server.exit)
-        vars(space.import_module("socket")).update(
-            gethostbyname=lambda host: "127.0.0.1" if host == "localhost" else host,
-            setdefaulttimeout=lambda timeout: setattr(network, "default_timeout", timeout),
-            getdefaulttimeout=lambda: network.default_timeout,
-        )
         # A server ends only by a crash, so no handler of a signal ever runs.
         signal = space.import_module("signal")
         vars(signal).update(

@@ -19,12 +19,13 @@ from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._client import AppClient
 from raftkit.worlds.inline.app._getters import Getters, StateReading
-from raftkit.worlds.inline.app._network import AppLinks, AppNetwork, Listener
+from raftkit.worlds.inline.app._network import AppLinks, AppNetwork
 from raftkit.worlds.inline.app._process import AppProcess
 from raftkit.worlds.inline.app._state import AppState, is_in_motion
 from raftkit.worlds.inline.app._variables import AppVariables
 from raftkit.worlds.inline.app._words import find_word
 from raftkit.worlds.inline.app.packages import connect_imported, is_failed_call
+from raftkit.worlds.inline.app.sockets import SOCKET_MODULES, SocketHost
 from raftkit.worlds.inline.folder import ProjectFiles
 from raftkit.worlds.messages import AppStarted, AppWarning, CreateServer, SetUpMistake
 
@@ -54,7 +55,9 @@ class AppServer(Server):
         self._holdings: list[tuple[str, Any]] = []
         self._objects: dict[str, Any] = {}
         self._warned: set[str] = set()
+        self.sockets = SocketHost(self)
         self.space.app = self
+        self.space.stand_ins = self.space.stand_ins | SOCKET_MODULES
         self.space.on_shared_import = lambda: connect_imported(self)
 
     # -- for the world -------------------------------------------------------------
@@ -81,9 +84,12 @@ class AppServer(Server):
             self.refuse(_mistakes.adapter_raised(error))
         self.open_folder().files.project = files
         self.space.real_folder = files.real_path
+        self.sockets.calls.follow_threads()
         main = spawn(self, "MainThread", self._run_main, self._process)
         main.served = False
-        getters, first = self._wait_until_up(main, lambda: message.awaits_load and files.may_load_later)
+        getters, first = self._wait_until_up(
+            main, lambda: message.awaits_load and files.may_load_later, needs_log=message.needs_log
+        )
         offset = message.commit_offset
         if offset is None:
             if files.read and (first.term > 1 or first.length > 1):
@@ -125,6 +131,7 @@ class AppServer(Server):
         if self._process is not None:
             self._process.leave()
         if not self.cut:
+            self.sockets.after_step()
             self.state.after_step(task)
 
     def on_refused(self, what: str, call: str) -> None:
@@ -137,7 +144,7 @@ class AppServer(Server):
 
     def on_polling(self, task: Task) -> None:
         """A thread loops without waiting. A real program may do that, as in ``while True: pass``."""
-        self._warn(
+        self.warn(
             f"a loop never waits, which makes runs slow: {_last_place(stack_of(self.world.kernel, task))}"
         )
 
@@ -150,6 +157,12 @@ class AppServer(Server):
         texts = map(presentable, (mistake.message, where, mistake.found, mistake.advice))
         if not self.cut:
             self.world.emit(SetUpMistake(self.number, self.incarnation, is_certain, *texts))
+
+    def warn(self, text: str) -> None:
+        """Tell the app's author something, once."""
+        if text not in self._warned and not self.cut:
+            self._warned.add(text)
+            self.world.emit(AppWarning(self.number, self.incarnation, presentable(text)))
 
     def refuse(self, mistake: ContractError) -> NoReturn:
         """Report a mistake, and stop the running thread. The app would catch an exception, and go on."""
@@ -164,10 +177,14 @@ class AppServer(Server):
         self._on_crash("os._exit()", error)
         self._stop_thread()
 
-    def on_listening(self, listener: Listener) -> None:
+    def on_listening(self, loop: Any, *holdings: Any) -> None:
         """Remember where the state may be: the function that starts a server often has the node in a variable."""
-        self.loop = self.loop or listener.loop
-        self._holdings += [*(("app", each) for each in listener.holdings), *_variables_of(sys._getframe(1))]
+        self.loop = self.loop or loop
+        found = [*(("app", each) for each in holdings), *_variables_of(sys._getframe(1))]
+        # A socket or a server of gRPC ends when the app drops it, so raftkit must not keep it alive.
+        self._holdings += [
+            each for each in found if not type(each[1]).__module__.startswith(str(__package__))
+        ]
 
     def on_handler_error(self, error: BaseException) -> None:
         """Note an exception that a package turns into a reply. The server goes on, as it really would."""
@@ -176,7 +193,7 @@ class AppServer(Server):
         if isinstance(error, ModuleNotFoundError | Refused):
             self.report(_mistakes.cannot_start(error, [], ""))
         elif not is_failed_call(error) and not is_from_disk(self, error):
-            self._warn(
+            self.warn(
                 f"a handler raised {type(error).__name__} at {_last_place(details)}, so its call failed"
             )
 
@@ -189,6 +206,9 @@ class AppServer(Server):
         return self._objects[name]
 
     # -- inside --------------------------------------------------------------------
+
+    def _ports(self) -> list[int]:
+        return [*self.network.listeners, *self.sockets.ports]
 
     def _stop_thread(self) -> NoReturn:
         while True:
@@ -205,7 +225,9 @@ class AppServer(Server):
         except Exception as error:
             self._on_crash("its main thread", error)
 
-    def _wait_until_up(self, main: Task, awaits_load: Callable[[], bool]) -> tuple[Getters, StateReading]:
+    def _wait_until_up(
+        self, main: Task, awaits_load: Callable[[], bool], *, needs_log: bool
+    ) -> tuple[Getters, StateReading]:
         """While a thread is in motion, it may still be loading the saved state, and term 0 would be a false alarm."""
         kernel, process = self.world.kernel, self._process
         assert process is not None
@@ -214,11 +236,11 @@ class AppServer(Server):
             kernel.sleep(min(max(LOOKS_NS[0], (kernel.now_ns - began_ns) // 4), LOOKS_NS[1]))
             threads = [task for task in kernel.tasks(self.group) if task is not kernel.current]
             is_late = kernel.now_ns - began_ns > START_NS
-            if self.network.port not in self.network.listeners:
+            if self.network.port not in self._ports():
                 if is_late or not threads:
                     self._on_not_listening(process, stack_of(kernel, main))
             elif is_late or not (any(map(is_in_motion, threads)) or awaits_load()):
-                getters = Getters(self.adapter, variables := self._variables())
+                getters = Getters(self.adapter, variables := self._variables(), needs_log=needs_log)
                 if not getters.missing and (first := self.state.read_within_step(getters)) is not None:
                     return getters, first
                 if is_late and getters.missing:
@@ -228,7 +250,7 @@ class AppServer(Server):
 
     def _on_not_listening(self, process: AppProcess, stack: str) -> NoReturn:
         if self.incarnation == 1:
-            ports = list(self.network.listeners)
+            ports = self._ports()
             if process.waits_for_input and not ports:
                 self.refuse(_mistakes.waits_for_input(process.argv, stack))
             self.refuse(
@@ -267,11 +289,6 @@ class AppServer(Server):
             self.report(_mistakes.cannot_start(error, self._process.argv, self._process.output.text))
         else:
             report_raised(self, place, error)
-
-    def _warn(self, text: str) -> None:
-        if text not in self._warned and not self.cut:
-            self._warned.add(text)
-            self.world.emit(AppWarning(self.number, self.incarnation, presentable(text)))
 
 
 def _variables_of(innermost: FrameType) -> Iterator[tuple[str, Any]]:

@@ -149,8 +149,9 @@ class AppVariables:
         if type(role.value) is int:
             number = self._leader_number()
             return lambda value: value == number
+        is_careful = self._is_careful  # through self, the test would keep all of the app's objects alive
         return lambda value: (
-            _role_in(value) == "leader" and not (self._is_careful and _NO_LEADER.search(_name_of(value)))
+            _role_in(value) == "leader" and not (is_careful and _NO_LEADER.search(_name_of(value)))
         )
 
     def _fits(self, getter: str, place: AppVariable) -> bool:

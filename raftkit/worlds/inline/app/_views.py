@@ -31,6 +31,14 @@ def title_of(path: str) -> str:
     return names[-1][:LONGEST_TITLE] if names else "request"
 
 
+def packed_view(view: Any) -> bytes:
+    """Return a view as MessagePack, which lacks some of JSON's numbers and texts."""
+    try:
+        return _encode(view)
+    except (OverflowError, UnicodeError, RecursionError):
+        return _encode("(cannot be shown)")
+
+
 def request_view(fields: Any, sender: int, depth: int = 0) -> Any:
     """Return the view of a request. An app may call its sender "node2", where raftkit says 1."""
     if type(fields) is not dict or depth > DEEPEST:

@@ -7,7 +7,8 @@ from raftkit.simulator import Task
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._world import InlineWorld
 from raftkit.worlds.inline.app._server import AppServer
-from raftkit.worlds.messages import DeliverRequest, Role, SetReach
+from raftkit.worlds.inline.app.sockets import is_from_socket
+from raftkit.worlds.messages import DeliverRequest, DeliverSegment, Role, SetReach
 
 
 class AppWorld(InlineWorld):
@@ -25,6 +26,7 @@ class AppWorld(InlineWorld):
         self.cut_logs: dict[int, int] = {}
         self._running: AppServer | None = None
         self._takers[DeliverRequest] = self._deliver
+        self._takers[DeliverSegment] = self._deliver_segment
         self._takers[SetReach] = self._set_reach
         self.kernel.observe(self._before_step, self._after_step)
         self.kernel.on_polling = self._on_polling
@@ -32,7 +34,11 @@ class AppWorld(InlineWorld):
     def _deliver(self, message: DeliverRequest) -> None:
         server = self._servers[message.target]
         assert isinstance(server, AppServer)
-        server.network.deliver(message)
+        (server.sockets.calls if is_from_socket(message) else server.network).deliver(message)
+
+    def _deliver_segment(self, message: DeliverSegment) -> None:
+        if isinstance(server := self._servers.get(message.server), AppServer):
+            server.sockets.on_segment(message)
 
     def _set_reach(self, message: SetReach) -> None:
         if isinstance(server := self._servers.get(message.server), AppServer):

@@ -3,6 +3,7 @@
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from types import FrameType
@@ -263,6 +264,20 @@ class Recorder:
     def continues_in(self, task: int) -> None:
         """Count what another task does as done by the running thread, which only waits for it."""
         self._proxies[task] = self.running_thread(), self._stack()
+
+    def as_running_thread(self) -> AbstractContextManager[None]:
+        """Return a block in which a worker of a pool likewise counts as the thread that runs now."""
+        waiting = self.running_thread(), self._stack()
+
+        @contextmanager
+        def block() -> Iterator[None]:
+            self._proxies[worker := self._running_task()] = waiting
+            try:
+                yield
+            finally:
+                del self._proxies[worker]
+
+        return block()
 
     def received(self, server: "Server", line: int) -> None:
         """The running thread gets the message that this line of the trace shows."""

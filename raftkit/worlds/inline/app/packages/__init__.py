@@ -35,7 +35,7 @@ class NetworkPackage(NamedTuple):
 PACKAGES = {
     "grpc": NetworkPackage(("_grpc_client", "_grpc_server", "_grpc_aio"), "grpcio", "1.62"),
     "http.client": NetworkPackage(("_http_client",)),
-    "http.server": NetworkPackage(("_http_server",)),
+    "socketserver": NetworkPackage(("_http_server",)),
     "requests": NetworkPackage(("_requests",), "requests", "2.31"),
     "httpx": NetworkPackage(("_httpx",), "httpx", "0.27"),
     "aiohttp": NetworkPackage(("_aiohttp",), "aiohttp", "3.9"),
@@ -46,7 +46,8 @@ PACKAGES = {
 """By the module that an app imports."""
 _ERRORS_OF_CALLS = frozenset({
     "grpc.RpcError", "requests.RequestException", "httpx.HTTPError", "aiohttp.ClientError", "urllib.URLError",
-    "http.HTTPException", "builtins.ConnectionError", "builtins.TimeoutError",
+    "http.HTTPException", "builtins.ConnectionError", "builtins.TimeoutError", "asyncio.IncompleteReadError",
+    "xmlrpc.Error",
 })  # fmt: skip
 _unconnected = dict(PACKAGES)
 
@@ -64,7 +65,7 @@ def import_packages_of(project: Path) -> None:
     """Import the known packages that a project names, and nothing of its own. Forks then need not import them."""
     named = {name for file in app_files(project) for name in imported_names(read_text(file))}
     named |= {"uvicorn"} if "fastapi" in named else set()
-    for name in sorted(named & {*PACKAGES, "fastapi", "google.protobuf"}):
+    for name in sorted(named & {*PACKAGES, "fastapi", "http.server", "google.protobuf"}):
         with suppress(Exception):  # the app's own import will say what is wrong
             importlib.import_module(name)
             for each in [each for each in _unconnected if each in sys.modules]:

@@ -77,6 +77,11 @@ class _WsgiServer:
 @replaces(werkzeug, "run_simple")
 @replaces(werkzeug.serving, "run_simple")
 def _run_simple(server: "AppServer", hostname: str, port: int, application: Any, **options: Any) -> None:
+    if options.get("use_reloader"):
+        server.warn(
+            "Flask's reloader, which debug=True turns on, runs the program twice, and raftkit only once. A timer that "
+            "starts before app.run() would also stand for election in a second process: pass use_reloader=False"
+        )
     _WsgiServer(server, hostname, port, application, **options).serve_forever()
 
 

@@ -78,6 +78,10 @@ class Invocation:
         left = self.time_remaining()
         if isinstance(error, TimeoutError) or left == 0:
             self.reply, _ = status_reply(grpc.StatusCode.DEADLINE_EXCEEDED, "Deadline Exceeded")
+        elif isinstance(
+            error, ConnectionResetError
+        ):  # wait_for_ready does not repeat a call that has been sent
+            self.reply, _ = status_reply(grpc.StatusCode.UNAVAILABLE, "Socket closed")
         elif not self._waits_for_ready:
             self.reply, _ = status_reply(grpc.StatusCode.UNAVAILABLE, "failed to connect to all addresses")
         return 0 if self.reply else min(RECONNECT_SECONDS, left or RECONNECT_SECONDS)

@@ -13,7 +13,14 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
     from raftkit.worlds.inline.app.packages._grpc_client import Invocation
 
+LEAVES_NS = 50_000
+"""No reply comes sooner. A future that is dropped later may be one that a candidate with a majority does not need."""
 _real_ready_future = grpc.channel_ready_future
+
+
+def _finish(future: Any) -> None:
+    if future.set_running_or_notify_cancel():
+        future.set_result(None)
 
 
 class _Future:
@@ -30,10 +37,6 @@ class _Future:
 
     def __hash__(self) -> int:
         return self._serial
-
-    def _finish(self) -> None:
-        if self._future.set_running_or_notify_cancel():
-            self._future.set_result(None)
 
     def running(self) -> bool:
         return not self.done()
@@ -61,12 +64,25 @@ class CallFuture(_Future):
     def __init__(self, invocation: "Invocation") -> None:
         super().__init__(invocation.server)
         self._invocation, self.time_remaining = invocation, invocation.time_remaining
+        self._began_ns = invocation.server.world.kernel.now_ns
         invocation.begin()
-        invocation.server.space.import_module("threading").Thread(target=self._run, name="gRPC").start()
+        thread = invocation.server.space.import_module("threading").Thread
+        thread(target=self._run, args=(invocation, self._future), name="gRPC").start()
 
-    def _run(self) -> None:
-        self._invocation.wait()
-        self._finish()
+    @staticmethod
+    def _run(invocation: "Invocation", future: Any) -> None:
+        invocation.wait()
+        _finish(future)
+
+    def __del__(self) -> None:
+        """grpcio cancels the call. Whether its request has left by then is a race, so this is only a warning."""
+        server = self._invocation.server
+        is_young = server.world.kernel.now_ns - self._began_ns < LEAVES_NS
+        if is_young and self._invocation.reply is None and self._future._state == "PENDING":
+            server.warn(
+                "the app drops what .future() returns. grpcio then cancels the call, so on a real network it often "
+                "never arrives: keep the future, or give it a callback"
+            )
 
     def result(self, timeout: float | None = None) -> Any:
         super().result(timeout)
@@ -95,7 +111,7 @@ class _ReadyFuture(_Future):
     def _update(self, state: Any) -> None:
         if state is grpc.ChannelConnectivity.READY:
             self._channel.unsubscribe(self._update)
-            self._finish()
+            _finish(self._future)
 
     def result(self, timeout: float | None = None) -> None:
         try:

@@ -1,14 +1,15 @@
 """grpcio's server for threads. The app's generated code, servicers and interceptors run on it as they are."""
 
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import partial
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
+from weakref import ref
 
 import grpc
 
-from raftkit.model import SECOND
+from raftkit.model import SECOND, schedules
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._network import (
     AppReply,
@@ -183,34 +184,76 @@ class BaseServer:
             self._calls -= 1
 
 
-@replaces(grpc, "server")
 class _Server(BaseServer):
     def __init__(self, server: "AppServer", *args: Any, **options: Any) -> None:
         super().__init__(server, *args, **options)
         self._workers = Workers(server, self._pool._max_workers)
-        self._stopped = server.space.import_module("threading").Event()
+        self._pool = ref(self._pool)
+        self.stopped = server.space.import_module("threading").Event()
+        self.is_serving = False
 
     def start(self) -> None:
+        self.is_serving = True
         self._listen(self._serve)
 
     def stop(self, grace: float | None) -> Any:
+        self.is_serving = False
         self._stop_listening()
-        self._stopped.set()
-        return self._stopped
-
-    def wait_for_termination(self, timeout: float | None = None) -> bool:
-        return not self._stopped.wait(timeout)
+        self.stopped.set()
+        return self.stopped
 
     def _serve(self, request: AppRequest, send_reply: SendReply) -> Served:
         context = HandlerContext(self._server, request)
         handler = self._intercepted(lambda call: self._methods.get(call.method), request, context)
         if refusal := self._refusal(handler, request):
             return refusal
-        with self._counted(), self._workers:
-            if not context.is_active():
-                return TOO_LATE
-            try:
-                response = handler.unary_unary(converted(handler.request_deserializer, request.body), context)
-            except Exception as error:
-                return context.raised(error, f"Exception calling application: {error}")
-            return context.returned(handler, response, self._limits)
+        with self._counted():
+            if (pool := self._shared_pool()) is None:
+                with self._workers:
+                    return self._handle(handler, request, context)
+            recorder = self._server.world.recorder
+            as_caller = recorder.as_running_thread() if recorder else nullcontext()
+
+            def work() -> Served:
+                with as_caller:
+                    send_reply(reply := self._handle(handler, request, context))
+                return reply
+
+            served: Served = pool.submit(work).result()
+            return served
+
+    def _shared_pool(self) -> Any:
+        """Return the executor if the app can give it other work, too. Otherwise only its size matters."""
+        return self._pool() if schedules.GRPC_POOLS.is_in(self._server.world.schedule) else None
+
+    def _handle(self, handler: Any, request: AppRequest, context: HandlerContext) -> Served:
+        if not context.is_active():
+            return TOO_LATE
+        try:
+            response = handler.unary_unary(converted(handler.request_deserializer, request.body), context)
+        except Exception as error:
+            return context.raised(error, f"Exception calling application: {error}")
+        return context.returned(handler, response, self._limits)
+
+
+@replaces(grpc, "server")
+class _ServerHandle:
+    """What the app holds of its server. raftkit does not hold it, and so notices when the app drops it."""
+
+    _inner: Any = None
+
+    def __init__(self, server: "AppServer", *args: Any, **options: Any) -> None:
+        self._inner = _Server(server, *args, **options)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._inner, name)
+
+    def wait_for_termination(self, timeout: float | None = None) -> bool:
+        return not self._inner.stopped.wait(timeout)
+
+    def __del__(self) -> None:
+        if self._inner is not None and self._inner.is_serving:
+            self._inner._server.warn(
+                "the app drops what grpc.server() returns. grpcio then stops that server, although raftkit does not: "
+                "keep it in a variable, or call wait_for_termination()"
+            )

@@ -1,7 +1,12 @@
-"""``http.server``: the app's handler class runs as it is, on a socket in memory."""
+"""``http.server``: the app's handler class runs as it is, on a socket in memory. So does that of ``xmlrpc.server``.
 
+Any other server of ``socketserver`` runs whole, on the simulated sockets.
+"""
+
+import http
 import io
 import socketserver
+import sys
 from collections.abc import Callable
 from contextlib import nullcontext
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -10,12 +15,17 @@ from typing import TYPE_CHECKING, Any
 from raftkit.worlds.inline.app import _http, _mistakes
 from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
 from raftkit.worlds.inline.app._workers import Workers
-from raftkit.worlds.inline.app.packages.seams import replaces, turn_off
+from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
+from raftkit.worlds.inline.app.sockets import SocketSelector
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
 
-turn_off(socketserver.TCPServer, "server_close")
+_construct_plain = socketserver.TCPServer.__init__
+use_servers_module(socketserver, "socket")
+use_servers_module(socketserver, "threading")
+replaces(socketserver, "_ServerSelector")(lambda server: SocketSelector())
+replaces(socketserver, "time")(lambda server: server.space.import_module("time").monotonic())
 turn_off(BaseHTTPRequestHandler, "log_message")  # the trace has each request
 
 
@@ -49,24 +59,59 @@ class _ServerSocket:
     settimeout = setsockopt = close
 
 
+def _speaks_http(server: "AppServer", self: Any, handler: Any) -> bool:
+    if isinstance(self, HTTPServer):
+        return True
+    if isinstance(handler := getattr(handler, "func", handler), type):
+        return issubclass(handler, BaseHTTPRequestHandler)
+    # A function makes the handlers. They can be for HTTP only if the app has imported that.
+    values = [value for module in server.space.own_modules() for value in vars(module).values()]
+    return any(
+        each is http or (type(each) is type and issubclass(each, BaseHTTPRequestHandler)) for each in values
+    )
+
+
+def _replaces_for_http(owner: type, name: str) -> Callable[[Callable[..., None]], object]:
+    real = getattr(owner, name)
+
+    def install(replacement: Callable[..., None]) -> object:
+        def either(server: "AppServer", self: Any, *args: Any, **options: Any) -> None:
+            if isinstance(self.socket, _ServerSocket):
+                replacement(server, self, *args, **options)
+                return
+            if server.instance is None:
+                server.on_listening(None, vars(self))
+            real(self, *args, **options)
+
+        return replaces(owner, name)(either)
+
+    return install
+
+
+for _name in ("server_bind", "server_activate", "server_close"):
+    _replaces_for_http(socketserver.TCPServer, _name)(lambda *_: None)
+
+
+@replaces(socketserver.BaseServer, "handle_error")
+def _note_exception(server: "AppServer", *_: Any) -> None:
+    if (error := sys.exception()) is not None:
+        server.on_handler_error(error)
+
+
 @replaces(socketserver.TCPServer, "__init__")
 def _construct(
-    server: "AppServer", self: Any, server_address: Any, RequestHandlerClass: Any, *_: Any, **__: Any
+    server: "AppServer", self: Any, server_address: Any, RequestHandlerClass: Any, *args: Any, **options: Any
 ) -> None:
-    if any(base.__module__.startswith("xmlrpc") for base in type(self).__mro__):
-        server.refuse(_mistakes.unsupported("xmlrpc"))
-    is_other = isinstance(RequestHandlerClass, type) and not issubclass(
-        RequestHandlerClass, BaseHTTPRequestHandler
-    )
-    if is_other and not isinstance(self, HTTPServer):
-        server.refuse(_mistakes.unsupported("raw sockets (socketserver)"))
-    socketserver.BaseServer.__init__(self, server_address, RequestHandlerClass)
+    if not _speaks_http(server, self, RequestHandlerClass):
+        _construct_plain(self, server_address, RequestHandlerClass, *args, **options)
+        return
+    self.server_address, self.RequestHandlerClass = server_address, RequestHandlerClass
     self.server_name, self.server_port = server_address[:2]
     self.socket = _ServerSocket(b"")
     self._raftkit_stopped = server.space.import_module("threading").Event()
 
 
-@replaces(socketserver.BaseServer, "serve_forever")
+@_replaces_for_http(socketserver.BaseServer, "serve_forever")
 def _serve_forever(server: "AppServer", self: Any, *_: Any, **__: Any) -> None:
     workers = nullcontext() if isinstance(self, socketserver.ThreadingMixIn) else Workers(server, 1)
 
@@ -87,12 +132,12 @@ def _serve_forever(server: "AppServer", self: Any, *_: Any, **__: Any) -> None:
     self._raftkit_stopped.wait()
 
 
-@replaces(socketserver.BaseServer, "shutdown")
+@_replaces_for_http(socketserver.BaseServer, "shutdown")
 def _shutdown(server: "AppServer", self: Any) -> None:
     server.network.listeners.pop(self.server_port, None)
     self._raftkit_stopped.set()
 
 
-@replaces(socketserver.BaseServer, "handle_request")
+@_replaces_for_http(socketserver.BaseServer, "handle_request")
 def _handle_request(server: "AppServer", self: Any) -> None:
     server.refuse(_mistakes.unsupported("handle_request() in place of serve_forever()"))

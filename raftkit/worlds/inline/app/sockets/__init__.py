@@ -1,0 +1,30 @@
+"""TCP and UDP for an app. No real socket is ever opened.
+
+::
+
+    the app ──▶ socketserver, makefile, asyncio's transports     the standard library's own code
+                   ▼
+                _socket, _select, _loop    the calls, with Linux's results and errors
+                   ▼
+                _host                      one server's ports, and its ends of connections (_connection)
+                   ▼
+                _calls                     turns what is written into the requests and replies of the harness:
+                                           _formats decodes it, _message names it, and _pairing finds its request
+
+The harness keeps the order of each connection, and sends again what it has lost (``cluster/network/_tcp.py``).
+"""
+
+from raftkit.worlds.inline.app.sockets._calls import is_from_socket
+from raftkit.worlds.inline.app.sockets._formats import LARGEST_MESSAGE, plain_data
+from raftkit.worlds.inline.app.sockets._host import SocketHost
+from raftkit.worlds.inline.app.sockets._modules import SOCKET_MODULES
+from raftkit.worlds.inline.app.sockets._select import SocketSelector
+
+__all__ = [
+    "LARGEST_MESSAGE",
+    "SOCKET_MODULES",
+    "SocketHost",
+    "SocketSelector",
+    "is_from_socket",
+    "plain_data",
+]
