@@ -134,7 +134,7 @@ class Breach(Enum):
         "install every snapshot that ends after commit_index, however long the log is")
 
     NOT_SAVED = SAFETY, paper.PERSISTENCE, (), "sent a message before it saved", (
-        "save once this change is complete, before any reply or request leaves, and before another thread can see it")
+        "save after this change is complete, before any reply or request leaves, and before another thread can see it")
     NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, (), "lost state at a restart", (
         "restart with the term, the vote and the log that the server had, and with its snapshot's index and term")
     SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, (), "saved a log without its snapshot", (

@@ -2,6 +2,11 @@
 
 A command only gathers facts in a :class:`CommandEnding`. The last line, the exit code, JSON, JUnit and
 ``raftkit runs`` all take their verdict and their counts from it, so they cannot disagree.
+
+No part passes if an inference has excused all of its tests, except for the few storms and scenarios that ``raftkit
+test`` adds by itself. A safety rule that breaks in the run that learns names fails the command. In ``gotest``, only
+two leaders in a term and two commands at an index count there, since a lab's tester may have its own rules for gaps
+and snapshots.
 """
 
 from collections import Counter

@@ -1,4 +1,8 @@
-"""Writes JUnit XML for the commands that run tests, and for gradings."""
+"""Writes JUnit XML for the commands that run tests, and for gradings.
+
+A run that was not made is a skipped case. If the seeds have no end, or more than 10,000 runs are missing, only the
+tests without any run are listed so.
+"""
 
 import platform
 import re

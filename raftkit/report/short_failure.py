@@ -1,4 +1,10 @@
-"""A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it."""
+"""A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it.
+
+If the last screen is too small, it leaves things out in this order. First go the names of other tests, and the rows
+``test`` and ``assumes``. The failure rates and the folder move above the report. Then go the lines of code beyond
+seven, the end of the list of defects, the row ``try``, all ``fields`` but one, and further lines of code. The marked
+line and the ``stack`` stay. Last, the cause loses its final sentences.
+"""
 
 import re
 from collections import Counter

@@ -33,7 +33,7 @@ BASIS_WORDS = {
     CodeBasis.UNWRITTEN: "a part is not written yet",
     CodeBasis.CRASH: "it stopped here; the bug may be earlier",
     CodeBasis.WAIT: "it waits here",
-    CodeBasis.PATH: "its path; no line is proved",
+    CodeBasis.PATH: "the exact line is unknown",
 }
 _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
 """Only the line of a proved step gets ``>``. No run can prove where missing code belongs."""

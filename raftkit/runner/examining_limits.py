@@ -2,6 +2,13 @@
 
 Go's data races, runs that were stopped from outside, and failures that are already fully explained cannot be examined.
 ``raftkit/runs/batch/second_runs`` chooses among the others.
+
+A failure is left out if its instrumented run would take more than 10 s. If that leaves defects without any, the
+quickest gets 30 s; in ``gotest``, a hang or a service gets 60 s. ``raftkit why`` allows 960 s. In ``gotest``, the
+second run has the limits of its test, and reading it may take 120 s, or 240 s in ``why``.
+
+If a test of ``gotest`` times out or fails a count of RPCs during a flood, the run is first examined up to the flood.
+Any other failure needs the whole run.
 """
 
 from contextlib import suppress

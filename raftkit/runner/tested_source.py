@@ -2,6 +2,10 @@
 
 A file belongs to the source if the implementation uses it, wherever it lies. So a fix in an imported library counts,
 and an edit of the next lab in the same module does not. For Go, the cache of programs has the same list.
+
+In Go, that includes packages found by ``replace``, ``go.work`` or ``vendor/``, their assembly and embedded files,
+``go.sum``, ``GOWORK``, and ``-tags`` and ``-mod`` in ``GOFLAGS``. If a Python file computes the name of a module, all
+files beside it count.
 """
 
 import hashlib

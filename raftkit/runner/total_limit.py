@@ -3,6 +3,9 @@
 Virtual seconds are summed for each seed, as if its tests had run one after another. The test in which the sum crosses
 the limit has timed out, unless it has failed by itself. No test after it counts, whatever is known about it already, so
 the verdict does not depend on the number of cores. Each suite that is not the lab's has an *account* of its own.
+
+With ``gotest --harsh``, the times are those of the runs without pauses. After ``--resume``, the recorded runs of a
+seed count first, so another of its tests may be the one that crosses the limit.
 """
 
 from dataclasses import replace

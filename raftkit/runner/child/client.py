@@ -2,6 +2,9 @@
 
 A child that hangs, burns its CPU away or dies costs itself and the test that it ran, nothing else:
 the parent turns that into a verdict, and starts another one.
+
+A busy loop is judged by its CPU time, so the machine's load changes no verdict. A process that sleeps, or computes on
+several cores at once, gets at least 5 s of real time.
 """
 
 import time

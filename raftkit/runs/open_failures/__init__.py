@@ -2,6 +2,10 @@
 
 ``_entries.py`` says what is recorded, ``_outcomes.py`` when an entry leaves the record, ``_files.py`` where it is
 stored, and ``_repeats.py`` what runs next.
+
+Each test is repeated with the seeds with which it has failed, and a finding with ``--oracles all``. A seed that has
+crossed the total limit repeats all tests. A test that no longer exists leaves the record. A run that checks less, as
+with ``--oracles lab`` or ``--calm``, clears nothing. In a copy of the user's folder, the copy is tested.
 """
 
 from raftkit.runs.open_failures._entries import Command, FailedRuns, whole_command

@@ -11,6 +11,8 @@
 
 Correct Rafts work with old values all the time, so this is no rule. It is asked only about a step that is known to be
 wrong, and then replaces the usual line and advice: those would blame the check, which was right when it ran.
+
+A crash counts as a stale check only if it depends on the very field that went stale.
 """
 
 from raftkit.explain.instrumented.stale._cause import with_stale_read
