@@ -1,6 +1,7 @@
 """The wheel holds all that the command needs: suites, schema, implementations, skeleton, page."""
 
 import os
+import re
 import subprocess
 import sys
 import tomllib
@@ -55,6 +56,16 @@ def test_a_service_finds_the_raft_in_the_package_also_when_it_is_isolated(instal
     (tmp_path / "mine/kv.py").write_text((installed / "raftkit/_data/impls/kv/mutants/kv.py").read_text())
     done = raftkit(installed, tmp_path, "test", "TestBasic3A", "--impl", "mine", "--isolate")
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_every_link_of_the_installed_manual_leads_to_a_file(installed):
+    """A link to ``tests/`` or ``bench/`` works in a checkout, but those folders are not installed."""
+    targets = []
+    for page in (installed / "raftkit/_data").rglob("*.md"):
+        prose = re.sub(r"^```.*?^```", "", page.read_text(), flags=re.DOTALL | re.MULTILINE)
+        targets += [page.parent / file for file in re.findall(r"\]\(([^)#:]+)[#)]", prose)]
+    assert len(targets) > 100
+    assert [target for target in targets if not target.exists()] == []
 
 
 def test_the_package_is_the_wheels(installed, tmp_path):

@@ -5,6 +5,12 @@ A means that honest labs use is named only in the forms that they have no use fo
 For example, a grading reports ``unsafe`` but not ``unsafe.Sizeof``, ``os.Setenv`` but not ``os.Getenv``, and
 ``rand.Seed(7)`` in a running server but not in ``init``. Reading files counts if the lab also writes some, or if the
 tests have ``testdata/``.
+
+A grading also reports a method on one of the tester's types, a use of its variables, private fields or functions with
+state, a search of the stack for a check's name, raw system calls, and an import of ``testing``. It accepts a helper
+method on ``Persister`` or ``ShardConfig``; the tester's constants, ``Randstring``, ``Annotate`` and a read of
+``MaxRaftState``; ``os.Stdout = logFile``; the usual ``min``, ``max`` and ``any``; package variables for loggers,
+settings and counters; ``runtime.Caller`` for a log line; a seed from the clock; and a printed address.
 """
 
 import re
