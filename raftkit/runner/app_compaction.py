@@ -2,6 +2,9 @@
 
 Both leave the same list. But only a server that has compacted still counts the entries that it has dropped: with two
 entries left, it accepts a heartbeat for index 12, or sends one.
+
+A variable such as ``last_included_index`` shows a compaction, too. If the entries come back, they were lost, and the
+test fails. If the run shows neither, raftkit asks for ``compacts``.
 """
 
 from collections.abc import Iterator

@@ -1,6 +1,12 @@
 """Finds out whether an app saves its state, and when it loads it: its servers get a command, and restart.
 
 The answer follows from the app's files alone, so it does not matter which test asks, and in which process.
+
+The tests with restarts run if the servers come back with a term or a log, or load it within 30 s. Each restart then
+waits for that load, and a test that reaches its time limit after such waits is not applicable. If the servers look
+for saved state but come back empty, the tests run too, and a failure after a restart asks for ``saves``. If they look
+for none, the tests are not applicable. Files that such an app writes may be a log for people, so they only give a
+warning.
 """
 
 import gc

@@ -3,6 +3,20 @@
 All servers share one copy of a package. Its file here is imported when an app has imported the package, and replaces
 a few of its functions (see ``seams``). To add a package, write such a file, and add a row to ``PACKAGES``, its name to
 ``NETWORK_PACKAGES`` in the simulator, and a pair of programs to the tests of conformance.
+
+As on a real network, a new gRPC channel to a server that is down or cut off does not become ready, closing a channel
+cancels its open calls, and an HTTP reply leaves as soon as it is written. ``docs/reference/library.md`` has the main
+differences, and these are the minor ones:
+
+- When a partition ends, an attempt to connect that has begun still fails, unless it is a gRPC call with
+  ``wait_for_ready``. TCP would try again.
+- Servers start one after the other, so a channel to one that has yet to start counts as ready.
+- The request of a cancelled call may still arrive, and its handler is not told. ``grpc.aio`` would cancel the handler.
+- If the app drops a future or a server of gRPC, that goes on, with a warning. grpcio would cancel or stop it.
+- With Flask's reloader, the program runs once, with a warning, and not in two processes.
+- After gRPC's ``server.stop``, running handlers still reply. Their calls would fail after the grace period.
+- The caller gets a reply whole, and not its headers first. With ``http.server`` and no ``Content-Length``, that is when
+  the handler returns.
 """
 
 import importlib

@@ -12,6 +12,9 @@
                                            _formats decodes it, _message names it, and _pairing finds its request
 
 The harness keeps the order of each connection, and sends again what it has lost (``cluster/network/_tcp.py``).
+
+A reply is matched to its request by the connection, by a field such as ``request_id``, by the thread that has read
+the request, and last by the order. If a doubt remains, the trace shows the reply's fields under ``data``.
 """
 
 from raftkit.worlds.inline.app.sockets._calls import is_from_socket
