@@ -44,6 +44,7 @@ READ_BY = {
     "findings.md": "cli/test_field_findings.py",
     "found.md": "worlds/go/test_go_libraries.py",
     "grading.md": "commands/grade/test_grading_page.py",
+    "json.md": "end_to_end/docs/test_editor_task.py",
     "kv.md": "cli/test_kv_in_commands.py",
     "library.md": "worlds/program/test_adapter.py",
     "linearizability.md": "linearizability/test_linearizability_page.py",
