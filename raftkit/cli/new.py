@@ -118,7 +118,17 @@ def _add_adapter(project: Path) -> None:
     print_text(f"raftkit now runs the app{'' if isolation.warning else ', isolated,'} to try an election")
     if isolation.warning:
         print_text(isolation.warning)
-    _print_trial(project, AdapterTrial(file.resolve(), made, isolate=isolation.level is not Level.NONE).run())
+    _print_trial(
+        project,
+        AdapterTrial(
+            file.resolve(), made, isolate=isolation.level is not Level.NONE, on_draft=_print_draft
+        ).run(),
+    )
+
+
+def _print_draft(number: int) -> None:
+    if number > 1:
+        print_text(f"  trying draft {number}; Ctrl-C keeps the best so far")
 
 
 def _print_trial(project: Path, outcome: "TrialOutcome") -> None:
@@ -139,7 +149,9 @@ def _print_trial(project: Path, outcome: "TrialOutcome") -> None:
         for line in (first, *rest[-4:]):
             print_text(f"  {sanitize_line(line)}")
     if draft.cluster_size:
-        print_text(f"it has run only with {draft.cluster_size} servers, so the adapter sets cluster_size")
+        print_text(
+            f"the adapter sets cluster_size = {draft.cluster_size}; remove that if the app can have other sizes"
+        )
     if factor > 1:
         print_text(f"its timers are slow, so the tests need --clock-factor {factor}")
     if draft.start_note:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from zlib import crc32
 
 from raftkit.course.names import shown_part
-from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
+from raftkit.model import APP_PART_UNREAD, MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report import lab_output
 from raftkit.report.advised_commands import more_text, with_argument
 from raftkit.report.app_notes import covered_lines, variable_lines
@@ -203,9 +203,10 @@ class Console:
         """
         result = record.result
         if result.app_variables and not self._covered:
-            self._covered = covered_lines(result.app_variables)
             for line in () if self.is_quiet else variable_lines(result.app_variables):
                 self._screen.line(line)
+        if result.app_variables and not (self._covered and APP_PART_UNREAD in result.app_variables):
+            self._covered = covered_lines(result.app_variables)
         for warning in result.warnings:
             self.warn(with_argument(warning, record.argument))
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)

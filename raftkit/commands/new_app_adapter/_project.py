@@ -1,6 +1,7 @@
 """Makes drafts of an adapter from what a project's files say. Nothing of the project runs here."""
 
 import importlib.util
+import os
 import re
 import sys
 from collections import defaultdict
@@ -16,6 +17,7 @@ from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.course.go.text import read_text
 from raftkit.runner.python_imports import imported_files
 
+MOST_MAINS = 10
 _LISTENS = re.compile(
     r"grpc\.(?:aio\.)?server\(|uvicorn\.(?:run|Server)\(|\bapp\.run\(|run_app\(|TCPSite\(|serve_forever|"
     + OPENS_PORT.pattern
@@ -47,7 +49,8 @@ def adapter_for(project: Path) -> NewAdapter | None:
         return None
     texts = {file: read_text(file) for file in app_files(project)}
     commands = _commands_of_servers(project, texts)
-    main = max(texts, key=lambda file: _likeness_to_main(file, texts[file]))
+    likely = sorted(texts, key=lambda file: _likeness_to_main(file, texts[file]), reverse=True)
+    main = next((file for file in likely[:MOST_MAINS] if _serves(project, file, texts)), likely[0])
     main = project / commands[0].file if commands else main
     used = _files_used_by(project, main)
     source = "\n".join(texts.get(file, "") for file in used)
@@ -80,16 +83,27 @@ def _commands_of_servers(project: Path, texts: dict[Path, str]) -> list[ShownCom
         each for text in (*pages, *texts.values()) for each in shown_commands(text, files)
     ):
         if re.search(r"\d|\bA\b", str((command.words, command.env))):  # else it cannot tell servers apart
-            by_file[project / command.file].append(command)
-    serving = (
-        file
-        for file in by_file
-        if any(_LISTENS.search(texts.get(each, "")) for each in _files_used_by(project, file))
-    )
+            by_file[project / command.file].append(_from_project_root(project, command))
+    serving = (file for file in by_file if _serves(project, file, texts))
     best = max(
         serving, key=lambda file: (len(by_file[file]) > 2, _likeness_to_main(file, texts[file])), default=None
     )
     return [] if best is None else by_file[best]
+
+
+def _serves(project: Path, main: Path, texts: dict[Path, str]) -> bool:
+    used = (texts.get(each, "") for each in _files_used_by(project, main))
+    return any(_LISTENS.search(text) or _ASGI_APP.search(text) for text in used)
+
+
+def _from_project_root(project: Path, command: ShownCommand) -> ShownCommand:
+    """A README may start a script in its own folder, and a server can write only below the project."""
+
+    def moved(word: str) -> str:
+        beside = command.file.parent / word.lstrip("/")
+        return beside.as_posix() if os.path.isfile(project / beside) else word.lstrip("/")
+
+    return replace(command, words=tuple(map(moved, command.words)))
 
 
 def _files_used_by(project: Path, main: Path) -> list[Path]:
@@ -110,8 +124,10 @@ def _parameters(texts: list[str]) -> list[AppParameter]:
 
 def _likeness_to_main(file: Path, text: str) -> tuple[bool, ...]:
     """A client has a ``__main__``, too, and the file with the server may have none."""
-    is_named = file.stem.strip("_").endswith(("main", "node", "server", "app", "raft"))
-    can_start = bool(_MAIN.search(text) or _ASGI_APP.search(text)) and "client" not in file.stem
+    is_named = file.stem.lower().strip("_").endswith(("main", "node", "server", "app", "raft"))
+    can_start = (
+        bool(_MAIN.search(text) or "sys.argv" in text or _ASGI_APP.search(text)) and "client" not in file.stem
+    )
     serves = bool(_LISTENS.search(text) or _ASGI_APP.search(text))
     return not is_generated(file), can_start and is_named, serves, can_start, is_named
 

@@ -2,8 +2,7 @@
 
 import re
 from collections import deque
-from collections.abc import Iterator
-from contextlib import closing
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from enum import IntEnum, auto
 from pathlib import Path
@@ -52,7 +51,10 @@ class TrialOutcome:
 class AdapterTrial:
     """Tries drafts in the adapter's own file, and leaves the best one there, also after Ctrl-C."""
 
-    def __init__(self, file: Path, made: NewAdapter, *, isolate: bool) -> None:
+    def __init__(
+        self, file: Path, made: NewAdapter, *, isolate: bool, on_draft: Callable[[int], None]
+    ) -> None:
+        self._on_draft, self._child = on_draft, RunnerClient()
         self._file, self._made, self._isolate = file, made, isolate
         self._best = TrialOutcome(made.drafts[0], TrialStage.NOTHING)
 
@@ -67,6 +69,7 @@ class AdapterTrial:
             return self._best
         finally:
             self._file.write_text(self._best.draft.text, encoding="utf-8")
+            self._child.close()
 
     def _change(self, **parts: object) -> None:
         self._best = replace(self._best, draft=replace(self._best.draft, **parts))  # type: ignore[arg-type]
@@ -77,6 +80,7 @@ class AdapterTrial:
             if (draft := waiting.popleft()) in tried:
                 continue
             tried.add(draft)
+            self._on_draft(len(tried))
             outcome = self._try(draft, _ELECTION, 1)
             if outcome.stage in (TrialStage.STARTS, TrialStage.TALKS):
                 faster = self._try(draft, _ELECTION, FAST)
@@ -85,7 +89,7 @@ class AdapterTrial:
                 )
             if outcome.stage > self._best.stage or len(tried) == 1 or _is_correction(outcome, self._best):
                 self._best = outcome
-            waiting.extendleft(_corrections(outcome))
+            waiting.extendleft(reversed([*_corrections(outcome)]))
         asked = f"The app asks for {', '.join(self._made.asked)}. " if self._made.asked else ""
         self._change(
             start_note=""
@@ -112,7 +116,7 @@ class AdapterTrial:
     def _try(self, draft: AdapterDraft, step: str, factor: int) -> TrialOutcome:
         self._file.write_text(draft.text, encoding="utf-8")
         servers = draft.cluster_size or FEWEST_SERVERS
-        with TemporaryDirectory(prefix="raftkit-") as folder, closing(RunnerClient()) as child:
+        with TemporaryDirectory(prefix="raftkit-") as folder:
             suite, trace = Path(folder, "trial.yaml"), Path(folder, "trace.jsonl")
             suite.write_text(
                 f"part: trial\ntests:\n  TestTrial:\n    servers: {servers}\n    steps:\n      - {step}\n"
@@ -127,7 +131,7 @@ class AdapterTrial:
                 trace_file=str(trace),
             )
             try:
-                result = child.run(request, RunInfo(part="trial", title="", servers=servers))
+                result = self._child.run(request, RunInfo(part="trial", title="", servers=servers))
             except ContractError as mistake:
                 has_listened = mistake.message.startswith(
                     ("raftkit does not find", "the app calls", "the app listens")
@@ -172,12 +176,14 @@ def _corrections(outcome: TrialOutcome) -> Iterator[AdapterDraft]:
         host, port = match[1], int(match[2])
         stem = "" if host in ("localhost", "127.0.0.1", "0.0.0.0") else host.rstrip("0123456789")
         if stem and not draft.host.startswith(stem):
-            yield from (replace(draft, host=f"{stem}{{{counted(first, 'i')}}}") for first in (0, 1))
+            yield from (replace(draft, host=f"{stem}{{{counted(first, 'i')}}}") for first in (1, 0))
         elif size < MOST_SERVERS and (stem or 0 < port - draft.first_port < MOST_SERVERS * draft.port_step):
             yield replace(draft, cluster_size=size + 1)
         elif (
             not stem and draft.port_step == 1
         ):  # the table of its ports begins elsewhere, or this is its second one
+            if port > draft.first_port:  # its ports may lie far apart, as 7000, 8000 and 9000 do
+                yield replace(draft, port_step=port - draft.first_port)
             for first in (port - 1, port):
                 old, new = (f"{each} + " for each in (draft.first_port, first))
                 argv = (

@@ -44,6 +44,27 @@ def test_the_oracles_read_the_messages(child, tmp_path, network):
     assert result.failure.kind == "CommittedWithoutMajority"
 
 
+@pytest.mark.parametrize(("network", "mark"), [("tcp", "is_response"), ("udp", "back")])
+def test_a_reply_may_repeat_its_request(child, tmp_path, network, mark):
+    echo = f"""
+def handle(self, message, usual=Node.handle):
+    if message.get({mark!r}):
+        return usual(self, message | dict(type="vote_reply" if "vote_granted" in message else "append_reply"))
+    return message | usual(self, message) | dict(type=message["type"], {mark}=True)
+Node.handle = handle
+def main(me: int"""
+    result = run_steps(child, socket_raft(tmp_path, network, {"def main(me: int": echo}), AGREE, "sleep: 1s")
+    assert result.verdict is Verdict.PASSED, result.failure
+
+
+def test_a_free_port_is_not_in_use(child, tmp_path):
+    bind = "own.bind(addresses[me])"
+    more = "; (kept := socket.socket()).bind(('', 0)); [socket.socket().bind(('', 0)) for _ in range(0 if me else 6000)]"
+    assert (
+        run_steps(child, socket_raft(tmp_path, "udp", {bind: bind + more}), AGREE).verdict is Verdict.PASSED
+    )
+
+
 def test_another_format_needs_decode(child, tmp_path):
     as_repr = {
         "json.dumps(message)": "repr(message)",
@@ -131,6 +152,8 @@ def test_datagrams_are_lost_late_and_repeated(child, tmp_path):
 
 @pytest.mark.parametrize(("call", "named"), [
     ("socket.socket(socket.AF_UNIX)", "AF_UNIX"),
+    ("os.set_blocking(own.fileno(), False)", "os.set_blocking"),
+    ("(two := socket.socket(type=own.type)).setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1); two.bind(addresses[me])", "one port"),
     ("own.dup()", "socket.dup"),
     ("own.recv(1, socket.MSG_OOB)", "MSG_OOB"),
     ("own.sendto(b'', ('127.255.255.255', 5001))", "broadcast"),

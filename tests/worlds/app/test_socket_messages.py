@@ -130,12 +130,21 @@ def answered(requests, thread):
     return request.call if is_certain else None
 
 
-def test_a_thread_answers_what_it_has_read_last_or_was_started_for():
+def test_a_thread_answers_what_it_was_started_for():
     requests = OpenRequests()
     for call in (1, 2, 3):
         read(requests, call)
         requests.on_spawn(READER, 100 + call)
-    assert [answered(requests, thread) for thread in (102, READER, 101)] == [2, 3, 1]
+    assert [answered(requests, thread) for thread in (102, 103, 101)] == [2, 3, 1]
+
+
+def test_a_thread_that_has_read_two_requests_may_answer_either():
+    requests = OpenRequests()
+    read(requests, 1)
+    assert answered(requests, READER) == 1
+    read(requests, 2)
+    read(requests, 3)
+    assert answered(requests, READER) is None
 
 
 @pytest.mark.parametrize(

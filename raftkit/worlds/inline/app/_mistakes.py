@@ -156,7 +156,7 @@ def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
             package = str(each.f_globals.get("__name__")).partition(".")[0]
     if what.startswith("a database"):
         return _unseen_database(call)
-    if what == "a socket" or "asyncio" in call or "loop." in call:
+    if what == "a socket" or "asyncio" in call or "loop." in call or call in ("fcntl.fcntl", "fcntl.ioctl"):
         return unsupported(call if package in ("", "socket", "asyncio") else f"a socket of {package}")
     return ContractError(
         f"the app asks for {what}, by {call}, which raftkit does not simulate",

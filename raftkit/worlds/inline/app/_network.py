@@ -201,6 +201,7 @@ class AppNetwork:
         self._listening = SyncPoint()
         self.listeners: dict[int, Listener] = {}
         self.own_host, self.port = self._ends[server.number]
+        self.ports_of_servers = {port for _, port in self._ends}
         self.default_timeout: float | None = None
 
     def listen(self, port: int, listener: Listener) -> None:

@@ -4,6 +4,7 @@ import io
 import os
 import shlex
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
 
 LAST_CHARACTERS = 600
+_CALLS_ON_DESCRIPTORS = ("close", "dup", "fdopen", "get_blocking", "read", "set_blocking", "write")
 _SIGNAL, _INPUT = Wait("a signal"), Wait("a line on its standard input")
 
 
@@ -117,6 +119,14 @@ class AppProcess:
             raise EOFError("EOF when reading a line")
         return line.removesuffix("\n")
 
+    def _only_for_files(self, name: str, call: Callable[..., Any]) -> Callable[..., Any]:
+        def checked(fd: int, *args: Any, **options: Any) -> Any:
+            if fd in self._server.sockets.endpoints:
+                self._server.refuse(_mistakes.unsupported(f"os.{name}() on a socket"))
+            return call(fd, *args, **options)
+
+        return checked
+
     def _replace_system(self) -> None:
         space, stdin = self._space, _Input(self._server)
         # `src` is where `pip install -e .` would find the project's packages.
@@ -128,6 +138,8 @@ class AppProcess:
         )
         vars(space.import_module("sys")).update(argv=self._arguments, stdin=stdin, __stdin__=stdin)
         vars(space.import_module("os")).update(environ=self._environ, _exit=self._server.exit)
+        system = vars(space.import_module("os"))
+        system.update({name: self._only_for_files(name, system[name]) for name in _CALLS_ON_DESCRIPTORS})
         # A server ends only by a crash, so no handler of a signal ever runs.
         signal = space.import_module("signal")
         vars(signal).update(

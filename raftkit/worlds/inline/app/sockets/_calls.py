@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 OnRead = Callable[[], None]
 """Called in the thread that reads a message."""
 _UNKNOWN_FORMAT = (
-    "the app sends messages that are neither JSON nor pickle, or too large to decode, so the checks cannot read them. "
+    "the app sends messages that raftkit cannot decode, so the checks cannot read them. "
     "Add `decode` to the adapter: `raftkit docs library#sockets`"
 )
 
@@ -57,7 +57,6 @@ class SocketCalls:
     def __init__(self, server: "AppServer") -> None:
         self._server, self._world = server, server.world
         self.requests = OpenRequests()
-        self._crashes_before: dict[int, int] = {}  # by call, those of its source
         self.first_message = lru_cache(maxsize=8)(self._first_message)  # heartbeats repeat
 
     def follow_threads(self) -> None:
@@ -93,7 +92,7 @@ class SocketCalls:
         request, is_certain = self.requests.take(message, target, connection, self._running_thread())
         if request is None:
             self._request(target, payload, message)
-        elif self._crashes_before.pop(request.call) != server.links.crashes[target] and connection:
+        elif request.crashes != server.links.crashes[target] and connection:
             self._request(
                 target, payload, message._replace(is_reply=True)
             )  # its call has ended with its caller
@@ -135,17 +134,17 @@ class SocketCalls:
             server.sockets.accept(
                 message.source, payload.connection, payload.source_port, server.network.port
             )
-        self._crashes_before[message.call] = server.links.crashes[message.source]
-        server.sockets.on_payload(message.source, payload, partial(self._on_read, message, payload))
+        crashes = server.links.crashes[message.source]
+        server.sockets.on_payload(message.source, payload, partial(self._on_read, message, payload, crashes))
 
-    def _on_read(self, delivered: DeliverRequest, payload: SocketData) -> None:
+    def _on_read(self, delivered: DeliverRequest, payload: SocketData, crashes: int) -> None:
         world, message = self._world, self.message_in(payload.data)
         if world.recorder is not None:
             world.recorder.received(self._server, delivered.line)
         if world.debugger is not None:
             world.debugger.before_handler(self._server.number, delivered.method, delivered.call)
         if not message.is_reply:
-            request = OpenRequest(delivered.call, delivered.source, payload.connection, message)
+            request = OpenRequest(delivered.call, delivered.source, payload.connection, message, crashes)
             self.requests.on_read(request, self._running_thread(), world.kernel.steps)
 
     def _running_thread(self) -> int:

@@ -127,7 +127,7 @@ class Connection(Endpoint):
             host.send_segment(self, SegmentKind.NEWLINE)
             return
         self._unsent += data
-        while self._unsent and not host.is_local(self) and (first := host.calls.first_message(self._unsent)):
+        while self._unsent and (first := host.calls.first_message(self._unsent)):
             size, message = first
             host.send(self.target, self._next_payload(size), message)
         if self._unsent:

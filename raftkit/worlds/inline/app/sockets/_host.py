@@ -3,7 +3,7 @@
 import asyncio
 import errno
 from collections.abc import Callable
-from itertools import count, cycle
+from itertools import count, cycle, islice
 from math import ceil
 from socket import SOCK_DGRAM, SOCK_STREAM
 from typing import TYPE_CHECKING
@@ -63,11 +63,17 @@ class SocketHost:
 
     def bind(self, kind: int, endpoint: Endpoint, host: str, port: int) -> None:
         """Give an endpoint a port; with 0, any that is free."""
-        port = port or next(self._free_ports)
+        port = port or self._free_port(kind)
         if (kind, port) in self._bound or (kind == SOCK_STREAM and port in self.server.network.listeners):
             raise os_error(errno.EADDRINUSE)
         endpoint.address, self._bound[kind, port] = (host, port), endpoint
         self._note_address(self.server.number, port)
+
+    def _free_port(self, kind: int) -> int:
+        for port in islice(self._free_ports, FREE_PORTS[1] - FREE_PORTS[0]):
+            if (kind, port) not in self._bound and port not in self.server.network.ports_of_servers:
+                return port
+        raise os_error(errno.EADDRINUSE)
 
     def unbind(self, kind: int, endpoint: Endpoint) -> None:
         """Free the port of an endpoint, and reset the connections that it has not accepted."""
@@ -93,7 +99,7 @@ class SocketHost:
     def connect(self, port: int, peer: Address) -> Connection:
         """Begin to connect, from a port or from any."""
         me, target = self.server.number, self.find(peer)
-        address = self.server.network.host_of(me), port or next(self._free_ports)
+        address = self.server.network.host_of(me), port or self._free_port(SOCK_STREAM)
         connection = Connection(self, next(self._numbers), me if target is None else target, address, peer)
         connection.is_opening, self._connections[connection.number, peer[1]] = True, connection
         if target is None:
@@ -107,10 +113,6 @@ class SocketHost:
         self._connections.pop((connection.number, connection.peer[1]), None)
         if connection.is_opening or connection.is_reset:
             self.calls.requests.on_unreachable(connection.target)
-
-    def is_local(self, connection: Connection) -> bool:
-        """Whether both ends are here. No fault strikes such a connection, and the trace does not show it."""
-        return connection.target == self.server.number
 
     def wait(
         self, what: str, endpoint: Endpoint, is_done: Callable[[], object], seconds: float | None
@@ -142,7 +144,7 @@ class SocketHost:
     # -- what leaves ---------------------------------------------------------------
 
     def send(self, target: int, payload: SocketData, message: SocketMessage | None = None) -> None:
-        """Send a datagram, or bytes of a connection."""
+        """Send a datagram, or bytes of a connection. What stays on this server meets no fault, and is not traced."""
         if self.server.cut:
             return
         if target == self.server.number:

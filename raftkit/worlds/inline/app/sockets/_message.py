@@ -26,12 +26,15 @@ class SocketMessage(NamedTuple):
         name: Its own, as ``vote_response``; empty if it has none.
         topic: ``VOTE`` or ``APPEND`` for such a request and for its reply; else mostly empty.
         is_reply: None if neither its name nor its fields say so.
+        may_be_echo: Whether it looks like a request, but has a result, too. One class may serve for all messages, or a
+            reply may repeat its request.
     """
 
     name: str
     topic: str
     is_reply: bool | None
     fields: Any
+    may_be_echo: bool = False
 
     @property
     def title(self) -> str:
@@ -60,12 +63,20 @@ def read_message(label: str, value: Any) -> SocketMessage:
     is_vote = flag(value, "granted") is not None and key_of(value, "granted") != key_of(value, "success")
     has_result = is_vote or flag(value, "success") is not None
     asked = _topic_of_request(value)
-    # One class may serve for all messages, so a request can have a result, too. Then its name decides.
-    if is_reply or (has_result and not (asked and topic)):
+    direction = _direction(value)
+    if is_reply or direction or (has_result and direction is None and not (asked and topic)):
         return SocketMessage(name, topic or (VOTE if is_vote and not name else ""), True, value)
     if asked and (topic or not name):
-        return SocketMessage(name, topic or asked, False, value)
+        return SocketMessage(name, topic or asked, False, value, has_result and direction is None)
     return SocketMessage(name, topic, None, value)
+
+
+def _direction(fields: Any) -> bool | None:
+    """Whether a flag such as ``is_response`` says that the message is a reply."""
+    for key, value in fields.items() if type(fields) is dict else ():
+        if type(value) is bool and (name := normalize_name(key)) in ("isreply", "isresponse", "isrequest"):
+            return value != (name == "isrequest")
+    return None
 
 
 def _without_envelope(fields: dict[str, Any]) -> dict[str, Any]:

@@ -25,6 +25,7 @@ class OpenRequest:
 
     Attributes:
         connection: 0 for a datagram.
+        crashes: Those of its source before it arrived.
         reader: The thread or task that has read it, and ``helpers`` those that it has started for it.
         batch: Requests with the same number were read in one go, and may all wait for their turn.
         is_doubtful: Whether the app may have tried in vain to answer it.
@@ -34,6 +35,7 @@ class OpenRequest:
     source: int
     connection: int
     message: SocketMessage
+    crashes: int = 0
     reader: int = 0
     batch: int = 0
     helpers: list[int] = field(default_factory=list)
@@ -52,6 +54,7 @@ class OpenRequests:
         self._open: defaultdict[int, list[OpenRequest]] = defaultdict(list)  # by peer, the oldest first
         self._working_on: dict[int, OpenRequest] = {}  # by thread
         self._answered_kinds: set[tuple[str, bool, bool]] = set()
+        self._marks_replies = False
         self._last_replier: dict[int, int] = {}
 
     def on_read(self, request: OpenRequest, thread: int, batch: int) -> None:
@@ -78,7 +81,8 @@ class OpenRequests:
         self, reply: SocketMessage, peer: int, connection: int, thread: int
     ) -> tuple[OpenRequest | None, bool]:
         """Return the request that a message answers, if any, and whether that is certain."""
-        if reply.is_reply is False:
+        self._marks_replies |= bool(reply.is_reply and reply.topic)
+        if reply.is_reply is False and (self._marks_replies or not reply.may_be_echo):
             return None, True
         fitting = [each for each in self._open[peer] if _may_answer(reply, connection, each)]
         if not fitting:
@@ -91,6 +95,8 @@ class OpenRequests:
             self._last_replier.get(peer) == thread
             and not any(each.is_doubtful for each in fitting)
             and request.kind(term) in self._answered_kinds
+            # A thread that has read on after a wait may have ignored the first, or may collect them until a tick.
+            and (request.reader != thread or request.batch == fitting[-1].batch)
         )
         if is_certain:
             self._answered_kinds.add(request.kind(term))
@@ -108,7 +114,7 @@ class OpenRequests:
         signs: list[Callable[[OpenRequest], object]] = [
             lambda each: each.connection == connection,
             lambda each: ids and _ids(each.message.fields) == ids,
-            lambda each: each is last or (last and each.reader == thread and each.batch == last.batch),
+            lambda each: each is last or each.reader == thread,
             lambda each: each.message.topic,
             lambda each: is_yes and number(each.message.fields, "term") == term,
         ]
@@ -130,6 +136,8 @@ def _may_answer(reply: SocketMessage, connection: int, request: OpenRequest) -> 
     is_same_connection = connection != 0 and connection == request.connection
     if reply.topic and asked.topic and reply.topic != asked.topic:
         return not reply.name and asked.topic == "pre_vote"  # both get a bare {"vote_granted": true}
+    if reply.may_be_echo:
+        return reply.topic == asked.topic and (is_same_connection or not asked.may_be_echo)
     if reply.is_reply:
         # A Raft's reply has a term or names its topic. The result of a forwarded command does neither.
         is_of_raft = bool(reply.topic) or number(reply.fields, "term") is not None

@@ -102,6 +102,10 @@ class SocketPoll:
             found.append((key.fd, flags | POLLERR * bool(end.error) | POLLHUP * end.is_over))
         return found if maxevents < 0 else found[:maxevents]
 
+    def fileno(self) -> int:
+        """End the run: one cannot be watched by another."""
+        self._selector.host.server.refuse(_mistakes.unsupported("fileno() of select.epoll"))
+
     def close(self, *_: object) -> None:
         """Stop watching all."""
         self._selector.close()

@@ -15,6 +15,7 @@ from raftkit.worlds.inline.app.sockets._connection import Address, Connection, E
 LARGEST_DATAGRAM = 65_507
 _PEEK, _DONTWAIT, _WAITALL = int(socket.MSG_PEEK), int(socket.MSG_DONTWAIT), int(socket.MSG_WAITALL)
 _KNOWN_FLAGS = _PEEK | _DONTWAIT | _WAITALL | int(getattr(socket, "MSG_NOSIGNAL", 0))
+_USUAL_OPTIONS = {(socket.SOL_SOCKET, each): 212_992 for each in (socket.SO_RCVBUF, socket.SO_SNDBUF)}
 _REFUSED_OPTIONS: dict[tuple[int, int], str] = {
     (socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP): "IP_ADD_MEMBERSHIP",
     (socket.SOL_SOCKET, socket.SO_RCVTIMEO): "SO_RCVTIMEO",
@@ -109,7 +110,7 @@ class AppSocket:
     def getsockopt(self, level: int, option: int, *_: int) -> Any:
         """Return an option, or take the pending error."""
         if (level, option) != (socket.SOL_SOCKET, socket.SO_ERROR):
-            return self._options.get((level, option), 0)
+            return self._options.get((level, option), _USUAL_OPTIONS.get((level, option), 0))
         code, self.endpoint.error = self.endpoint.error, 0
         return code
 
@@ -133,7 +134,15 @@ class AppSocket:
         """Take a port. A server has only one interface, so the host does not matter."""
         if self.endpoint.address[1]:
             raise os_error(errno.EINVAL)
-        self._host.bind(self.type, self.endpoint, *_checked(address))
+        try:
+            self._host.bind(self.type, self.endpoint, *_checked(address))
+        except OSError:
+            shares_udp = self.type == socket.SOCK_DGRAM and self.getsockopt(
+                socket.SOL_SOCKET, socket.SO_REUSEADDR
+            )
+            if shares_udp or self.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT):
+                self._refuse("bind() of two sockets to one port")
+            raise
         if self.type == socket.SOCK_DGRAM and address[1]:
             self._host.on_listening()
 
