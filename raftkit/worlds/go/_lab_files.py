@@ -28,7 +28,8 @@ MOST_BYTES = 1 << 20
 """Each process pays for its copy. A file that does not fit is most likely an old log, and begins empty."""
 _NO_DATA = (*BUILT, ".mod", ".sum", ".test", ".html")
 """Code, and what ``go test`` leaves behind. An old page would be taken for the history that this run has drawn."""
-_LEFT_OUT = (TEST_DATA, DAEMONS, WORKING_FOLDER, "vendor")
+_LEFT_OUT = (DAEMONS, WORKING_FOLDER, "vendor")
+"""Beside the package. Within it, these names mean nothing special."""
 
 
 class EntryKind(StrEnum):
@@ -49,7 +50,7 @@ class LabFile(NamedTuple):
 
 def is_lab_data(path: Path) -> bool:
     """Whether a file with this path in its module may be in the copy."""
-    return path.suffix not in _NO_DATA and not any(part.lower() in _LEFT_OUT for part in path.parts)
+    return path.suffix not in _NO_DATA and path.parts[0].lower() not in _LEFT_OUT
 
 
 def read_lab_files(package: Path, root: Path, schedule: int, hidden: Collection[str] = ()) -> list[LabFile]:
@@ -80,10 +81,10 @@ def _folders(package: Path, secrets: Collection[str]) -> Iterator[tuple[Path, di
     """Yield the folders, the nearest first, each with the sizes of its data files."""
     waiting = [package.parent, package]
     for folder in waiting:
-        sizes = {}
+        sizes, left_out = {}, (TEST_DATA, *(_LEFT_OUT if folder == package.parent else ()))
         with suppress(OSError):
             for name in () if folder.is_symlink() else sorted(os.listdir(folder)):
-                if name.endswith(_NO_DATA) or name.lower() in _LEFT_OUT:
+                if name.endswith(_NO_DATA) or name.lower() in left_out:
                     continue
                 if (path := folder / name) == package or str(path) in secrets:
                     continue

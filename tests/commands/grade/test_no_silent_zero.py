@@ -98,7 +98,8 @@ def test_a_class_of_zeros_is_not_asked_about_for_each_test(course):
 
 
 @pytest.mark.parametrize(
-    ("more", "asked"), [({}, []), ({"a/work.ipynb": "{}"}, ["zero a"]), ({"a/mine.py": GOOD}, ["which a"])]
+    ("more", "asked"),
+    [({"a/README.md": ""}, []), ({"a/raft.py.new": GOOD}, ["zero a"]), ({"a/mine.py": GOOD}, ["which a"])],
 )
 def test_the_skeleton_is_no_question_unless_work_lies_beside_it(course, more, asked):
     assert course.grade({"a/raft.py": SKELETON, "b/raft.py": SKELETON} | more) == asked
@@ -213,3 +214,25 @@ def test_joined_decisions_count_once_and_stay(course):
     write(OUT, {"decisions.yaml": "z: {minus: 10%}"})
     with pytest.raises(SuiteError, match="decided twice"):
         course.grade()
+
+
+def test_a_joined_line_is_about_the_work_that_the_assistant_has_seen(course, capsys):
+    course.grade({"a/raft.py": DEAD}, out=MINE)
+    decide("a: {points: 1}", folder=MINE)
+    course.grade({"a/raft.py": GOOD})
+    assert course.grade(join=(MINE,)) == course.grade() == ["changed a"]
+    assert "grades/joined/mine/decisions.yaml count" in capsys.readouterr().out
+
+
+def test_a_join_repeats_no_run_of_a_further_raft(course):
+    course.grade({"a/one.py": GOOD, "a/two.py": DEAD}, out=MINE)
+    assert (course.grade(join=(MINE,)), course.desk.pool.made) == (["no-grade a"], [])
+
+
+def test_a_decision_about_some_tests_confirms_no_zero_in_others(course):
+    decide("a: {tests: {TestReElection2A: 6}}", folder=Path())
+    assert course.grade({"a/raft.py": DEAD}) == ["zero a"]
+    decide(*course.choices[0].lines)
+    assert course.grade() == []
+    Path("rubric.yaml").write_text("seeds: 1\nparts: {TestBasicAgree2B: 4, TestReElection2A: 6}")
+    assert course.grade() == ["zero a"]

@@ -277,10 +277,12 @@ def test_the_effect_of_late_days_includes_the_other_deductions(teacher):
     assert [choice.effect for choice in teacher.questions[0].choices] == ["35 → 31 points", "still 35 points"]
 
 
-def test_further_columns_of_a_table_are_named_and_decide_nothing(teacher, capsys):
+def test_further_columns_of_a_table_are_named_and_decide_nothing(teacher):
     Path("decisions.csv").write_text("Section,who,minus,Test group,Notes\nA,11,2,x,seen\nB,12,,y,\n")
-    assert (teacher.topics(), upload()) == ([], {"11": 38, "12": 40})
-    assert "decide nothing: Section, Test group, Notes" in capsys.readouterr().out
+    assert (teacher.topics(), upload()) == (["unused"], {"11": 38, "12": 40})
+    assert teacher.questions[0].text.endswith("Notes, Section, Test group")
+    teacher.paste(0)
+    assert teacher.topics() == []
 
 
 def test_a_grading_of_1_3_0_keeps_its_points_apart_from_the_corrected_ones(teacher):

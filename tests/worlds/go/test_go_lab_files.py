@@ -60,3 +60,10 @@ def test_any_files_travel_with_a_program(tmp_path):
         ]
         save_lab_files(tmp_path / "tests", files)
         assert load_lab_files(tmp_path / "tests") == files, seed
+
+
+def test_only_the_testers_main_is_left_out(package):
+    for folder in (package / "main", package / "testdata", package.parent / "main"):
+        folder.mkdir()
+    assert copy_of(package) == {"config.json": "settings", "main": True}
+    assert not (package.parents[1] / "run/main").exists()

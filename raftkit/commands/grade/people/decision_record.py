@@ -80,9 +80,15 @@ def personal_stamp(key: str, stamp: str) -> str:
     return f"{stamp} of {key}"
 
 
+def zero_stamp(grade: StudentGrade) -> str:
+    """Return whose work has failed, and how it has failed first. With another rubric, that may be a new matter."""
+    errors = (f"{test.name} {run.broke.kind}" for test in grade.tests for run in test.runs if run.broke)
+    return personal_stamp(grade.key, f"{grade.digest} {next(errors, '')}")
+
+
 def zeros_shown(grades: Iterable[StudentGrade]) -> tuple[str, list[str]]:
     """Return the stamp of a question about these zeros, and what it covers."""
-    shown = sorted(personal_stamp(grade.key, grade.digest) for grade in grades)
+    shown = sorted(map(zero_stamp, grades))
     return with_subject("", " ".join(shown)), shown
 
 

@@ -27,7 +27,6 @@ from raftkit.commands.grade.people.stamps import NOTHING, dates_of, files_part, 
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, folded
 from raftkit.course.names import name_among
-from raftkit.support.paths import relative_path
 
 DECISIONS_FILE, DECISIONS_TABLE = "decisions.yaml", "decisions.csv"
 WHOLE_CLASS = "whole class"
@@ -56,8 +55,7 @@ class Decisions:
             TableError: One should be a table, and is none.
         """
         self.record = DecisionRecord()
-        self.notes: list[str] = []
-        """What was not read."""
+        self.ignored_columns: set[str] = set()
         self._joined = set(map(str, joined))
         self._add_dates: Callable[[Submission], Submission] = lambda one: one
         self._lines: list[Decision] = []
@@ -80,10 +78,7 @@ class Decisions:
     def _read(self, path: Path) -> list[Decision]:
         is_table = ".csv" in path.name.lower()
         entries, ignored = decisions_in(path, FIELDS) if is_table else (entries_in(path, FIELDS), [])
-        if ignored:
-            self.notes.append(
-                f"these columns of {relative_path(str(path))} decide nothing: {', '.join(ignored)}"
-            )
+        self.ignored_columns.update(ignored)
         return [read_decision(key, body) for key, body in entries]
 
     def _add(self, line: Decision) -> None:
@@ -207,7 +202,10 @@ class Decisions:
             self.record.shown |= dict.fromkeys(record_keys(person), today)
             seen[person.key] = earlier.last_shown(person) or today
         for line in self._lines:
-            self.record.lines[line.identity] = earlier.lines.get(line.identity) or self._subjects(line, seen)
+            # An assistant has seen the submission in that share, even if the teacher has graded a newer one.
+            source = joined.get(Path(line.who.place.file).parent, earlier)
+            subjects = source.lines.get(line.identity) or earlier.lines.get(line.identity)
+            self.record.lines[line.identity] = subjects or self._subjects(line, seen | self._shown_in(source))
         at_first = [[personal_stamp(key, seen[key].own) for key in sorted(share) if key in seen]]
         for line in self._class_lines:
             covered = self.record.covered.setdefault(self._record_key(line), [])
@@ -231,10 +229,13 @@ class Decisions:
                 return self._seen(other, line.identity if file.parent == folder else key) or [[]]
         return own.covered.get(key, [[]])
 
+    def _shown_in(self, record: DecisionRecord) -> dict[str, ShownWork]:
+        return {person.key: work for person in self._people if (work := record.last_shown(person))}
+
     def _seen(self, record: DecisionRecord, key: str) -> list[list[str]]:
         if key in record.covered or not record.has_session:
             return record.covered.get(key, [])
-        shown = {person.key: work for person in self._people if (work := record.last_shown(person))}
+        shown = self._shown_in(record)
         if key in record.lines:
             return [[stamp for stamp in record.lines[key] if stamp.rpartition(" ")[2] in shown]]
         return [[personal_stamp(person, work.own) for person, work in shown.items()]]

@@ -32,6 +32,7 @@ _ABOUT_THE_CLASS = (
     _lateness.rule,
     _lateness.zone,
     _lateness.dates,
+    _decided.ignored_columns,
     _zeros.zeros,
     _copies.copies,
 )

@@ -69,6 +69,18 @@ def unused(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             )
 
 
+def ignored_columns(facts: ClassFacts) -> Questions:
+    """Ask once about the further columns of a table: ``Section`` is harmless, but ``penalty`` was meant to count."""
+    if columns := ", ".join(sorted(facts.decisions.ignored_columns)):
+        yield from facts.ask_class(
+            Topic.UNUSED,
+            f"these columns of decisions.csv decide nothing: {columns}",
+            "if one should, give it a heading such as points, minus or late",
+            otherwise="they are ignored",
+            about=columns,
+        )
+
+
 def bonus(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask whether points by hand above the maximum are a bonus or a slip."""
     most = {test.test.name: round(test.points, 2) for test in facts.rubric.tests}

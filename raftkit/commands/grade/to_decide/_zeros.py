@@ -3,9 +3,11 @@
 The cause may be a folder, a package or the sandbox, and not the Raft. This question does not depend on knowing it.
 """
 
+from collections.abc import Collection
+
 from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.commands.grade.output.pages._failure_groups import failing, problems
-from raftkit.commands.grade.people.decision_record import personal_stamp, zeros_shown
+from raftkit.commands.grade.people.decision_record import zero_stamp, zeros_shown
 from raftkit.commands.grade.people.decisions import WHOLE_CLASS
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
@@ -13,9 +15,10 @@ from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, label
 from raftkit.support.text import pluralize, sanitize_line, without_numbers
 
 
-def has_passed_nothing(grade: StudentGrade) -> bool:
-    """Whether it was run, and each test has earned 0 points."""
-    return any(test.runs for test in grade.tests) and all(test.points == 0 for test in grade.tests)
+def has_passed_nothing(grade: StudentGrade, by_hand: Collection[str] = ()) -> bool:
+    """Whether it was run, and each test has earned 0 points, apart from those whose points are set ``by_hand``."""
+    tests = [test for test in grade.tests if test.name not in by_hand]
+    return any(test.runs for test in tests) and all(test.points == 0 for test in tests)
 
 
 def zeros(facts: ClassFacts) -> Questions:
@@ -23,9 +26,7 @@ def zeros(facts: ClassFacts) -> Questions:
     confirmed = facts.decisions.confirmed_zeros()
     seen = {stamp for shown in confirmed.values() for stamp in shown}
     grades = {person: facts.grades[person.key] for one in facts.prepared for person in _with_zero(facts, one)}
-    grades = {
-        person: each for person, each in grades.items() if personal_stamp(each.key, each.digest) not in seen
-    }
+    grades = {person: each for person, each in grades.items() if zero_stamp(each) not in seen}
     stamp, _ = zeros_shown(grades.values())
     if not grades or stamp in confirmed:
         return
@@ -42,7 +43,7 @@ def zeros(facts: ClassFacts) -> Questions:
             f"{'; '.join(map(label, people))}: {_first_error(grades[people[0]])}"
             for people in sorted(groups.values(), key=len, reverse=True)
         ),
-        if_undecided="these students get 0 points",
+        if_undecided="their tests earn 0 points",
         choices=(
             PasteChoice("confirm these", (stamped_line(WHOLE_CLASS, f"checked: {Topic.ZERO}", stamp),)),
         ),
@@ -56,8 +57,8 @@ def _with_zero(facts: ClassFacts, one: UnpackedSubmission) -> list[Person]:
         return []
     return [
         person
-        for person in facts.undecided(one, lambda decision: bool(decision.tests))
-        if has_passed_nothing(facts.grades[person.key])
+        for person in facts.undecided(one)
+        if has_passed_nothing(facts.grades[person.key], facts.decisions.of(person.key).tests)
         and not (facts.kept_mark(person) or facts.decisions.is_checked(Topic.ZERO, person.key))
     ]
 
