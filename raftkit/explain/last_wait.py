@@ -8,7 +8,7 @@ from raftkit.trace import StepBegan
 from raftkit.trace.run_history import RunHistory
 
 ROUND_NS = SECOND
-"""A delay that comes again within this time has not ended: a refused vote wastes a whole election timeout."""
+"""About the longest election timeout. A shorter step of a test is no wait."""
 _TIMEOUTS = ("TestLimitExceeded", "NoAttemptSucceeded", "MembersDiffer", "ReadNeverEnds", "NothingAnswered")
 
 
@@ -30,7 +30,6 @@ class LastWait:
         covered_ns, reached_ns = 0, self.began_ns
         for first_ns, last_ns in sorted(delays):
             if (last_ns := min(last_ns, self._end_ns)) > reached_ns:
-                goes_on = covered_ns > 0 and first_ns - reached_ns <= ROUND_NS
-                covered_ns += last_ns - (reached_ns if goes_on else max(first_ns, reached_ns))
+                covered_ns += last_ns - max(first_ns, reached_ns)
                 reached_ns = last_ns
         return 2 * covered_ns > self._end_ns - self.began_ns

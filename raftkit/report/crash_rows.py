@@ -59,7 +59,7 @@ def stack_beside_code(failure: Failure, implementation: str = "") -> str:
 def last_words(failure: Failure, most: int) -> list[str]:
     """Return the last lines that were printed before a crash or an exit."""
     lines = [line for line in last_output_in(failure.details) or failure.last_output if line.strip()]
-    if len(lines) > most:
+    if len(lines) > most and last_output_in(failure.details):
         # Node and Java indent the frames of a stack, which would push the error above them out of view.
         lines = [line for line in lines if not line[0].isspace()] or lines
     return [line.strip() for line in lines[-most:]]

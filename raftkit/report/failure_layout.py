@@ -51,9 +51,10 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
     """
     room = _room(width)
     result, failure = record.result, record.failure
+    is_in_details = set(failure.last_output) <= set(failure.details.splitlines())
     rows = (
         ("code", deferred_line(record) if failure.is_watch_deferred else ""),
-        ("output", cut_lines("\n".join(failure.last_output))),
+        ("output", "" if is_in_details else cut_lines("\n".join(failure.last_output))),
         ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
         ("where", _places(where_text(failure.where), width)),
         ("needs", _prose(record.needs.text_with_evidence if record.needs else "", room)),

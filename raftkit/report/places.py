@@ -9,7 +9,7 @@ import msgspec
 from raftkit.report.crash_rows import own_frames
 from raftkit.report.field_facts import telling_facts
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import cause_of, headline
+from raftkit.report.short_failure import cause_of, headline, shown_finding
 from raftkit.report.source_listing import path_from_here
 from raftkit.support.text import sanitize_line
 
@@ -36,7 +36,7 @@ def report_json(record: ReportedResult, severity: str) -> dict[str, Any]:
         "headline": headline(record),
         "cause": "" if label == "seen" else text,
         "seen": text if label == "seen" else "",
-        "advice": record.failure.advice,
+        "advice": (shown_finding(record.failure) or record.failure).advice,
         "repeat": record.repeat,
         "places": places,
         "failure": failure_json(record),
@@ -45,8 +45,10 @@ def report_json(record: ReportedResult, severity: str) -> dict[str, Any]:
 
 def _named_lines(record: ReportedResult) -> Iterator[_NamedLine]:
     failure, test = record.failure, record.result.id
-    if failure.code:
-        yield _NamedLine("code", failure.code.file, failure.code.line, "")
+    if code := failure.code:  # as in the list of defects, an accessor's caller is the main place
+        if code.caller:
+            yield _NamedLine("stack", code.caller.file, code.caller.line, "")
+        yield _NamedLine("code", code.file, code.line, f"{test} has crashed here")
     for frame in own_frames(failure):
         yield _NamedLine(
             "stack", frame.file, int(frame.line), f"in the stack of the {failure.kind} in {test}"
@@ -57,6 +59,8 @@ def _named_lines(record: ReportedResult) -> Iterator[_NamedLine]:
             yield _NamedLine("waits", link.file, link.line, f"{link.function} {link.text} this line")
     if failure.where:
         yield _NamedLine("test", failure.where.suite, failure.where.line, f"{test} had got this far")
+    if finding := shown_finding(failure):
+        yield _NamedLine("finding", finding.code.file, finding.code.line, finding.text)
     for fact in telling_facts(failure.fields, None):
         if fact.file:
             owner = "" if fact.server is None else f"S{fact.server} "

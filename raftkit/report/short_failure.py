@@ -59,7 +59,7 @@ NARROWEST = 40
 LABEL_WIDTH = 7
 DEFERRED = "no source yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
-NOT_THE_CAUSE = "The test is not known to fail because of this"
+NOT_THE_CAUSE = "not known to be the cause"
 LAST_WORDS = 2
 """Printed lines that are shown beside an excerpt."""
 UNRELATED = "BrokenRule"
@@ -199,7 +199,7 @@ class _Rows:
         """Yield the code, the callers, the stuck threads, the last words, and the last writes."""
         detail, finding = self.detail, shown_finding(failure)
         if finding:
-            yield from self.text("finding", f"{finding.text}. {NOT_THE_CAUSE}", detail.cause)
+            yield from self.text("finding", f"{NOT_THE_CAUSE}: {finding.text}", detail.cause)
         shown = finding or failure
         code = shown.code and around_marked(shown.code, detail.source)
         yield from code_lines(code, self.spec, self.label("code"), self.width)
@@ -223,8 +223,8 @@ class _Rows:
 
 
 def shown_finding(failure: Failure) -> UnrelatedStep | None:
-    """Return the finding that gets the excerpt, because the failure has no line of its own."""
-    if failure.explanation is None or failure.code or own_frames(failure):
+    """Return the finding that gets the excerpt, because the failure has neither a cause nor a line."""
+    if failure.explanation is None or failure.code or own_frames(failure) or cause_of(failure)[0] == "cause":
         return None
     return next(iter(failure.explanation.all_findings), None)
 

@@ -15,7 +15,7 @@ from raftkit.trace.run_history import RunHistory
         pytest.param([(0, 12_000)], False, id="mostly earlier"),
         pytest.param([(10_000, 10_200), (19_000, 19_200)], False, id="one at each end"),
         pytest.param([(17_000, 20_000)] * 3, False, id="on three servers at once"),
-        pytest.param([(at, at + 150) for at in range(10_000, 20_000, 800)], True, id="in each election"),
+        pytest.param([(at, at + 150) for at in range(10_000, 20_000, 800)], False, id="short and often"),
         pytest.param([], False, id="none"),
     ],
 )

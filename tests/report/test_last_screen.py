@@ -443,7 +443,11 @@ def test_without_a_cause_the_best_finding_gets_the_excerpt() -> None:
     step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=code(50))
     rows = printed([failed("A2B", explanation=UNKNOWN.with_findings([step]))])
     assert "  cause   no cause found" in rows
-    assert [sum(text in row for row in rows) for text in ("finding S1 cut", "> 50", "keep it")] == [1, 1, 1]
+    assert [sum(text in row for row in rows) for text in ("be the cause: S1 cut", "> 50", "keep it")] == [
+        1,
+        1,
+        1,
+    ]
 
 
 def test_the_screen_has_the_write_that_the_excerpt_lacks_and_why_has_all() -> None:
@@ -461,3 +465,8 @@ def test_a_deep_stack_keeps_both_ends() -> None:
         " ".join(short_report(failed("A2B", "KeyError", code=code(7), details=stack), 80)).split()
     )
     assert all(each in text for each in ("raft.py:99 in f99", "91 more", "line 1 in f1 "))
+
+
+def test_the_last_words_may_be_indented() -> None:
+    record = failed("A2B", "KeyError", code=code(7), last_output=("one", "two", "  three"))
+    assert "output two three" in " ".join(" ".join(short_report(record, 80)).split())

@@ -51,12 +51,13 @@ def wrong_step(failure: Failure, history: History) -> Cause:
         # While ``persist`` is empty, each missing save only says that again.
         mistakes = [each for each in steps.mistakes if each.breach.rule is not cause.rule]
         return replace(cause, findings=[*_findings(failure, history, cause, mistakes)])
+    uses = (shown,) if shown and crash_inputs else ()
     if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
         # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
         finding = UnrelatedStep(cause="open_to_do", **to_do._asdict())
-        return Cause("", (), "", code=shown.code(""), place=shown.step.place, findings=[finding])
-    uses = (shown,) if shown and crash_inputs else ()
-    cause = _best_cause(failure, history, steps, shown, uses)
+        cause = Cause("", (), "", code=shown.code(""), place=shown.step.place, findings=[finding])
+    else:
+        cause = _best_cause(failure, history, steps, shown, uses)
     others = _not_told_yet(steps.others, cause, failure)[:MOST_OTHERS]
     # Beside a cause, a delay mostly follows from it. Without one, it is the best lead to what the test has missed.
     stalls = [] if cause.name else _not_told_yet(steps.chains.stalls()[:1], cause, failure)
@@ -64,7 +65,7 @@ def wrong_step(failure: Failure, history: History) -> Cause:
         cause,
         also_seen=[each.text for each in others],
         hints=[each.text for each in others if each.delay_ns is None],
-        findings=[*_findings(failure, history, cause, [*stalls, *steps.mistakes])],
+        findings=[*cause.findings, *_findings(failure, history, cause, [*stalls, *steps.mistakes])],
     )
 
 

@@ -112,7 +112,8 @@ class Program:
             if not self.only_prints(each := self.sites[number])
         ]
         has_result = any(each.kind is SiteKind.RETURN and each.syntax.parts for each in sites)
-        return len(sites) <= LONGEST_ACCESSOR and (has_result or bool(self.parameters(site)))
+        writes = any(self.sets_own(each, part.name) for each in sites for part in each.assigns)
+        return len(sites) <= LONGEST_ACCESSOR and has_result and not writes
 
     def fields_in(self, site: Site, node: SyntaxNode) -> list[SyntaxNode]:
         """Return the fields of the server in a part of a statement: ``rf.term``, but not ``args.Term``."""

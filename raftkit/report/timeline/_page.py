@@ -21,7 +21,7 @@ import msgspec
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
-from raftkit.model import WRONG_STEP, Failure
+from raftkit.model import MOST_FIELD_FACTS, WRONG_STEP, Failure
 from raftkit.report.crash_rows import code_of, stack_beside_code
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import other_steps, suite_path
@@ -156,7 +156,7 @@ def _answer(known: Failure) -> dict[str, Any]:
             "label": label,
             "text": text,
             "code": code_of(known),
-            "fields": fact_lines(known.fields),
+            "fields": fact_lines(known.fields[:MOST_FIELD_FACTS]),
             "no_cause": NO_CAUSE if lacks_cause(known) else "",
         }
     source = msgspec.to_builtins(listing(known.code))
@@ -165,7 +165,7 @@ def _answer(known: Failure) -> dict[str, Any]:
         "text": text,
         "code": code_place(known.code),
         "source": source,
-        "fields": fact_lines(known.fields),
+        "fields": fact_lines(known.fields[:MOST_FIELD_FACTS]),
         "stack": stack_beside_code(known),
     }
 

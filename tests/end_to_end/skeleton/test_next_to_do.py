@@ -49,5 +49,5 @@ def test_the_report_names_the_open_to_do(test, beginning, basis, advice, tmp_pat
     run_raftkit("test", test, "--impl", "raft.py", "--seed", "1", "--json", "report.json", cwd=tmp_path)
     failure = json.loads((tmp_path / "report.json").read_text())["tests"][0]["failure"]
     assert failure["code"]["basis"] == basis
-    (to_do,) = failure["explanation"]["findings"] if basis == "crash" else [failure]
+    to_do = failure["explanation"]["findings"][0] if basis == "crash" else failure
     assert (to_do["code"]["basis"], to_do["advice"].startswith(advice)) == ("unwritten", True)

@@ -180,7 +180,7 @@ def test_the_cause_of_a_crash_says_what_was_raised_before_it_lists_values(tmp_pa
     assert cause_of(failure)[1].endswith(f"{failure.observed}, with 2 items in pair".replace("server ", "S"))
 
 
-# -- advice is the rule that the shown step breaks----------------------------------
+# -- advice is the rule that the shown step breaks ---------------------------------
 
 
 @slow
@@ -213,7 +213,7 @@ def test_a_commit_in_a_new_goroutine_is_followed_into_it(tmp_path: Path) -> None
     )
     assert "if n > 0 {" in shown(failure)
     assert failure.explanation.cause == "commit_ignored"
-    assert bool(failure.advice) is (failure.code.basis is CodeBasis.RULE)
+    assert (failure.code.basis, "leader_commit" in failure.advice) == (CodeBasis.RULE, True)
 
 
 @slow

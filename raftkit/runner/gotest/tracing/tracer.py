@@ -369,7 +369,9 @@ class Tracer:
             return result
         broken_ns = failure.any_evidence.rule_broken_ns  # the test has gone on after that
         where = self._where(result, run.tapped, run.end_ns if broken_ns is None else broken_ns)
-        return replace(result, failure=replace(failure, where=where, details=run.stack or failure.details))
+        printed = failure.details if failure.kind == "ProcessDied" or not run.stack else ""
+        details = "\n".join(filter(None, (run.stack, printed)))
+        return replace(result, failure=replace(failure, where=where, details=details))
 
     def _repeat(
         self,
