@@ -7,8 +7,8 @@ from raftkit.model.failure_kinds import is_overdue
 from raftkit.trace import StepBegan
 from raftkit.trace.run_history import RunHistory
 
-ROUND_NS = SECOND
-"""About the longest election timeout. A shorter step of a test is no wait."""
+SHORTEST_WAIT_NS = SECOND
+"""No test gives an election or an agreement less time."""
 _TIMEOUTS = ("TestLimitExceeded", "NoAttemptSucceeded", "MembersDiffer", "ReadNeverEnds", "NothingAnswered")
 
 
@@ -23,7 +23,7 @@ class LastWait:
     def __init__(self, history: RunHistory) -> None:
         self._end_ns = history.end_ns
         steps_ns = (step.at_ns for step in history.all(StepBegan))
-        self.began_ns = max((each for each in steps_ns if each <= self._end_ns - ROUND_NS), default=0)
+        self.began_ns = max((each for each in steps_ns if each <= self._end_ns - SHORTEST_WAIT_NS), default=0)
 
     def is_covered(self, delays: Iterable[tuple[int, int]]) -> bool:
         """Whether delays, each from one time to another, fill more than half of it."""

@@ -1,6 +1,6 @@
 """What a group looked like when it made no progress: who led, who was reachable, and what stood still."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from raftkit.explain.cause import at, listed_servers
 from raftkit.explain.moments._servers import who_lacks_what
@@ -25,7 +25,8 @@ LATELY_NS = 2 * SECOND
 def who_stood_still(history: RunHistory) -> str:
     """Return some sentences on the end of a run. They state facts, and blame nobody."""
     changes = [each for each in history.events if isinstance(each, Connected | Disconnected | ServerCrashed)]
-    connected, last_change = _connected_servers(changes), changes[-1] if changes else None
+    by_server, last_change = {each.server: each for each in changes}, changes[-1] if changes else None
+    connected = {server for server, change in by_server.items() if type(change) is Connected}
     # Only the time counts since the test last changed who is connected.
     since_ns = (
         max(history.end_ns - LATELY_NS, last_change.at_ns) if last_change else history.end_ns - LATELY_NS
@@ -36,12 +37,6 @@ def who_stood_still(history: RunHistory) -> str:
         sentences.append(f"in the last {(history.end_ns - since_ns) / SECOND:.1f} s, {leadership}")
     sentences += [step.text for step in who_lacks_what(history)]
     return ". ".join(text[0].upper() + text[1:] for text in sentences)
-
-
-def _connected_servers(changes: Sequence[Connected | Disconnected | ServerCrashed]) -> set[int]:
-    """Return the servers whose last change was that the test connected them."""
-    last_changes = {change.server: change for change in changes}
-    return {server for server, change in last_changes.items() if type(change) is Connected}
 
 
 def _reachable_text(history: RunHistory, connected: set[int], last_change: Event | None) -> str:

@@ -9,7 +9,7 @@ from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.doubts import Doubt
 from raftkit.field_rules.recording.life import Place, TraceMark
 from raftkit.field_rules.recording.variables import Field, State
-from raftkit.model import LATE_INDEX_NS, MS, BugPattern
+from raftkit.model import LATE_INDEX_NS, MS, SECOND, BugPattern
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 
@@ -165,6 +165,18 @@ class WrongStep:
     def is_sure(self) -> bool:
         """Whether it is as surely a mistake as its rule can tell."""
         return self.delay_ns is None and not self.may_be_safe
+
+    @property
+    def delayed_span(self) -> tuple[int, int]:
+        """From when to when it has held things up. It may be the last of many steps, and not their first."""
+        at_ns, delay_ns = self.at.at_ns, self.delay_ns or 0
+        if delay_ns in (
+            ONCE_NS,
+            STALL_NS,
+        ):  # a refusal or an early election takes no time, but wastes a timeout
+            return at_ns, at_ns + SECOND
+        end_ns = min(at_ns + delay_ns, self.at.life.end_ns)
+        return end_ns - delay_ns, end_ns
 
     @property
     def name(self) -> str:

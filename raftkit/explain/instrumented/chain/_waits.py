@@ -7,11 +7,11 @@ from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.explain.instrumented.chain._reads import OF_ENTRIES
 from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at
 from raftkit.explain.instrumented.facts import connected_lives
-from raftkit.explain.last_wait import ROUND_NS, LastWait, is_timeout
+from raftkit.explain.last_wait import LastWait, is_timeout
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END
-from raftkit.field_rules.wrong_step import ONCE_NS, STALL_NS, WrongStep
+from raftkit.field_rules.wrong_step import STALL_NS, WrongStep
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -53,19 +53,19 @@ class Standstill:
         elif is_timeout(self._failure):
             spans = defaultdict(list)
             for each in stalls:
-                spans[each.breach].append(_span_of(each))
+                spans[each.breach].append(each.delayed_span)
             # The rules report only those locks that are still held, however late they were taken.
             long = {kind for kind in spans if kind.rule is paper.LOCKS or self._wait.is_covered(spans[kind])}
             # The trace also counts pauses that are too short for a rule.
             told = self._failure.explanation
             long |= {each.breach for each in stalls if told and each.name == told.cause}
             yield from (
-                each for each in stalls if each.breach in long and _end_ns(each) > self._wait.began_ns
+                each for each in stalls if each.breach in long and each.delayed_span[1] > self._wait.began_ns
             )
 
     def stalls(self, steps: list[WrongStep]) -> list[WrongStep]:
         """Return the recent delays of one rule that add up to more than a sound design has, the earliest first."""
-        recent = [each for each in steps if each.delay_ns and _end_ns(each) >= self._since_ns]
+        recent = [each for each in steps if each.delay_ns and each.delayed_span[1] >= self._since_ns]
         total = Counter[Breach]()
         for each in recent:
             total[each.breach] += each.delay_ns or 0
@@ -103,21 +103,6 @@ class Standstill:
         line = line_when_flooding(history.trace) if self._failure.kind == "RpcFlood" else None
         position = next((mark.position for mark in history.emitted if line and mark.line > line), END)
         return [StateUse(value, position) for value in values]
-
-
-def _span_of(delay: WrongStep) -> tuple[int, int]:
-    """Return from when to when a step has held things up. It may be the last of many, and not their first."""
-    if delay.delay_ns in (
-        ONCE_NS,
-        STALL_NS,
-    ):  # a refusal or an early election takes no time, but wastes a round
-        return delay.at.at_ns, delay.at.at_ns + ROUND_NS
-    end_ns = min(_end_ns(delay), delay.at.life.end_ns)
-    return end_ns - (delay.delay_ns or 0), end_ns
-
-
-def _end_ns(delay: WrongStep) -> int:
-    return delay.at.at_ns + (delay.delay_ns or 0)
 
 
 def _has_steady_leader(history: History) -> bool:

@@ -17,7 +17,7 @@ from raftkit.explain.instrumented.facts._unset import unset_request_fields
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place
 from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import LEADER, Field
+from raftkit.field_rules.recording.variables import Field
 from raftkit.model import Code, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 
@@ -63,7 +63,7 @@ def _fields_in_order(
     # A test has waited in vain, and no index lags behind. So it is a leader that was missing.
     lacks_leader = is_overdue(failure.kind) and not stalled
 
-    first = _role_of_born_leader(history, life)
+    first: list[FieldAt] = []
     cause = failure.explanation.cause if failure.explanation else ""
     if cause in _EARLY_TIMER:  # it shows in the timer as it was at the step
         first += timer_fields(fields, life, position, read)
@@ -92,13 +92,6 @@ def _paths_of_excerpt(fields: RecordedFields, failure: Failure, life: Life) -> l
         # The line does not ask where the log begins.
         read.insert(read.index(log) + 1, base)
     return read
-
-
-def _role_of_born_leader(history: History, life: Life) -> list[FieldAt]:
-    """Return the role if a server starts as the leader: all else follows from that."""
-    if life.first.role != LEADER:
-        return []
-    return [FieldAt(life, history.layout.likely_path(Field.ROLE), life.born.position if life.born else END)]
 
 
 def _fields_at_step(

@@ -103,8 +103,7 @@ class Leads:
         if self._missing:
             way = reaction_to(self._flow.execution, self._missing.place)[::-1]
         else:
-            earlier = self._flow.earlier
-            way = [*takewhile(lambda each: each.at_ns == earlier[0].at_ns, earlier)]
+            way = [*takewhile(lambda each: each.at_ns == self._flow.earlier[0].at_ns, self._flow.earlier)]
         return [each for each in way if not is_idle(self._program, each.site)]
 
     # -- a statement that is missing ---------------------------------------------------
