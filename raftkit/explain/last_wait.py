@@ -1,14 +1,12 @@
 """The wait in which a test has run out of time. A delay explains a timeout only if it covers most of that."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from raftkit.model import SECOND, Failure
 from raftkit.model.failure_kinds import is_overdue
-from raftkit.trace import StepBegan
+from raftkit.trace import Event, StepBegan
 from raftkit.trace.run_history import RunHistory
 
-SHORTEST_WAIT_NS = SECOND
-"""No test gives an election or an agreement less time."""
 _TIMEOUTS = ("TestLimitExceeded", "NoAttemptSucceeded", "MembersDiffer", "ReadNeverEnds", "NothingAnswered")
 
 
@@ -18,18 +16,24 @@ def is_timeout(failure: Failure) -> bool:
 
 
 class LastWait:
-    """It begins with the test's last long step. A check that takes no time judges the sleep before it."""
+    """It begins with the test's last step of a second or more. A quick check judges the sleep before it."""
 
     def __init__(self, history: RunHistory) -> None:
         self._end_ns = history.end_ns
-        steps_ns = (step.at_ns for step in history.all(StepBegan))
-        self.began_ns = max((each for each in steps_ns if each <= self._end_ns - SHORTEST_WAIT_NS), default=0)
+        self.began_ns = self._last_of(history.all(StepBegan))
+        self._retried_ns = max(self.began_ns, self._last_of(history.starts))
 
-    def is_covered(self, delays: Iterable[tuple[int, int]]) -> bool:
-        """Whether delays, each from one time to another, fill more than half of it."""
-        covered_ns, reached_ns = 0, self.began_ns
+    def _last_of(self, events: Iterable[Event]) -> int:
+        return max((each.at_ns for each in events if each.at_ns <= self._end_ns - SECOND), default=0)
+
+    def is_covered(self, delays: Collection[tuple[int, int]]) -> bool:
+        """Whether delays fill more than half of it, or of the wait for the last command that it has started."""
+        return self._fill_half(delays, self.began_ns) or self._fill_half(delays, self._retried_ns)
+
+    def _fill_half(self, delays: Iterable[tuple[int, int]], began_ns: int) -> bool:
+        covered_ns, reached_ns = 0, began_ns
         for first_ns, last_ns in sorted(delays):
             if (last_ns := min(last_ns, self._end_ns)) > reached_ns:
                 covered_ns += last_ns - max(first_ns, reached_ns)
                 reached_ns = last_ns
-        return 2 * covered_ns > self._end_ns - self.began_ns
+        return 2 * covered_ns > self._end_ns - began_ns

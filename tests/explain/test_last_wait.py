@@ -22,4 +22,4 @@ from raftkit.trace.run_history import RunHistory
 def test_a_wait_of_ten_seconds_before_a_check(delays_ms, is_covered):
     steps = [trace.StepBegan(at * MS, "1", 1, "") for at in (0, 10_000, 20_000)]
     wait = LastWait(RunHistory([*steps, trace.TestEnded(20_000 * MS, "failed", "")]))
-    assert wait.is_covered((first * MS, last * MS) for first, last in delays_ms) is is_covered
+    assert wait.is_covered([(first * MS, last * MS) for first, last in delays_ms]) is is_covered

@@ -246,16 +246,17 @@ def _around_a_snapshot(history: RunHistory, follower: int, stall: _Stall, loop: 
 
 def _around_entries(history: RunHistory, stall: _Stall, loop: Cause) -> Cause:
     """Add to a loop of AppendEntries what shows that the leader sets next_index wrongly, or that a refusal is wrong."""
+    ends_at = "The last accepted request ends at index"
     if stall.refusals:
         if _sends_beyond_heartbeats(stall):
-            return _not_going_on_cause(loop, stall.heartbeats[-1].call)
+            return _with_fact(loop, f"{ends_at} {stall.heartbeats[-1].call.last_index}")
         # The most frequent refusal is looked at; of equally frequent ones, the one that reaches back furthest.
         refusal = min(stall.refusals, key=lambda each: (-stall.times(each), each.call.prev_index or 0))
         return _about_a_refusal(history, loop, refusal)
     # Nothing is refused, so the leader sends again what was accepted. That is right if the replies were lost.
     last = stall.futile[-1].call
     has_got_replies = sum(each.call.answer is not None for each in stall.futile) >= MANY
-    return _not_going_on_cause(loop, last) if last.is_append and has_got_replies else loop
+    return _with_fact(loop, f"{ends_at} {last.last_index}") if last.is_append and has_got_replies else loop
 
 
 def _sends_beyond_heartbeats(stall: _Stall) -> bool:
@@ -385,11 +386,6 @@ def _repeated_exchange_cause(stall: _Stall) -> Cause:
         proofs=[each.example.last_event for each in stall.repeats],
         rule=GO_BACK,
     )
-
-
-def _not_going_on_cause(loop: Cause, accepted: Call) -> Cause:
-    """Add to a loop that the leader does not go on from where an accepted request has ended."""
-    return _with_fact(loop, f"The last accepted request ends at index {accepted.last_index}")
 
 
 def _snapshot_ignored_cause(history: RunHistory, loop: Cause, snapshot: Handling) -> Cause:

@@ -218,7 +218,7 @@ def silent_leader(context: FailureContext) -> Iterator[Cause]:
     usual_ns = _usual_pause_ns(history)
     wait = LastWait(history)
     silences = [each for each in _interruptions(history) if each.ballot.sent_ns >= wait.began_ns]
-    if not wait.is_covered((each.heard.call.sent_ns, each.ballot.sent_ns) for each in silences):
+    if not wait.is_covered([(each.heard.call.sent_ns, each.ballot.sent_ns) for each in silences]):
         return
     for each in reversed(silences):
         leader = each.heard.call.source

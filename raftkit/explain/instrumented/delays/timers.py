@@ -74,7 +74,7 @@ def silent_senders(history: History) -> Iterator[WrongStep]:
             if began.state.role not in (CANDIDATE, LEADER) or began.state.term is None:
                 continue
             for peer in history.quorum.members:
-                if peer != life.server and (silence := _first_silence(began, end_ns, peer, call_ends)):
+                for silence in () if peer == life.server else _silences(began, end_ns, peer, call_ends):
                     yield _silent_leader(silence, _awaited_request(began, silence, call_ends), serial)
 
 
@@ -84,8 +84,8 @@ def _has_unknown_requests(history: History) -> bool:
     return any(kind_of(method) is None and not names_a_vote(method) for method in methods)
 
 
-def _first_silence(began: Write, end_ns: int, peer: int, call_ends: dict[int, int]) -> _Silence | None:
-    """Return the first long time without a request to a peer, in a role that lasts from ``began`` to ``end_ns``.
+def _silences(began: Write, end_ns: int, peer: int, call_ends: dict[int, int]) -> Iterator[_Silence]:
+    """Yield each long time without a request to a peer, in a role that lasts from ``began`` to ``end_ns``.
 
     A sender may wait for a peer's reply before it sends to that peer again. So the time counts from the end of a call.
     """
@@ -95,14 +95,13 @@ def _first_silence(began: Write, end_ns: int, peer: int, call_ends: dict[int, in
         if type(mark.event) is RpcSent and mark.event.target == peer
     ]
     if requests and began.state.role == CANDIDATE:
-        return None  # asking once is enough
+        return  # asking once is enough
     longest_ns = STALL_NS if requests else SHORTEST_TIMEOUT_NS  # the first request is due at once
     starts: list[tuple[Place, int]] = [(began, began.at_ns), *requests]
     next_requests_ns = [*(mark.at_ns for mark, _ in requests), end_ns]
     for (last, from_ns), until_ns in zip(starts, next_requests_ns, strict=True):
         if until_ns - from_ns > longest_ns:
-            return _Silence(last, peer, from_ns, until_ns)
-    return None
+            yield _Silence(last, peer, from_ns, until_ns)
 
 
 def _awaited_request(began: Write, silence: _Silence, call_ends: dict[int, int]) -> TraceMark | None:

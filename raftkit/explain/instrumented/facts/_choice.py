@@ -63,15 +63,13 @@ def _fields_in_order(
     # A test has waited in vain, and no index lags behind. So it is a leader that was missing.
     lacks_leader = is_overdue(failure.kind) and not stalled
 
-    first: list[FieldAt] = []
     cause = failure.explanation.cause if failure.explanation else ""
     if cause in _EARLY_TIMER:  # it shows in the timer as it was at the step
-        first += timer_fields(fields, life, position, read)
+        yield from ((field, True) for field in timer_fields(fields, life, position, read))
     elif cause in _LATE_TIMER or (lacks_leader and step is None):  # it shows in the timer at the end
-        first += timer_fields(fields, life, END, read)
+        yield from ((field, True) for field in timer_fields(fields, life, END, read))
     if step is None:  # without an excerpt, what stands still is the best lead
-        first += stalled
-    yield from ((field, True) for field in first)
+        yield from ((field, True) for field in stalled)
 
     # Where no line is known, the rule of the cause says which fields matter.
     tied = lagging_paths(history, failure) + (
