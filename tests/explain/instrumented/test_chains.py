@@ -88,6 +88,13 @@ def test_a_delay_is_the_cause_of_a_timeout_and_else_a_finding(tmp_path):
         assert (told.cause, [each.cause for each in told.findings]) == ("", ["not_applied"])
 
 
+def test_a_wrong_value_is_not_the_cause_of_a_hang(tmp_path):
+    run = watch(edited(tmp_path, HIGH_MATCH, WAITS_FOR_REPLY), "TestAgree", tmp_path)
+    hang = Failure(kind="TestLimitExceeded", summary="", explanation=Explanation(source="", rule=""))
+    told = replace(run, result=replace(run.result, failure=hang)).blamed().explanation
+    assert (told.cause, [each.cause for each in told.findings]) == ("", ["wrong_match"])
+
+
 def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path):
     erases = (
         "self.log.append(entries[index - prev - 1 :])\n                self._save()",
