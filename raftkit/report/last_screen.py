@@ -13,6 +13,7 @@ Readers see only the rows that their terminal has. So these lines shrink until t
 above them.
 """
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
@@ -100,8 +101,9 @@ def shrunk(
     def fits(step: tuple[Detail, int]) -> bool:
         return count_rows(lines_for(*step), width) <= room(step[0])
 
-    steps = [*_ever_shorter()]
-    detail, listed = next(filter(fits, steps), steps[-1])
+    with_advice = [step for step in _ever_shorter() if step[0].has_advice]
+    steps = with_advice if fits(with_advice[-1]) else [*_ever_shorter()][len(with_advice) :]
+    detail, listed = steps[bisect_left(steps, True, hi=len(steps) - 1, key=fits)]
     lines = lines_for(detail, listed)
     # Only a path or a command of several hundred characters is still too long.
     while len(lines) > 1 and count_rows(lines, width) > room(detail):
