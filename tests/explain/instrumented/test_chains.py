@@ -92,7 +92,7 @@ def test_a_wrong_value_is_not_the_cause_of_a_hang(tmp_path):
     run = watch(edited(tmp_path, HIGH_MATCH, WAITS_FOR_REPLY), "TestAgree", tmp_path)
     hang = Failure(kind="TestLimitExceeded", summary="", explanation=Explanation(source="", rule=""))
     told = replace(run, result=replace(run.result, failure=hang)).blamed().explanation
-    assert (told.cause, [each.cause for each in told.findings]) == ("", ["wrong_match"])
+    assert (told.cause, "match_index" in told.also_seen[0]) == ("", True)
 
 
 def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path):
