@@ -27,7 +27,7 @@ STYLES = {
     "threads that end with their calls": ({"except grpc.RpcError:": "except KeyError:"}, ""),
     "a busy main thread": ({"    node.run()": "    threading.Thread(target=node.run).start()\n    while True: pass"}, ""),
     "a prompt and a signal handler": ({"    node.run()": "    import signal; signal.signal(2, print)\n    threading.Thread(target=node.run).start()\n    input()"}, ""),
-    "a dashboard": ({"    node.run()": "    grpc.insecure_channel('board:1').unary_unary('/a/b').future(b'')\n    node.run()"}, "unreachable = ['board:1']"),
+    "a dashboard": ({"    node.run()": "    grpc.insecure_channel('board:1').unary_unary('/a/b').future(b'').add_done_callback(id)\n    node.run()"}, "unreachable = ['board:1']"),
     "a client that waits for the commit": ({"            return pb.ClientReply(accepted=True)": "            index = len(self.log) - 1\n        while self.commit_index < index: time.sleep(0.05)\n        return pb.ClientReply()"}, ""),
     "a sleep between term and role": ({STEP_DOWN: f"            self.current_term = term\n            time.sleep(0.1 * (self.role == 'leader'))\n{STEP_DOWN}"}, ""),
     "a commit index that is too high during a save": ({"            self.advance_commit()\n            self.deadline": "            self.commit_index += 9\n            for _ in range(20): self.save()\n            self.commit_index -= 9\n            self.deadline"}, ""),
