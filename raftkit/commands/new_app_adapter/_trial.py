@@ -5,6 +5,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from enum import IntEnum, auto
+from math import gcd
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -177,6 +178,8 @@ def _corrections(outcome: TrialOutcome) -> Iterator[AdapterDraft]:
         stem = "" if host in ("localhost", "127.0.0.1", "0.0.0.0") else host.rstrip("0123456789")
         if stem and not draft.host.startswith(stem):
             yield from (replace(draft, host=f"{stem}{{{counted(first, 'i')}}}") for first in (1, 0))
+        elif draft.port_step > 1 and (port - draft.first_port) % draft.port_step:
+            yield replace(draft, port_step=gcd(port - draft.first_port, draft.port_step))
         elif size < MOST_SERVERS and (stem or 0 < port - draft.first_port < MOST_SERVERS * draft.port_step):
             yield replace(draft, cluster_size=size + 1)
         elif (

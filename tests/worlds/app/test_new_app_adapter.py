@@ -79,14 +79,14 @@ def test_the_options_and_variables_of_the_code_get_values(tmp_path, code, second
 def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(tmp_path):
     changes = {
         "0.4, 0.8": "6, 9",
-        "sys.argv[2:]": "[f'localhost:{7001 + i}' for i in range(4)]",
+        "sys.argv[2:]": "[f'localhost:{7000 + 1000 * i}' for i in range(4)]",
         "python node.py": "",
     }
     (adapter := socket_raft(tmp_path, "udp", changes) / "raftkit_adapter.py").unlink()
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert "runs the app" in done.stdout
     assert "test 2A 2B --profile library --clock-factor 10" in done.stdout
-    assert all(each in adapter.read_text() for each in ("cluster_size = 4", "7001 + i"))
+    assert all(each in adapter.read_text() for each in ("cluster_size = 4", "7000 + 1000 * i"))
     assert "To do" not in adapter.read_text()
 
 

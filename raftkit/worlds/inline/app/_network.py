@@ -293,6 +293,7 @@ class AppNetwork:
                 return hosts.index(host), port
             if host == "localhost" and port in self.listeners:
                 return self._server.number, port
+        self._server.refuse_wrong_port()
         return self._server.refuse(_mistakes.unknown_address(address, self._addresses))
 
     # -- calls that it gets --------------------------------------------------------

@@ -169,6 +169,12 @@ class AppServer(Server):
         self.report(mistake)
         self._stop_thread()
 
+    def refuse_wrong_port(self) -> None:
+        """End the run if a new server listens, but not at its address. That explains a call to an unknown one."""
+        ports = self._ports()
+        if self.instance is None and self._process and ports and self.network.port not in ports:
+            self.refuse(_mistakes.never_listens(self.network.port, ports, self._process.argv, "", ""))
+
     def exit(self, status: int) -> NoReturn:
         """End the process, as ``os._exit`` does. After an error of the disk, that is a crash like any other."""
         frame, error = sys._getframe(1), SystemExit(status)
