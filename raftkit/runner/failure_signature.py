@@ -13,6 +13,7 @@ failure and its *place*:
 
 import os
 from dataclasses import replace
+from itertools import dropwhile
 
 import msgspec
 
@@ -57,6 +58,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
     ) -> "FailureSignature":
         """Return the signature of a failure at this place."""
         stack = crash_stack(failure.details, failure.thread_lines) if place and is_crash(failure.kind) else []
+        stack = [*dropwhile(lambda each: f"{os.path.basename(each.file)}:{each.line}" not in place, stack)]
         return cls(
             callers=" ".join(frame.line for frame in stack[1 : 1 + MOST_CALLERS]),
             kind=failure.kind,

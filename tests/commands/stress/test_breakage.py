@@ -91,11 +91,11 @@ def test_checks_come_together_by_test_and_step():
     assert one != key("AgreementFailed", "command 7 failed to reach agreement", test="TestB")
 
 
-def test_crashes_come_together_by_the_innermost_own_line():
+def test_crashes_come_together_by_the_innermost_own_line_and_its_callers():
     """Frames of the library are nobody's fault."""
     stack = "/home/me/raft.py:9 in start\n    self.go()\n/home/me/log.py:{line} in go\n    x\n/usr/lib/queue.py:5 in get\n"
     one = key("KeyError", "server 0 raised KeyError: 5", stack.format(line=3), verdict=Verdict.CRASHED)
-    assert one == ("KeyError", "log.py:3 in go", "")
+    assert one == ("KeyError", "log.py:3 in go", "9")
     assert one == key("KeyError", "server 2 raised KeyError: 6", stack.format(line=3), step="9")
     assert one != key("KeyError", "server 0 raised KeyError: 5", stack.format(line=4))
 
