@@ -196,10 +196,11 @@ def _miscounted_votes(history: History, origin: Origin) -> Iterator[WrongStep]:
     if win.state.role != LEADER:
         return
     execution, term = Execution(history.recording, win.life), win.state.term
-    for got, call in _replies_that_are_no_votes(win):
+    # Old votes come first: many Rafts compare their count after each reply, also if it has added nothing.
+    for got, call in sorted(_replies_that_are_no_votes(win), key=lambda each: _is_refused(each[1])):
         statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
         if counting := next((each for each in statements if each.number in origin.tested), None):
-            what = "a refusal" if call.term == term else f"a vote of term {call.term}"
+            what = "a refusal" if _is_refused(call) else f"a vote of term {call.term}"
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
             step = Taken(execution.place_of(counting), flaw=Flaw.DECISION)
             yield WrongStep(
@@ -215,8 +216,12 @@ def _replies_that_are_no_votes(win: Place) -> Iterator[tuple[TraceMark, PaperCal
         if call is None or not call.is_vote_request:
             continue
         is_in_this_election = got.position <= win.position and got.state.term == term
-        if is_in_this_election and (call.term != term or call.accepts(call.reply_fields) is False):
+        if is_in_this_election and (call.term != term or _is_refused(call)):
             yield got, call
+
+
+def _is_refused(call: PaperCall) -> bool:
+    return call.accepts(call.reply_fields) is False
 
 
 def _unacknowledged(history: History, place: Place) -> Iterator[WrongStep]:
