@@ -77,9 +77,9 @@ def test_a_small_pickle_cannot_unfold_without_end():
 def test_a_pickle_is_never_run(tmp_path):
     class MakesFolder:
         def __reduce__(self):
-            return os.mkdir, (str(tmp_path / "made"),)
+            return os.makedirs, (str(tmp_path / "made"),)
 
-    assert decode_first(pickle.dumps(MakesFolder())).label == "mkdir"
+    assert decode_first(pickle.dumps(MakesFolder())).label == "makedirs"
     assert not list(tmp_path.iterdir())
 
 
