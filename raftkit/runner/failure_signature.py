@@ -19,7 +19,8 @@ import msgspec
 
 from raftkit.model import Failure, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash
-from raftkit.model.stack_text import StackFrame, crash_stack, stack_frames
+from raftkit.model.stack_text import StackFrame, stack_frames
+from raftkit.report.crash_rows import own_frames
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.stored_texts import place_without_lines, variant_in_shape
 from raftkit.support.text import without_numbers
@@ -57,7 +58,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
         cls, failure: Failure, moment_ns: int = 0, place: str = "", functions: str = ""
     ) -> "FailureSignature":
         """Return the signature of a failure at this place."""
-        stack = crash_stack(failure.details, failure.thread_lines) if place and is_crash(failure.kind) else []
+        stack = own_frames(failure) if place and is_crash(failure.kind) else []
         stack = [*dropwhile(lambda each: f"{os.path.basename(each.file)}:{each.line}" not in place, stack)]
         return cls(
             callers=" ".join(frame.line for frame in stack[1 : 1 + MOST_CALLERS]),

@@ -88,8 +88,8 @@ class Standstill:
 
     def reads(self) -> list[StateUse]:
         """Return the values that the awaited step needs. For a flood, they count as they were when it began."""
-        if self._failure.kind == "TestLimitExceeded":
-            return []  # it is about no entry and no term, so a wrong one is only a finding
+        if self._failure.kind == "TestLimitExceeded" and not self._failure.any_evidence.flood:
+            return []  # a hang is about no entry and no term, so a wrong one is only a finding
         history, values = self._history, [Value(Part.ANSWER)]
         if self._awaits_leader:
             terms = [
