@@ -141,7 +141,7 @@ def _print_trial(project: Path, outcome: "TrialOutcome") -> None:
         )
     else:
         print_text(
-            "its servers start, but the election fails:"
+            "the election fails, because of the guessed command line or a bug in the app:"
             if outcome.stage >= TrialStage.STARTS
             else "the trial fails:"
         )

@@ -92,11 +92,9 @@ class AdapterTrial:
                 self._best = outcome
             waiting.extendleft(reversed([*_corrections(outcome)]))
         asked = f"The app asks for {', '.join(self._made.asked)}. " if self._made.asked else ""
-        self._change(
-            start_note=""
-            if self._best.stage >= TrialStage.TALKS
-            else f"{asked}In a trial, {self._best.problem}"
-        )
+        # Only an election confirms the guess: a README's line may start its server as the leader, and so all of them.
+        is_confirmed = self._best.stage is TrialStage.PASSES
+        self._change(start_note="" if is_confirmed else f"{asked}In a trial, {self._best.problem}")
 
     def _find_size(self) -> None:
         best = self._best

@@ -1,6 +1,7 @@
 """From a project without an adapter to its first test."""
 
 import sys
+from unittest.mock import Mock
 
 import pytest
 from app_runs import changed_example
@@ -8,6 +9,8 @@ from raftkit_command import run_raftkit
 from socket_rafts import socket_raft
 
 from raftkit.commands.new_app_adapter import adapter_for
+from raftkit.commands.new_app_adapter._draft import AdapterDraft
+from raftkit.commands.new_app_adapter._trial import AdapterTrial, TrialOutcome, TrialStage
 from raftkit.support import installing
 
 
@@ -106,3 +109,13 @@ def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):
     assert installing.install_command(["grpc"]) == "uv pip install --python '/my tools/python' grpcio"
     (tmp_path / "pipx_metadata.json").touch()
     assert installing.install_command(["grpc"]) == "pipx runpip raftkit-lab install grpcio"
+
+
+@pytest.mark.parametrize(("stage", "is_marked"), [(TrialStage.TALKS, True), (TrialStage.PASSES, False)])
+def test_the_command_line_stays_marked_until_it_has_elected_a_leader(stage, is_marked, tmp_path, monkeypatch):
+    monkeypatch.setattr(
+        AdapterTrial, "_try", lambda self, draft, *_: TrialOutcome(draft, stage, "two leaders")
+    )
+    made = Mock(drafts=[AdapterDraft(argv=('"node.py"', '"leader"'))], asked=[], submits=[])
+    trial = AdapterTrial(tmp_path / "adapter.py", made, isolate=False, on_draft=print)
+    assert bool(trial.run().draft.start_note) is is_marked
