@@ -37,6 +37,7 @@ from raftkit.worlds.go import (
     run_build,
     save_lab_files,
     share_gob_engines,
+    without_secrets,
 )
 
 
@@ -112,7 +113,8 @@ def build_tests(
         for daemon in () if mode.clock is Clock.VIRTUAL else daemons_of(package, isolate=mode.isolate):
             tests.compile_daemon(daemon)
         _copy_test_data(package, folder, isolate=mode.isolate)
-        save_lab_files(tests.program, read_lab_files(package.folder, package.root, mode.schedule))
+        files = read_lab_files(package.folder, package.root, mode.schedule)
+        save_lab_files(tests.program, without_secrets(files, package.root) if mode.isolate else files)
         return tests.program
 
     return build_from_one_source(package.root, build)

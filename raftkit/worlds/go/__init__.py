@@ -35,6 +35,7 @@ from raftkit.worlds.go._lab_files import (
     make_working_folder,
     read_lab_files,
     save_lab_files,
+    without_secrets,
 )
 from raftkit.worlds.go._modules import godebug_lines, modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
@@ -142,4 +143,5 @@ __all__ = [
     "why_chosen",
     "with_virtual_times",
     "without_fake_date",
+    "without_secrets",
 ]

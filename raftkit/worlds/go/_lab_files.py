@@ -77,6 +77,13 @@ def read_lab_files(package: Path, root: Path, schedule: int, hidden: Collection[
     ]
 
 
+def without_secrets(files: list[LabFile], root: Path) -> list[LabFile]:
+    """Return what an isolated test may see. Only a grading knows which data is the student's."""
+    return (
+        files if (root / SUBMITTED).is_dir() else [each for each in files if each.kind is not EntryKind.FILE]
+    )
+
+
 def _folders(package: Path, secrets: Collection[str]) -> Iterator[tuple[Path, dict[Path, int]]]:
     """Yield the folders, the nearest first, each with the sizes of its data files."""
     waiting = [package.parent, package]

@@ -6,7 +6,13 @@ from random import Random
 import pytest
 
 from raftkit.model import SCHEDULE
-from raftkit.worlds.go import load_lab_files, make_working_folder, read_lab_files, save_lab_files
+from raftkit.worlds.go import (
+    load_lab_files,
+    make_working_folder,
+    read_lab_files,
+    save_lab_files,
+    without_secrets,
+)
 from raftkit.worlds.go._lab_files import MOST_BYTES, MOST_FILES, MOST_FOLDERS, EntryKind, LabFile
 
 
@@ -67,3 +73,10 @@ def test_only_the_testers_main_is_left_out(package):
         folder.mkdir()
     assert copy_of(package) == {"config.json": "settings", "main": True}
     assert not (package.parents[1] / "run/main").exists()
+
+
+def test_an_isolated_test_gets_data_only_in_a_grading(tmp_path):
+    files = [LabFile(EntryKind.FOLDER, "package/logs"), LabFile(EntryKind.FILE, "rubric.yaml", b"secret")]
+    assert without_secrets(files, tmp_path) == files[:1]
+    (tmp_path / ".submitted").mkdir()
+    assert without_secrets(files, tmp_path) == files
