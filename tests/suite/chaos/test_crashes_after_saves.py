@@ -96,7 +96,7 @@ def test_a_hunt_says_if_it_cannot_run_the_raft(tmp_path):
     with closing(SaveCrashes(Package(tmp_path, tmp_path, "lab"), never_cancel)) as crashes:
         check = crashes.check(WITHOUT_SNAPSHOTS, 1, Limits(), USUAL_MODE)
     assert check.broke is None
-    assert "cannot run this Raft" in CheckExtent(why_no_crashes=check.blind_spot).lines()[0]
+    assert "cannot run this Raft" in CheckExtent(why_no_crashes=check.blind_spot).lines()[-1]
 
 
 @pytest.mark.parametrize(
