@@ -3,6 +3,9 @@
 A grading makes each run on its own. So the limit is applied afterwards, to the times in the journal, and a rubric can
 gain or lose it without a new run. The tests of a seed count together, in the rubric's order, if one ``raftkit test`` or
 ``raftkit gotest`` would count them together.
+
+Failed runs count, but not those that ended with an error of raftkit or the machine. The student's report has a
+command that crosses the limit again, unless it would have to name a hidden test.
 """
 
 from collections import defaultdict

@@ -1,6 +1,9 @@
 """What a grading remembers between its sessions, to notice that a line without a stamp is out of date.
 
 The record only causes questions. Points follow from the submissions, the rubric, the roster and the decisions alone.
+
+A line without a stamp is about the submission that was last graded before it was written. In a new folder, that is
+today's download, unless the old folder is joined.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

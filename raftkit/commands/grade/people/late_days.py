@@ -1,4 +1,7 @@
-"""Late days: what a rubric takes away for each, by the dates that some course systems deliver."""
+"""Late days: what a rubric takes away for each, by the dates that some course systems deliver.
+
+Each member of a group may have their own extension or due date.
+"""
 
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,4 +1,8 @@
-"""Says what each choice does to the grades. Its lines are tried, by the code that applies them after pasting."""
+"""Says what each choice does to the grades. Its lines are tried, by the code that applies them after pasting.
+
+A choice shows no points if it needs code that has not run, or a ``title`` or ``deadline`` that is yet to be filled
+in.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
