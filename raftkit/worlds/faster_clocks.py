@@ -2,6 +2,8 @@
 
 The world itself does not know: every moment is converted at its boundary, so this works for every language. For the
 Raft, this is a run with a slower network and a more patient tester. No rule of Raft's safety depends on either.
+
+The times in the servers' own log lines come from their fast clocks.
 """
 
 from msgspec import structs

@@ -1,4 +1,7 @@
-"""The process of a Go lab's world under ``--isolate``: the same program, started by the sandbox."""
+"""The process of a Go lab's world under ``--isolate``: the same program, started by the sandbox.
+
+Below the level sealed, the size of the lab's folder is measured ten times a second, and can be exceeded in between.
+"""
 
 import contextlib
 import os

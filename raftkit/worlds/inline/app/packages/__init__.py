@@ -17,6 +17,8 @@ differences, and these are the minor ones:
 - After gRPC's ``server.stop``, running handlers still reply. Their calls would fail after the grace period.
 - The caller gets a reply whole, and not its headers first. With ``http.server`` and no ``Content-Length``, that is when
   the handler returns.
+- The caller seems to be ``127.0.0.1:40000``, and headers such as ``User-Agent``, ``Accept`` and ``Date`` are left
+  out.
 """
 
 import importlib

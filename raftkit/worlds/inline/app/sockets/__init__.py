@@ -15,6 +15,13 @@ The harness keeps the order of each connection, and sends again what it has lost
 
 A reply is matched to its request by the connection, by a field such as ``request_id``, by the thread that has read
 the request, and last by the order. If a doubt remains, the trace shows the reply's fields under ``data``.
+
+``docs/reference/library.md`` has the main differences from Linux, and these are the minor ones:
+
+- A random delay above 200 ms hits each direction of a connection at most once. TCP would pause longer after each
+  loss.
+- After ``close``, another thread that waits in ``recv`` gets nothing more. It would still get what arrives.
+- A datagram to a closed port of a running server is lost. A connected socket would get an error.
 """
 
 from raftkit.worlds.inline.app.sockets._calls import is_from_socket
