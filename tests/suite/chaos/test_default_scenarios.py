@@ -60,7 +60,7 @@ def variant(folder: Path, base: Path, code: str) -> Path:
         ("counts_old_votes", "TestOldVotesChaos", "ElectedWithoutMajority", "term"),
     ],
 )
-@pytest.mark.sweep(by=["mutant", "test", "seed"])
+@pytest.mark.slow
 def test_a_default_scenario_convicts_and_names_the_cause(tmp_path, mutant, test, kind, cause, seed) -> None:
     assert test in DEFAULT
     failure = run(test, IMPLS / f"mutants/{mutant}.py", tmp_path, seed).failure

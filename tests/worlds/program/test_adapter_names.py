@@ -73,7 +73,7 @@ def with_asyncio(text: str) -> str:
 
 @pytest.mark.parametrize("translate", [str, with_asyncio], ids=["threads", "asyncio"])
 @pytest.mark.parametrize("use", USES)
-@pytest.mark.sweep(by=["use", "translate"])
+@pytest.mark.slow
 def test_applied_may_be_the_subclasss_own(
     run_lab: Callable[..., Result], tmp_path: Path, use: str, translate: Callable[[str], str]
 ) -> None:
