@@ -23,6 +23,7 @@ RELEASED = {
     4: ("futile_requests",),
     5: (),
     6: (),
+    7: (),
 }  # fmt: skip
 """The oracles that came with each schedule that a release has had. Never add a name to one of these rows."""
 TEST = SuiteTest(id="", part="", title="", suite="", line=0, servers=3, steps=())
