@@ -18,8 +18,8 @@ def stress(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or files (my.yaml). Default: 2A to 2D. With "
-            "--resume, give the run that you want to continue.",
+            help="Parts (2A), tests (TestFigure82C) or files (my.yaml). Default: 2A to 2D, and the further "
+            "parts that your implementation offers. With --resume, give the run that you want to continue.",
         ),
     ] = None,
     keyword: KeywordOption = "",
