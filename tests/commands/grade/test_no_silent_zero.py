@@ -99,7 +99,12 @@ def test_a_class_of_zeros_is_not_asked_about_for_each_test(course):
 
 @pytest.mark.parametrize(
     ("more", "asked"),
-    [({"a/README.md": ""}, []), ({"a/raft.py.new": GOOD}, ["zero a"]), ({"a/mine.py": GOOD}, ["which a"])],
+    [
+        ({"a/README.md": ""}, []),
+        ({"a/raft.py.new": GOOD}, ["zero a"]),
+        ({"a/solution.md": GOOD}, ["zero a"]),
+        ({"a/mine.py": GOOD}, ["which a"]),
+    ],
 )
 def test_the_skeleton_is_no_question_unless_work_lies_beside_it(course, more, asked):
     assert course.grade({"a/raft.py": SKELETON, "b/raft.py": SKELETON} | more) == asked
@@ -112,6 +117,13 @@ def test_the_courses_handout_is_unchanged_whatever_the_earlier_labs_have(tmp_pat
         tmp_path, a=given | {"mr/a.go": "package mr"}, b=given | {"raft/a.go": "package raft"}
     )
     assert unchanged_handouts(prepared, rubric) == {"a"}
+
+
+@pytest.mark.parametrize(("body", "is_handout"), [("return 42 // the solution", True), ("return 41", False)])
+def test_a_stray_file_does_not_make_the_handout_a_copy(tmp_path, body, is_handout):
+    rubric = load_rubric(make_course(tmp_path))
+    prepared = laid_out(tmp_path, a=raft(body) | {"notes.txt": "to do"}, b=raft(body))
+    assert [copy.is_handout for copy in same_code(prepared, rubric)] == [is_handout]
 
 
 @pytest.mark.parametrize(
@@ -236,3 +248,45 @@ def test_a_decision_about_some_tests_confirms_no_zero_in_others(course):
     assert course.grade() == []
     Path("rubric.yaml").write_text("seeds: 1\nparts: {TestBasicAgree2B: 4, TestReElection2A: 6}")
     assert course.grade() == ["zero a"]
+
+
+def test_points_by_hand_for_the_only_passed_test_make_no_zero(course):
+    class PassesOne(Pool):
+        def end_of(self, task):
+            return "passes" if task.test.id == "TestInitialElection2A" else super().end_of(task)
+
+    decide("a: {tests: {TestInitialElection2A: 3}}", folder=Path())
+    assert (course.grade({"a/raft.py": DEAD}, pool=PassesOne), course.points["a"]) == ([], 3)
+
+
+@pytest.mark.parametrize(("schedule", "repeated"), [(6, set()), (7, {"y"})])
+def test_a_new_empty_folder_is_a_new_submission_if_the_runs_see_it(course, schedule, repeated):
+    Path("rubric.yaml").write_text(f"seeds: 1\nschedule: {schedule}\nparts: {{TestReElection2A: 6}}")
+    course.grade()
+    course.grade({"y/logs/": ""})
+    assert {key for key, *_ in course.desk.pool.made} == repeated
+
+
+def test_another_share_with_the_same_name_drops_no_decision(course):
+    course.grade(out=MINE, share=(1, 2))
+    decide("y: {minus: 5}", folder=MINE)
+    course.grade(join=(MINE,))
+    shutil.rmtree(MINE)
+    course.grade(out=MINE, share=(2, 2))
+    decide("z: {minus: 1}", folder=MINE)
+    with pytest.raises(SuiteError, match="would drop this line"):
+        course.grade(join=(MINE,))
+    assert (course.grade(join=(MINE.rename(THEIRS),)), course.points) == ([], {"y": 5, "z": 9})
+
+
+@pytest.mark.parametrize("holder", [OUT, THEIRS])
+def test_a_withdrawn_line_that_lives_on_in_a_copy_is_asked_about(course, holder):
+    course.grade(out=MINE)
+    decide("y: {minus: 5}", folder=MINE)
+    course.grade(out=holder, join=(MINE,))
+    (MINE / "decisions.yaml").unlink()
+    join = (MINE, THEIRS) if holder == THEIRS else (MINE.rename("corrected"),)
+    assert course.grade(join=join) == ["changed"]
+    assert f"{holder}/joined/mine/decisions.yaml" in course.book.to_decide[0].details[0]
+    decide(*course.choices[0].lines)
+    assert (course.grade(join=join), course.points["y"]) == ([], 5)

@@ -37,20 +37,21 @@ class DecisionFiles:
     @property
     def joined(self) -> list[Path]:
         """Those of the gradings that are joined now, and the copies of those that were joined before."""
-        copies = sorted(set((self.out / JOINED).glob("*")) - set(self._copies))
-        return [file for folder in (*self._copies.values(), *copies) for file in _with_joined(folder)]
+        copies = sorted(set((self.out / JOINED).glob("*")) - set(self.copies))
+        return [file for folder in (*self.copies.values(), *copies) for file in with_joined(folder)]
 
     def keep_joined(self) -> None:
         """Copy the decisions of the gradings that are joined now, in place of earlier copies; or raise OSError."""
-        for copy, folder in self._copies.items():
-            files = {copy / file.relative_to(folder): file.read_bytes() for file in _with_joined(folder)}
+        for copy, folder in self.copies.items():
+            files = {copy / file.relative_to(folder): file.read_bytes() for file in with_joined(folder)}
             shutil.rmtree(copy, ignore_errors=True)
             for file, data in files.items():
                 file.parent.mkdir(parents=True, exist_ok=True)
                 AtomicFile(file).write(data)
 
     @property
-    def _copies(self) -> dict[Path, Path]:
+    def copies(self) -> dict[Path, Path]:
+        """The gradings that are joined now, by the folder that gets the copy of their decisions."""
         others = (folder for folder in self.join if folder not in (self.out, self.beside_rubric))
         return {
             self.out / JOINED / key_for(os.path.relpath(folder, self.out.parent)): folder for folder in others
@@ -61,5 +62,6 @@ def _in_folders(*folders: Path) -> list[Path]:
     return [path for name in (DECISIONS_FILE, DECISIONS_TABLE) for path in files_called(name, *folders)]
 
 
-def _with_joined(folder: Path) -> list[Path]:
+def with_joined(folder: Path) -> list[Path]:
+    """Return the files of a grading, and its copies of those that it has joined."""
     return _in_folders(folder, *sorted((folder / JOINED).rglob("*")))

@@ -4,7 +4,7 @@ A pasted line has a stamp, and counts only for that submission. A line without o
 grading's record says which one it was written for. Either way, a line is *outdated* once the submission has changed.
 """
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
@@ -47,8 +47,8 @@ START = """\
 class Decisions:
     """All of a class, from the files that people edit: YAML, or tables; none where there is no file."""
 
-    def __init__(self, *paths: Path, joined: Sequence[Path] = ()) -> None:
-        """Read them; ``joined`` are the files of other gradings.
+    def __init__(self, *paths: Path, joined: Sequence[Path] = (), doubted: Iterable[Decision] = ()) -> None:
+        """Read them; ``joined`` are the files of other gradings, and ``doubted`` their lines that may be withdrawn.
 
         Raises:
             SuiteError: One is not well-formed; the refusal names line and column.
@@ -56,6 +56,7 @@ class Decisions:
         """
         self.record = DecisionRecord()
         self.ignored_columns: set[str] = set()
+        self.doubted = list(doubted)
         self._joined = set(map(str, joined))
         self._add_dates: Callable[[Submission], Submission] = lambda one: one
         self._lines: list[Decision] = []
@@ -71,15 +72,11 @@ class Decisions:
         for path in (*paths, *joined):
             # The staff may have copied a line from one grading to another, and it must not deduct twice.
             known = {(line.identity, line.reason) for line in self._lines} if path in joined else set()
-            for line in self._read(path):
+            lines, ignored = read_decisions(path)
+            self.ignored_columns.update(ignored)
+            for line in lines:
                 if (line.identity, line.reason) not in known:
                     self._add(line)
-
-    def _read(self, path: Path) -> list[Decision]:
-        is_table = ".csv" in path.name.lower()
-        entries, ignored = decisions_in(path, FIELDS) if is_table else (entries_in(path, FIELDS), [])
-        self.ignored_columns.update(ignored)
-        return [read_decision(key, body) for key, body in entries]
 
     def _add(self, line: Decision) -> None:
         if folded(line.who.text) != WHOLE_CLASS or not line.checked:
@@ -328,6 +325,13 @@ class Decisions:
     def graded(self, grade: StudentGrade, rule: LateRule, attempt: Attempt) -> StudentGrade:
         """Return a grade as it was decided, by the staff and by the rubric's rule for late days."""
         return decided_grade(grade, self.of(grade.key), rule, attempt)
+
+
+def read_decisions(path: Path) -> tuple[list[Decision], list[str]]:
+    """Return the lines of one file, and the columns of a table that decide nothing."""
+    is_table = ".csv" in path.name.lower()
+    entries, ignored = decisions_in(path, FIELDS) if is_table else (entries_in(path, FIELDS), [])
+    return [read_decision(key, body) for key, body in entries], ignored
 
 
 def _by_person(submissions: Sequence[Submission]) -> dict[str, Submission]:

@@ -60,6 +60,7 @@ class Unpacked:
 
     Attributes:
         files: The files' paths there, in order.
+        empty_folders: The folders that were made although no file lies in them.
         links: Links and devices that were left out.
         left_out: Other files that were, each with the reason.
         notes: What else was done to what was handed in.
@@ -69,6 +70,7 @@ class Unpacked:
 
     folder: Path
     files: tuple[str, ...] = ()
+    empty_folders: tuple[str, ...] = ()
     links: tuple[str, ...] = ()
     left_out: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
@@ -93,7 +95,7 @@ def unpack(handed_in: Sequence[PackedFile], folder: Path) -> Unpacked:
             with archive_errors(file.name):
                 size, digests[file.name] = _write(file, folder / file.name, left)
             left -= size
-    _keep_folders(files, folder)
+    found.empty_folders = _keep_folders(files, folder)
     found.files = tuple(sorted(digests))
     names = ["/".join(_parts(PurePosixPath(file.name))) for file in handed_in]
     found.handed_in |= {name: digests[name] for name in names if name in digests}
@@ -266,7 +268,7 @@ def _megabytes(size: int) -> str:
 # -- Writing them
 
 
-def _keep_folders(files: Sequence[PackedFile], folder: Path) -> None:
+def _keep_folders(files: Sequence[PackedFile], folder: Path) -> tuple[str, ...]:
     """A lab may write into ``logs/``, although that was handed in empty, or with only a log that was too large."""
     paths = {
         tuple(_parts(PurePosixPath(file.name).parent / name))
@@ -280,6 +282,7 @@ def _keep_folders(files: Sequence[PackedFile], folder: Path) -> None:
         with suppress(OSError, ValueError):  # a file has its name, or no system takes that
             path.mkdir(parents=True)
             (path / PLACEHOLDER).touch()
+    return tuple(path.relative_to(folder).as_posix() for path in missing[:MOST_EMPTY_FOLDERS])
 
 
 def _write(file: PackedFile, path: Path, left: int) -> tuple[int, str]:

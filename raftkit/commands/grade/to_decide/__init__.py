@@ -33,6 +33,7 @@ _ABOUT_THE_CLASS = (
     _lateness.zone,
     _lateness.dates,
     _decided.ignored_columns,
+    _decided.doubted_copies,
     _zeros.zeros,
     _copies.copies,
 )

@@ -48,8 +48,7 @@ def _is_handout(facts: ClassFacts, copy: SameCode) -> bool:
     """A handout that earns points is the staff's solution, and then its copies matter."""
     keys = [each.key for each in copy.submissions]
     has_points = any(test.points for key in keys if key in facts.grades for test in facts.grades[key].tests)
-    is_unchanged = not copy.is_shipped and all(key in facts.unchanged for key in keys)
-    return copy.what == SKELETON or (is_unchanged and not has_points)
+    return copy.what == SKELETON or (copy.is_handout and not has_points)
 
 
 def _linked(partners: Mapping[str, Sequence[str]]) -> Iterator[list[str]]:

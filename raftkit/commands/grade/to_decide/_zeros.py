@@ -16,8 +16,10 @@ from raftkit.support.text import pluralize, sanitize_line, without_numbers
 
 
 def has_passed_nothing(grade: StudentGrade, by_hand: Collection[str] = ()) -> bool:
-    """Whether it was run, and each test has earned 0 points, apart from those whose points are set ``by_hand``."""
-    tests = [test for test in grade.tests if test.name not in by_hand]
+    """Whether it was run, no test with points ``by_hand`` has passed, and each other has earned 0 points."""
+    tests = [
+        test for test in grade.tests if test.name not in by_hand or any(run.has_passed for run in test.runs)
+    ]
     return any(test.runs for test in tests) and all(test.points == 0 for test in tests)
 
 
