@@ -38,6 +38,8 @@ from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
 
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
+MOST_MISTAKES = 50
+"""Each excerpt searches the recording. A lab has a few wrong statements, but a forged recording can have hundreds."""
 
 
 def wrong_step(failure: Failure, history: History) -> Cause:
@@ -100,7 +102,7 @@ def _findings(
     """Yield the other mistakes of a run. A line is told once, although it may break several rules."""
     told = [cause]
     cause_ns = cause.step_ns or (cause.step and cause.step.at_ns)
-    for wrong in steps:
+    for wrong in steps[:MOST_MISTAKES]:
         place = wrong.step.place
         is_part_of_cause = (place.server,) == cause.servers and place.at_ns == cause_ns
         if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, wrong)):

@@ -161,6 +161,12 @@ def test_a_forged_recording_is_judged(run: WatchedRun, seed: int) -> None:
 
 
 @pytest.mark.slow
+def test_hundreds_of_forged_mistakes_are_judged_quickly(run: WatchedRun) -> None:
+    """This seed gives TestSnapshot over 300 wrong statements."""
+    check_judged(Forger(run, 11).forge())
+
+
+@pytest.mark.slow
 def test_an_empty_recording_blames_nothing(run: WatchedRun) -> None:
     empty = replace(run, recording=structs.replace(run.recording, records=[]))
     failure = empty.blamed()
