@@ -17,6 +17,7 @@ class Topic(StrEnum):
     OWNER = "owner"
     MARK = "mark"
     CHANGED = "changed"
+    JOINED = "joined"
     DEADLINE = "deadline"
     DATES = "dates"
     LATE = "late"
@@ -43,6 +44,7 @@ TITLES = {
     Topic.OWNER: "Unclear authors",
     Topic.MARK: "Grades in the course system",
     Topic.CHANGED: "Changed since your decision",
+    Topic.JOINED: "Decisions that may be withdrawn",
     Topic.DEADLINE: "The rule for late work",
     Topic.DATES: "Unknown dates",
     Topic.LATE: "Late work",

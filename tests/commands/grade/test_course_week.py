@@ -160,7 +160,15 @@ class Week:
             ]
             del self.course.by_hand[student]
         else:
-            assert question.topic in ("mark", "changed", "dates", "unused", "failed-test", "zero"), question
+            assert question.topic in (
+                "mark",
+                "changed",
+                "joined",
+                "dates",
+                "unused",
+                "failed-test",
+                "zero",
+            ), question
             self.lines += leave
 
     def allow_copies(self, lines):

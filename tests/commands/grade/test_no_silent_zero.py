@@ -286,7 +286,11 @@ def test_a_withdrawn_line_that_lives_on_in_a_copy_is_asked_about(course, holder)
     course.grade(out=holder, join=(MINE,))
     (MINE / "decisions.yaml").unlink()
     join = (MINE, THEIRS) if holder == THEIRS else (MINE.rename("corrected"),)
-    assert course.grade(join=join) == ["changed"]
+    decide("whole class: {checked: changed}", folder=Path())
+    assert course.grade(join=join) == course.grade() == ["joined"]
     assert f"{holder}/joined/mine/decisions.yaml" in course.book.to_decide[0].details[0]
     decide(*course.choices[0].lines)
     assert (course.grade(join=join), course.points["y"]) == ([], 5)
+    (OUT / "decisions.yaml").unlink()
+    next((OUT / "joined").rglob("mine/decisions.yaml")).unlink()
+    assert (course.grade(), course.points["y"]) == ([], 10)

@@ -46,6 +46,7 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
         covered: By the identity of each line for the whole class, the sets of submissions that the staff has seen
             together. There is one for each joined share. Release 1.4.0 had a single set, in ``lines``.
         zeros: By its stamp, the submissions that each question about zeros has shown.
+        doubted: The identities of the joined lines that an assistant may have withdrawn since.
     """
 
     lines: dict[str, list[str]] = {}
@@ -53,6 +54,7 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
     exported: dict[str, list[float]] = {}
     covered: dict[str, list[list[str]]] = {}
     zeros: dict[str, list[str]] = {}
+    doubted: list[str] = []
 
     @property
     def has_session(self) -> bool:
@@ -115,6 +117,7 @@ def merged(records: Sequence[DecisionRecord]) -> DecisionRecord:
         record.shown |= own.shown
         record.exported |= own.exported
         record.zeros |= own.zeros
+        record.doubted += own.doubted
     return record
 
 

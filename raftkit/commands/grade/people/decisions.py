@@ -56,7 +56,7 @@ class Decisions:
         """
         self.record = DecisionRecord()
         self.ignored_columns: set[str] = set()
-        self.doubted = list(doubted)
+        self._doubted = list(doubted)
         self._joined = set(map(str, joined))
         self._add_dates: Callable[[Submission], Submission] = lambda one: one
         self._lines: list[Decision] = []
@@ -109,6 +109,7 @@ class Decisions:
         """
         self._deadline, self._add_dates = deadline, add_dates
         self._lines = [_with_rubric_names(line, tests) for line in self._lines]
+        self._doubted = [_with_rubric_names(line, tests) for line in self._doubted]
         return self._apply([replace(one, stamp=files_stamp(one)) for one in submissions])
 
     def with_lines(self, lines: Sequence[Decision]) -> tuple["Decisions", list[Submission]]:
@@ -192,7 +193,8 @@ class Decisions:
         written the line first, and downloaded again afterwards.
         """
         earlier = merged([own, *joined.values()])
-        self.record = DecisionRecord(exported=earlier.exported, zeros=earlier.zeros)
+        doubted = sorted({*earlier.doubted, *(line.identity for line in self._doubted)})
+        self.record = DecisionRecord(exported=earlier.exported, zeros=earlier.zeros, doubted=doubted)
         seen = {}
         for person in self._people:
             today = ShownWork(own=self.own_stamp(person.key), graded=self.dated_stamp(person.key))
@@ -266,6 +268,11 @@ class Decisions:
         if not lines or self.own_stamp(key) in (NOTHING, self.stamp(key)):
             return []
         return [] if any(self._has_seen(line, key) for line in lines) else lines
+
+    def doubted(self) -> list[Decision]:
+        """Return the joined lines that still count, although a later join has lacked them."""
+        joined = (line for line in self._lines if line.who.place.file in self._joined)
+        return [line for line in joined if line.identity in self.record.doubted]
 
     def own_stamp(self, key: str) -> str:
         """Return the stamp of what a person has submitted, even if a partner's work is graded."""

@@ -56,7 +56,7 @@ class PackedFile:
         size: Its size as the archive claims it.
         is_link: Whether it is none, but a link or a device: there is nothing to read.
         empty_folders: Those beside it and below, such as ``logs``. One file of code in a folder carries them, so they
-            follow it to its author, and change no digest.
+            follow it to its author, and change no stamp of a decision.
     """
 
     name: str

@@ -83,10 +83,10 @@ def ignored_columns(facts: ClassFacts) -> Questions:
 
 def doubted_copies(facts: ClassFacts) -> Questions:
     """Ask about the lines of earlier joins that an assistant may have withdrawn since."""
-    if lines := {line.identity: line for line in facts.decisions.doubted}:
+    if lines := {line.identity: line for line in facts.decisions.doubted()}:
         yield from facts.ask_class(
-            Topic.CHANGED,
-            "a grading that you join now lacks these lines of an earlier join; delete those that no longer hold",
+            Topic.JOINED,
+            "these lines came with one join, but a later one lacks them; delete those that no longer hold",
             *(f"{line.who.text}: `{line.values_text or 'group'}` in {line.place}" for line in lines.values()),
             otherwise="the decision still counts",
             about=" ".join(sorted(lines)),
