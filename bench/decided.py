@@ -18,10 +18,10 @@ from raftkit.commands.when_decided.continuations import Continuations
 from raftkit.commands.when_decided.key_events import key_events
 from raftkit.commands.when_decided.search import search
 from raftkit.model import SECOND, USUAL_MODE, Limits, Result
-from raftkit.report.decided import Decided
+from raftkit.report.failure.decided import Decided
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import SavedFailure
+from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.runs.past.replay import ReplayPlan
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir

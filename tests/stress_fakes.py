@@ -10,11 +10,11 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.model import USUAL_MODE, Limits, Verdict
-from raftkit.runner.failure_signature import FailureSignature
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.record.journal import Entry
 
 FAKES = Path(__file__).parent / "pytest_plugin"  # the fake runner child
 SUITE = """\

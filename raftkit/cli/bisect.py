@@ -86,7 +86,7 @@ def bisect(
     or if a test fails only with NEW.
     """
     from raftkit.commands.bisect.session import run_bisect
-    from raftkit.runs.batch.options import BatchOptions
+    from raftkit.runs.batch.plan.options import BatchOptions
 
     remove_reports(json)
     if seeds and runs:

@@ -16,7 +16,7 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 
 if TYPE_CHECKING:
     from raftkit.commands.debug.searches import DebugOptions
@@ -130,7 +130,7 @@ def debug_options(
         RaftkitError: A moment or a condition is not understood.
     """
     from raftkit.commands.debug.searches import DebugOptions
-    from raftkit.runner.debugger import Condition, parse_time
+    from raftkit.runner.instruments.debugger import Condition, parse_time
 
     at_ns = None if at is None else parse_time(at)
     if at is not None and at_ns is None:
@@ -149,7 +149,7 @@ def debug_options(
 def open_debugger(run: str, options: DebugOptions) -> Exit:
     """Debug the failure of this name."""
     from raftkit.commands.debug.session import debug_failure
-    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_failure
 
     answer_about_run(run)
@@ -165,10 +165,10 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
 
     from raftkit.contract import default_implementation, title_of
-    from raftkit.report.failure_layout import failure_text
-    from raftkit.report.lab_output import ending, heading
+    from raftkit.report.failure.failure_layout import failure_text
     from raftkit.report.reported_result import ReportedResult, repeat_command
-    from raftkit.runner.debugger import Breakpoints, TimeDebugger
+    from raftkit.report.screen.lab_output import ending, heading
+    from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
     from raftkit.runner.request import RunRequest
     from raftkit.runner.run_test import run_test
     from raftkit.runs.options import mode_options

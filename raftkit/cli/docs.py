@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.report.terminal import print_text, terminal_size
+from raftkit.report.screen.terminal import print_text, terminal_size
 
 WIDEST = 100
 """Columns; longer lines of prose are hard to read."""
@@ -35,7 +35,7 @@ def docs(
     In a terminal, the page opens in $RAFTKIT_PAGER, $PAGER or 'less'. If you redirect the output, raftkit writes the
     page as Markdown.
     """
-    from raftkit.report.pager import paged
+    from raftkit.report.screen.pager import paged
     from raftkit.support.manual import examples, read_page
 
     if example := examples().get(page.removeprefix("docs/")):
@@ -46,7 +46,7 @@ def docs(
         return
     file, text = read_page(page)
     if size := terminal_size(sys.stdout):
-        from raftkit.report.markdown import laid_out
+        from raftkit.report.screen.markdown import laid_out
 
         text = laid_out(text, file, min(size.columns, WIDEST))
     with paged(True) as write:

@@ -16,7 +16,7 @@ from importlib import metadata
 from pathlib import Path
 
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 
 OLDEST_PYTHON = (3, 11)
 BUILD_BYTES = 256 << 20
@@ -208,7 +208,7 @@ def _work_folder(what: str, find: Callable[[], Path], variable: str) -> DoctorLi
 def _memory() -> list[DoctorLine]:
     """Whether a test can have the memory that its limit allows."""
     from raftkit.model import Limits
-    from raftkit.runner.machine_check import lack_of_memory
+    from raftkit.runner.judging.machine_check import lack_of_memory
 
     fault = lack_of_memory(Limits())
     return [DoctorLine("memory", DoctorStatus.MISSING, fault.message, fault.advice)] if fault else []

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.options import parse_option
-from raftkit.report.terminal import print_error, print_text
+from raftkit.report.screen.terminal import print_error, print_text
 
 
 def init_gradescope(

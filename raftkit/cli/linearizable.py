@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import print_error, print_text
+from raftkit.report.screen.terminal import print_error, print_text
 
 if TYPE_CHECKING:
     from raftkit.linearizability import Counterexample, Operation

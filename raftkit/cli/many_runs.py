@@ -44,7 +44,7 @@ from raftkit.support.files import check_writable, remove_reports
 from raftkit.support.option_values import parse_duration, parse_seed, parse_seeds
 
 if TYPE_CHECKING:
-    from raftkit.runs.batch.options import BatchOptions
+    from raftkit.runs.batch.plan.options import BatchOptions
 
 KEEPS = ("few", "failing", "all")
 SequentialOption = Annotated[
@@ -141,7 +141,7 @@ class ManyRuns:
         total_limit: str = "",
     ) -> "BatchOptions":
         """Parse the options' texts, and add what the command's own arguments and options say."""
-        from raftkit.runs.batch.options import BatchOptions, StopCondition
+        from raftkit.runs.batch.plan.options import BatchOptions, StopCondition
 
         return BatchOptions(
             names=names,

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.commands.tutorial import write_tutorial_lab
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 from raftkit.support.text import sanitize_line
 
 if TYPE_CHECKING:

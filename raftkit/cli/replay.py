@@ -22,7 +22,7 @@ from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import parse_jobs, parse_option
 from raftkit.cli.tracing import trace_if_needed
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 
 
 def replay(
@@ -57,8 +57,8 @@ def replay(
     The exit code is 0 if all events are the same. Otherwise it is 1, and raftkit shows the first difference.
     """
     from raftkit.contract import locate
-    from raftkit.report.terminal import open_screen
-    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.report.screen.terminal import open_screen
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_run
     from raftkit.runs.past.replay import replay as run_again
     from raftkit.runs.past.replay_text import replay_lines

@@ -8,7 +8,7 @@ from raftkit.cli.completion import complete_runs
 from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_about_run
 from raftkit.course.names import rename_tests
-from raftkit.report.terminal import open_screen, print_error, print_text
+from raftkit.report.screen.terminal import open_screen, print_error, print_text
 
 app = CommandGroup(
     help="List past runs, show one, or remove old ones.", invoke_without_command=True, rich_markup_mode=None

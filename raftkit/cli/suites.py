@@ -11,7 +11,7 @@ from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_as_asked
 from raftkit.course.names import rename_tests, shown_part
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import print_error, print_text
+from raftkit.report.screen.terminal import print_error, print_text
 from raftkit.support.text import pluralize
 
 NAME_WIDTH = 34

@@ -295,7 +295,7 @@ def _find_needs(run: Path, defects: "list[Defect]", jobs: int | None, warn: Call
 
 def _say_when_decided(folder: Path, jobs: int | None) -> None:
     """Only for a person at a terminal, who has seen the test fail: a script should not wait for it."""
-    from raftkit.report.terminal import is_terminal, open_screen, print_error
+    from raftkit.report.screen.terminal import is_terminal, open_screen, print_error
     from raftkit.runs.after_verdict import after_verdict
 
     if is_terminal(sys.stdout):

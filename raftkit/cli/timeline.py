@@ -9,7 +9,7 @@ from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import traced_source
 from raftkit.errors import RaftkitError
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 
 
 def timeline(

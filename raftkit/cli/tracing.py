@@ -20,7 +20,7 @@ def trace_if_needed(name: str | None) -> None:
     with suppress(NoSuchRun):
         run = find_failure(name or "last")
         if run.is_gotest(run.case) and not (run.path / run.case / TRACE_FILE).exists():
-            from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+            from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
             from raftkit.runs.gotest.replay import trace_saved
 
             with interrupt_on_signals():
@@ -45,8 +45,8 @@ def traced_source(name: str | None, notes: list[str] | None = None) -> str | Non
         return name
 
     from raftkit.commands.trace_again import trace_again
-    from raftkit.report.terminal import print_error
-    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.report.screen.terminal import print_error
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.gotest.replay import run_traced
     from raftkit.support.text import sanitize_line
 
@@ -63,8 +63,8 @@ def traced_source(name: str | None, notes: list[str] | None = None) -> str | Non
 
 def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
-    from raftkit.report.terminal import open_screen
-    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.report.screen.terminal import open_screen
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.examine_saved import find_unexamined
 
     if unexamined := find_unexamined(failure):

@@ -39,9 +39,9 @@ def why(
 
     If the failure's line is not known yet, raftkit first runs the test again to find it.
     """
-    from raftkit.report.folding import fit
-    from raftkit.report.source_listing import line_style
-    from raftkit.report.terminal import open_screen, terminal_size
+    from raftkit.report.failure.source_listing import line_style
+    from raftkit.report.screen.folding import fit
+    from raftkit.report.screen.terminal import open_screen, terminal_size
     from raftkit.runs.past.lookup import find_failure
     from raftkit.runs.past.text import failure_in_short, failure_lines
 
@@ -52,8 +52,8 @@ def why(
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
     find_line_if_needed(failure)
     if field is not None:
-        from raftkit.report.field_listing import field_lines
-        from raftkit.report.service_field_listing import service_field_lines
+        from raftkit.report.failure.field_listing import field_lines
+        from raftkit.report.failure.service_field_listing import service_field_lines
         from raftkit.runs.past.stored_fields import load_changes
 
         stored = load_changes(failure)

@@ -12,11 +12,11 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import Recipe, SavedFailure, recipe, use_recorded_go
+from raftkit.runner.repeating.recipe import Recipe, SavedFailure, recipe, use_recorded_go
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.journal import earlier_runs
-from raftkit.runs.batch.run_folder import case_folder, suite_of
-from raftkit.runs.batch.spec import load_spec
+from raftkit.runs.batch.plan.spec import load_spec
+from raftkit.runs.batch.record.journal import earlier_runs
+from raftkit.runs.batch.record.run_folder import case_folder, suite_of
 from raftkit.runs.past.history import STRESS_FILE, SavedRun
 from raftkit.runs.past.replay import changes_since, replay_file
 from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, load_untraced

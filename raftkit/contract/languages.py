@@ -1,6 +1,6 @@
 """What raftkit can do with a Python Raft, a Go lab and a program, and which files each is made of.
 
-Other code asks a ``Language`` for a fact, and not which language it is. ``runner/make_world.py`` has the worlds.
+Other code asks a ``Language`` for a fact, and not which language it is. ``runner/setup/make_world.py`` has the worlds.
 """
 
 from collections.abc import Callable, Iterator

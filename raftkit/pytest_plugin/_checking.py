@@ -12,19 +12,19 @@ from raftkit.field_rules.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
 from raftkit.pytest_plugin.chosen_runs import ChosenRuns
 from raftkit.pytest_plugin.options import Settings
-from raftkit.report.terminal import open_screen
-from raftkit.runner.examining_limits import can_be_checked
+from raftkit.report.screen.terminal import open_screen
+from raftkit.runner.explaining.examining_limits import can_be_checked
+from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.request import RunRequest
-from raftkit.runner.tested_source import Implementation
 from raftkit.runs.batch.finding_search import FindingSearch
-from raftkit.runs.batch.findings import Findings
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.batch.second_runs import choose_checked, has_checks
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec
-from raftkit.runs.batch.subjects import name_tests
-from raftkit.runs.batch.suite_worker import SuiteWorker
+from raftkit.runs.batch.plan.second_runs import choose_checked, has_checks
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.plan.subjects import name_tests
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.findings import Findings
+from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.runs.batch.workers.suite_worker import SuiteWorker
 from raftkit.support.processes.fork import wait_for_threads
 
 

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from raftkit.model import Failure, Result, Verdict
 from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.terminal import open_screen
+from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.examining_limits import (
+from raftkit.runner.explaining.examining_limits import (
     EXAMINING_SECONDS,
     LONG_EXAMINING_SECONDS,
     can_be_examined,
@@ -17,8 +17,8 @@ from raftkit.runner.examining_limits import (
     may_have_line,
 )
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.batch.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.runs.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.support.processes.fork import wait_for_threads
 from raftkit.support.text import without_numbers
 

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runner.recipe import Recipe
+from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.after_verdict import DRAWING, failed_work
 from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.history import RUN_FILE
@@ -75,7 +75,9 @@ class ResultFiles:
 
     def draw(self, record: ReportedResult) -> None:
         """Put the picture of a failure into its folder. Ctrl-C must end the whole run, so it passes through."""
-        from raftkit.runs.batch.run_folder import write_timeline  # a run that passes needs nothing of batches
+        from raftkit.runs.batch.record.run_folder import (
+            write_timeline,  # a run that passes needs nothing of batches
+        )
 
         try:
             write_timeline(self._folder.path / record.folder)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 if TYPE_CHECKING:
-    from raftkit.report.check_summary import ReportedFinding
+    from raftkit.report.checks.check_summary import ReportedFinding
     from raftkit.report.ending import CommandEnding
     from raftkit.report.reported_result import ReportedResult
     from raftkit.suite import Test
@@ -56,7 +56,13 @@ class ChosenRuns:
         findings: Sequence[ReportedFinding],
     ) -> bytes:
         """Return a report with a case for each run, named as pytest names it. Each record comes with its suite."""
-        from raftkit.report.junit import NOT_RUN, JunitCase, command_junit_xml, finding_case, junit_outcome
+        from raftkit.report.files.junit import (
+            NOT_RUN,
+            JunitCase,
+            command_junit_xml,
+            finding_case,
+            junit_outcome,
+        )
 
         known = {(Path(suite), record.result.id, record.result.seed): record for suite, record in records}
         cases: dict[tuple[str, str, int], JunitCase] = {}
@@ -88,7 +94,7 @@ def with_tests(
     """Return each finding with its test. A finding names it as a batch would, since two suites may share an id."""
     if not findings:
         return []
-    from raftkit.runs.batch.subjects import name_tests  # slow to import
+    from raftkit.runs.batch.plan.subjects import name_tests  # slow to import
 
     by_name = {planned.name: test for planned, test in zip(name_tests(tests), tests, strict=True)}
     return [(by_name[finding.record.result.id], finding) for finding in findings]

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 from raftkit.contract import locate
 from raftkit.pytest_plugin.chosen_runs import with_tests
 from raftkit.pytest_plugin.session import Options, select_tests
-from raftkit.report.terminal import print_error
-from raftkit.runs.batch.side_failures import ANY_SEED
+from raftkit.report.screen.terminal import print_error
+from raftkit.runs.batch.tally.side_failures import ANY_SEED
 from raftkit.runs.open_failures import (
     FailedRuns,
     Outcomes,

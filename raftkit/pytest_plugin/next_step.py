@@ -38,7 +38,7 @@ def next_step(options: Options, implementation: str, *, has_disk_tests: bool = F
 
 
 def _lacks_power_losses(options: Options, implementation: str) -> bool:
-    from raftkit.runs.batch.offered_parts import lacks_power_losses  # most runs need nothing of batches
+    from raftkit.runs.batch.plan.offered_parts import lacks_power_losses  # most runs need nothing of batches
 
     return lacks_power_losses(implementation, options.mode)
 
@@ -46,7 +46,7 @@ def _lacks_power_losses(options: Options, implementation: str) -> bool:
 def _lacks_races(options: Options, implementation: str) -> bool:
     """Whether a Go lab has run without ``--race``. Its course asks for that in every part."""
     from raftkit.contract import locate
-    from raftkit.runner.left_out import can_seek_races
+    from raftkit.runner.setup.left_out import can_seek_races
     from raftkit.support.paths import impls_dir
 
     location = locate(implementation, impls=impls_dir())
@@ -76,7 +76,7 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.contract import edition_of, locate
     from raftkit.pytest_plugin.options import storm_seeds
-    from raftkit.runner.left_out import tests_for
+    from raftkit.runner.setup.left_out import tests_for
     from raftkit.runs.options import run_options
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir
     from raftkit.support.paths import impls_dir

@@ -18,10 +18,10 @@ from typing import Any
 from raftkit.course.names import LAB_TESTS
 from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, UnrelatedStep, Verdict
 from raftkit.model.failure_kinds import is_crash
-from raftkit.report.crash_rows import own_frames
-from raftkit.report.places import report_json, with_json_paths
+from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.short_failure import UNRELATED, has_cause
+from raftkit.report.files.places import report_json, with_json_paths
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import UNRELATED, has_cause
 from raftkit.support.text import without_numbers
 
 

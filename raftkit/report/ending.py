@@ -17,7 +17,7 @@ from typing import Any, Self
 
 from raftkit.model import Result, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.side_failure import ReportedSideFailure
+from raftkit.report.failure.side_failure import ReportedSideFailure
 
 
 class RunVerdict(StrEnum):

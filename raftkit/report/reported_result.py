@@ -13,7 +13,7 @@ from raftkit.support.run_names import (
 from raftkit.support.text import sanitize_line
 
 if TYPE_CHECKING:
-    from raftkit.report.needs import Needs
+    from raftkit.report.failure.needs import Needs
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

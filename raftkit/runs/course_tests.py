@@ -42,7 +42,7 @@ def gotest_command(kind: str, test: str, spec: str, named: str) -> str:
     """
     if kind not in ONLY_IN_RAFTKIT:
         return ""
-    from raftkit.runner.go_lab import own_tests  # slow to import
+    from raftkit.runner.setup.go_lab import own_tests  # slow to import
 
     try:
         tests = own_tests(spec)

@@ -8,7 +8,7 @@ from pathlib import Path
 from raftkit.contract import Location
 from raftkit.errors import ContractError
 from raftkit.model import RunMode
-from raftkit.report.terminal import open_screen, print_error
+from raftkit.report.screen.terminal import open_screen, print_error
 
 
 def go_lines(root: Path) -> list[tuple[str, str]]:
@@ -52,8 +52,8 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     """
     if not location.language.is_package:
         return  # before the imports, which take a twentieth of a short test's time
-    from raftkit.runner.go_lab import go_remarks
-    from raftkit.runner.left_out import refuse_mode  # it imports the suites, which gotest does not need
+    from raftkit.runner.setup.go_lab import go_remarks
+    from raftkit.runner.setup.left_out import refuse_mode  # it imports the suites, which gotest does not need
     from raftkit.worlds.go import build, library_mark, toolchain_for
 
     try:

@@ -10,7 +10,7 @@ from raftkit_source import nodes_of
 
 import raftkit
 from raftkit.cli.commands import run
-from raftkit.report.markdown import laid_out
+from raftkit.report.screen.markdown import laid_out
 from raftkit.support.manual import CODE_BLOCK, pages, read_page, sections, spell_out_links
 
 ROOT = Path(raftkit.__file__).parents[1]

@@ -12,7 +12,7 @@ from raftkit_command import run_raftkit
 from raftkit.model import Code, Failure, Result, Verdict
 from raftkit.pytest_plugin import _examining
 from raftkit.pytest_plugin._examining import FailedTest, examine_failures
-from raftkit.runner.examining_limits import EXAMINING_SECONDS, LONG_EXAMINING_SECONDS
+from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, LONG_EXAMINING_SECONDS
 from raftkit.support.paths import impls_dir
 
 TESTS = ("TestInitialElection2A", "TestReElection2A", "TestManyElections2A", "TestFailNoAgree2B")

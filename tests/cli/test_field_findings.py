@@ -94,7 +94,7 @@ import sys
 import raftkit.suite
 from raftkit.cli import main
 from raftkit.pytest_plugin import _checking, session
-from raftkit.runs.batch.second_runs import _checks
+from raftkit.runs.batch.plan.second_runs import _checks
 
 def interrupt(*arguments):
     raise KeyboardInterrupt

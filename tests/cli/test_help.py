@@ -15,7 +15,7 @@ from raftkit.cli.commands_page import commands_page
 from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS, options
 from raftkit.commands.zoo.session import ZooOptions
 from raftkit.model.exit_codes import Exit
-from raftkit.runs.batch.options import BatchOptions
+from raftkit.runs.batch.plan.options import BatchOptions
 
 
 def names(group: Any, before: str = "") -> Iterator[str]:

@@ -18,11 +18,11 @@ from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
 from raftkit.pytest_plugin.next_step import next_step as after_test
 from raftkit.pytest_plugin.session import Options
 from raftkit.runner.gotest import Package
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.options import BatchOptions
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec
-from raftkit.runs.batch.subjects import load_implementation, name_tests
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.plan.subjects import load_implementation, name_tests
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.gotest.preparation import planned_test
 from raftkit.suite import find_tests, suites_dir

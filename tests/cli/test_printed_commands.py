@@ -13,7 +13,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Failure, Result, Verdict
-from raftkit.report.advised_commands import advised_commands, with_argument
+from raftkit.report.failure.advised_commands import advised_commands, with_argument
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runs.past.lookup import all_runs, find_run
 from raftkit.support.paths import impls_dir

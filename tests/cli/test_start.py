@@ -60,8 +60,8 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
             "cli.doctor",
             "report.timeline",
             "report.defects",
-            "report.failure_layout",
-            "report.github",
+            "report.failure.failure_layout",
+            "report.files.github",
             "worlds.go",
             "worlds.program",
         )

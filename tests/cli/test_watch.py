@@ -16,7 +16,7 @@ import pytest
 from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
-from raftkit.runner.tested_source import TRUSTED
+from raftkit.runner.repeating.tested_source import TRUSTED
 from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
 from raftkit.support.file_stamps import scan_folders
 from raftkit.support.paths import impls_dir

@@ -9,7 +9,7 @@ from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Quorum, RunMode
-from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.suite import load_suite
 from raftkit.trace import Trace
 from raftkit.worlds import RpcReply, RpcRequest

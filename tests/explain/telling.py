@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import ExplanationStep, Limits, Result
-from raftkit.report.failure_layout import failure_text
+from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
 from raftkit.runner import RunRequest

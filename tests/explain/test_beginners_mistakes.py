@@ -6,8 +6,8 @@ import pytest
 
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result
+from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.worlds.inline import check_implementation

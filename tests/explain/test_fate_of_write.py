@@ -13,8 +13,8 @@ from raftkit.field_rules.recording.records import Changed, PathRead, Recording, 
 from raftkit.linearizability import Action, Kind, Operation, Outcome, Register, check, excerpt
 from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
-from raftkit.report.short_failure import cause_of
-from raftkit.runner.failures import traced_reason
+from raftkit.report.failure.short_failure import cause_of
+from raftkit.runner.judging.failures import traced_reason
 from raftkit.trace import OperationCalled, OperationReturned, ServerCreated
 from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline.recorder._service_data import _quoted_tail

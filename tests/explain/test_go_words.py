@@ -14,9 +14,9 @@ from raftkit.model import Explanation, Failure, Remark, Result, Verdict
 ROOT = Path(raftkit.__file__).parent
 ONLY_PYTHON = {
     "cluster/_app_facts.py",  # An app is always in Python.
-    "runner/debugger.py",
-    "runner/failures.py",
-    "runner/recipe.py",
+    "runner/instruments/debugger.py",
+    "runner/judging/failures.py",
+    "runner/repeating/recipe.py",
 }
 """Files whose sentences are about Python's objects, lists or debugger, or are Go's already."""
 NOT_GO = re.compile(r"\bNone\b|\bTrue\b|notify|\bput\(|\bcall\(|\bnot \w+`|\b[a-z]+_[a-z_]+\b")

@@ -12,7 +12,7 @@ from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.errors import ContractError
 from raftkit.explain.waits import Blocking, FileLine, Source, Thread, WaitGraph, with_chains
 from raftkit.model import Explanation, Failure, ThreadPlace, WaitLink
-from raftkit.report.wait_rows import wait_lines
+from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.worlds.go import find_toolchain, go_reader
 
 GO_TEXT = """package raft; func (rf *Raft) Start() {

@@ -12,7 +12,7 @@ from raftkit.explain.files.search import _Search
 from raftkit.model import Result, Verdict
 from raftkit.model.file_changes import MadeChange
 from raftkit.model.files import FileChange, FolderOperation
-from raftkit.runs.batch import offered_parts
+from raftkit.runs.batch.plan import offered_parts
 from raftkit.support.paths import impls_dir
 
 Run = Callable[..., Result]

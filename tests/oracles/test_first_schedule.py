@@ -9,7 +9,7 @@ from raftkit.model import SCHEDULE, Quorum, RunMode
 from raftkit.model.schedules import ScheduleChange
 from raftkit.oracles import ORACLES
 from raftkit.runner.gotest.tracing.judging import Judge
-from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.suite import Test as SuiteTest
 from raftkit.trace import Trace, Warned
 

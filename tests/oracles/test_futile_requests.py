@@ -6,7 +6,7 @@ from history import History, judge
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Quorum, RunMode
 from raftkit.oracles import ORACLES, FutileRequests, Record, futile_requests
-from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.suite import Test as SuiteTest
 from raftkit.trace import FaultBegan, FaultEnded, RpcFailed, Trace
 

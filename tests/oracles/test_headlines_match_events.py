@@ -5,7 +5,7 @@ from history import History, judge
 
 from raftkit.errors import RunFailed
 from raftkit.oracles import OF_MEMBERS, ORACLES, MayAbstain
-from raftkit.runner.failures import traced_reason
+from raftkit.runner.judging.failures import traced_reason
 from raftkit.trace import StateRead
 
 SECOND = 1_000_000_000

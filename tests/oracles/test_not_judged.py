@@ -11,7 +11,7 @@ from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
 from raftkit.oracles.shared.name_hints import likely_keys, likely_method
-from raftkit.report.unchecked import MOST_TOLD, UncheckedSummary
+from raftkit.report.checks.unchecked import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir

@@ -7,8 +7,8 @@ from msgspec import structs
 
 from raftkit.model import Limits, Quorum, RunMode, Verdict
 from raftkit.oracles.must_happen._sound_designs import PreVotes
-from raftkit.report.unchecked import UncheckedSummary
-from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import observe, script

@@ -3,7 +3,7 @@
 from itertools import permutations
 
 from raftkit.model import SECOND, Result, Verdict
-from raftkit.runs.batch.result_order import ResultOrder
+from raftkit.runs.batch.record.result_order import ResultOrder
 
 
 def result(

@@ -7,8 +7,8 @@ from xml.etree import ElementTree
 import pytest
 
 from raftkit.report.ending import CommandEnding, Counts, count_texts
-from raftkit.report.junit import JunitCase, JunitOutcome, command_junit_xml, junit_xml
-from raftkit.report.report_files import ReportFiles
+from raftkit.report.files.junit import JunitCase, JunitOutcome, command_junit_xml, junit_xml
+from raftkit.report.files.report_files import ReportFiles
 
 PASSED = CommandEnding(counts=Counts(passed=1))
 CASE = JunitCase(classname="2A", name="TestOne", seconds=1.5, outcome=None)

@@ -21,7 +21,7 @@ from raftkit.field_rules.recording.records import (
     Turn,
 )
 from raftkit.model import MS
-from raftkit.report.field_listing import field_lines
+from raftkit.report.failure.field_listing import field_lines
 from raftkit.report.timeline._fields import fields_for_page
 from raftkit.runs.past.lookup import find_failure
 from raftkit.runs.past.stored_fields import load_changes

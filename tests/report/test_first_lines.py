@@ -5,8 +5,8 @@ import pytest
 from raftkit.explain.server_names import short_headline
 from raftkit.model import BareCause, Explanation, Failure, FailureLocation, Result, Verdict
 from raftkit.model.evidence import Evidence, RaisedException
+from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
 
 STOPPED = " (it stopped here; the bug may be earlier)"
 STACK = """\

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from raftkit.report.folding import fit, wrap_words
-from raftkit.report.terminal import TerminalScreen
+from raftkit.report.screen.folding import fit, wrap_words
+from raftkit.report.screen.terminal import TerminalScreen
 
 LONG_PATH = "/home/student/courses/distributed-systems/.raftkit/runs/20260301T101500Z-1000-4711/TestBackup2B-1/trace.jsonl"
 

@@ -15,8 +15,8 @@ from markdown_it import MarkdownIt
 from raftkit_command import run_raftkit
 
 from raftkit.model import Code, Failure, FailureLocation, Result, Verdict
-from raftkit.report import github
 from raftkit.report.defects import Defect
+from raftkit.report.files import github
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.paths import impls_dir
 from raftkit.support.workflow_commands import escape_commands, workflow_command

@@ -9,7 +9,7 @@ import pytest
 from raftkit import __version__
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.report.ending import CommandEnding
-from raftkit.report.json_report import encode_test, json_report
+from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.files import AtomicFile
 

@@ -20,17 +20,17 @@ from raftkit.model import (
     UnrelatedStep,
     Verdict,
 )
-from raftkit.report.check_summary import CheckSummary
-from raftkit.report.console import Console
+from raftkit.report.checks.check_summary import CheckSummary
+from raftkit.report.checks.finding_text import beside_defects
 from raftkit.report.defects import find_defects, findings_in
 from raftkit.report.ending import CommandEnding
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.finding_text import beside_defects
-from raftkit.report.folding import fit
-from raftkit.report.last_screen import shrunk
+from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.short_failure import Detail, cause_and_code, short_report
 from raftkit.report.log_view import cells
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import Detail, cause_and_code, short_report
+from raftkit.report.screen.console import Console
+from raftkit.report.screen.folding import fit
+from raftkit.report.screen.last_screen import shrunk
 
 UNKNOWN = Explanation(source="", rule="")
 

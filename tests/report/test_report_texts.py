@@ -18,13 +18,13 @@ from raftkit.model import (
     Result,
     Verdict,
 )
-from raftkit.report.console import Console, log_line, table, topic_style
+from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.ending import CommandEnding, RunVerdict
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.lab_output import ending, heading
+from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.log_view import events_to_lines
-from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult, repeat_command
+from raftkit.report.screen.console import Console, log_line, table, topic_style
+from raftkit.report.screen.lab_output import ending, heading
 from raftkit.trace import RpcAnswered, RpcReplied, RpcSent
 
 GOLDEN = Path(__file__).parent / "golden"

@@ -8,7 +8,7 @@ import pytest
 
 from raftkit.explain.instrumented.states import ServerState, cut_off, write_states
 from raftkit.model import MS, Code, CodeBasis, Explanation, Failure
-from raftkit.report.server_logs import server_logs, with_crashes
+from raftkit.report.failure.server_logs import server_logs, with_crashes
 from raftkit.trace import Connected, ServerCrashed, ServerCreated, TestBegan
 
 

@@ -1,6 +1,6 @@
 """Threads are said to wait for each other only if they are known to."""
 
-from raftkit.runner.failures import deadlock, traced_reason
+from raftkit.runner.judging.failures import deadlock, traced_reason
 from raftkit.worlds import StuckThread
 
 TICKER, ASKER = StuckThread(0, "ticker", "a lock", ""), StuckThread(0, "GetState", "a lock", "", asked_ns=5)

@@ -8,7 +8,7 @@ import pytest
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.debugger import Breakpoints, Condition, TimeDebugger
+from raftkit.runner.instruments.debugger import Breakpoints, Condition, TimeDebugger
 from raftkit.runner.run_test import run_test
 
 ROOT = Path(__file__).parents[2]

@@ -9,10 +9,10 @@ import pytest
 from raftkit.errors import NoSuchRun
 from raftkit.model import FIRST_SCHEDULE, SCHEDULE, Limits, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.recipe import load_failure, recipe
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchError, BatchSpec, load_spec
+from raftkit.runner.repeating.recipe import load_failure, recipe
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, load_spec
 from raftkit.support.paths import RESULT_FILE
 
 TESTED = Implementation(named="raft.py", spec="/lab/raft.py")

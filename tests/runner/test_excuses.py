@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftkit.model import Failure, Verdict
-from raftkit.runner.slow_runs import STUCK_NS, is_excused
+from raftkit.runner.setup.slow_runs import STUCK_NS, is_excused
 
 
 @pytest.mark.parametrize(

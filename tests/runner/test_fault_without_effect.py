@@ -3,7 +3,7 @@
 import pytest
 
 from raftkit.model import FailureLocation
-from raftkit.runner.failures import no_fault_effect
+from raftkit.runner.judging.failures import no_fault_effect
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.last_events import LastEvents, count_rpcs
-from raftkit.runner.examining_limits import can_be_examined
+from raftkit.runner.explaining.examining_limits import can_be_examined
 from raftkit.suite import suites_dir
 from raftkit.support import explaining_limits
 from raftkit.trace import RpcSent, Trace

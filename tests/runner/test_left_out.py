@@ -5,7 +5,7 @@ import pytest
 from raftkit.contract import SAVING, SNAPSHOTS, Edition
 from raftkit.errors import RunFailed
 from raftkit.model import SCHEDULE, Verdict
-from raftkit.runner import left_out
+from raftkit.runner.setup import left_out
 from raftkit.suite import find_tests, suites_dir
 
 BYTES, PERSIST, NO_CRASH, SNAPSHOT = (

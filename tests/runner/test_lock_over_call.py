@@ -7,8 +7,8 @@ import pytest
 from altered import run, wrong
 
 from raftkit.model import MS, RunMode
+from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
 from raftkit.trace import LockOverCall, read_trace
 
 CALL = "        reply = self._peers[peer].call(method, args)\n        with self._lock:\n            if reply is not None:"

@@ -12,11 +12,12 @@ import pytest
 from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.model import Limits, RunMode, Verdict
-from raftkit.runner import RunRequest, go_build
+from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.lookups import once_for_each_lab, remembering
 from raftkit.runner.run_test import run_test
+from raftkit.runner.setup import go_build
+from raftkit.runner.setup.lookups import once_for_each_lab, remembering
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go import find_toolchain

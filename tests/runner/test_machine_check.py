@@ -5,7 +5,7 @@ from itertools import count
 import pytest
 
 from raftkit.model import MACHINE_FAULT, Failure, Limits, Result, Verdict
-from raftkit.runner.machine_check import checked_run
+from raftkit.runner.judging.machine_check import checked_run
 from raftkit.support import machine_faults
 from raftkit.support.processes.abnormal_exit import killed
 

@@ -16,8 +16,8 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
 from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Ready
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
-from raftkit.runner.isolation import shared_watchdog
 from raftkit.runner.run_test import run_test
+from raftkit.runner.setup.isolation import shared_watchdog
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.stats import ProcessSample, descendants_cpu_seconds

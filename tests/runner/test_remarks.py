@@ -3,7 +3,7 @@
 import pytest
 
 from raftkit.model import SECOND, OracleSet, Verdict
-from raftkit.report.remarks import RemarksTold
+from raftkit.report.checks.remarks import RemarksTold
 from raftkit.trace import Warned, read_trace
 
 HASTY = """

@@ -9,7 +9,7 @@ from raftkit.contract import locate
 from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
-from raftkit.runner.secret_seeds import LEAST_SECRET_SEED, seed_for_servers, without_seed
+from raftkit.runner.setup.secret_seeds import LEAST_SECRET_SEED, seed_for_servers, without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.sandbox import SpawnRequest

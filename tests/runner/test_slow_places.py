@@ -17,7 +17,7 @@ from raftkit.model.slow_places import SLOWNESS
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.run_test import run_test
-from raftkit.runs.batch.result_order import ResultOrder
+from raftkit.runs.batch.record.result_order import ResultOrder
 from raftkit.suite import load_suite, suites_dir
 from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
 from raftkit.worlds.go import find_toolchain

@@ -16,7 +16,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import COMMANDS
 from raftkit.course.go.command import INSTALL_GO
-from raftkit.report.folding import fit
+from raftkit.report.screen.folding import fit
 from raftkit.support import installation
 from raftkit.support.installation import pasteable
 

@@ -7,7 +7,7 @@ import msgspec
 from raftkit.commands.bisect.compare import Compared, SeededTest, TestComparison
 from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.stress.json_report import rate
-from raftkit.report.json_report import VERSIONS
+from raftkit.report.files.json_report import VERSIONS
 
 
 def bisect_report(bisect: Bisect) -> dict[str, Any]:

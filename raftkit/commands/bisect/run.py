@@ -6,10 +6,10 @@ from dataclasses import dataclass
 from raftkit.commands.bisect.compare import Comparison, KindComparison, VersionChange
 from raftkit.model import Blame
 from raftkit.report.ending import RunVerdict
-from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.planner import Chunk, PlannedRun
-from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.plan.planner import Chunk, PlannedRun
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.past.text import blame_in
 
 MOST_SEEDS = 20

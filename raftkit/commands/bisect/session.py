@@ -12,21 +12,21 @@ from raftkit.contract import locate
 from raftkit.model import Limits
 from raftkit.model.exit_codes import Exit
 from raftkit.report.ending import EXITS
-from raftkit.report.terminal import print_error, say
-from raftkit.runner.subject import scope_for
+from raftkit.report.screen.terminal import print_error, say
+from raftkit.runner.setup.subject import scope_for
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
-from raftkit.runs.batch.batch_folder import begin, lock_run, run_folder
-from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
-from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY
-from raftkit.runs.batch.live_view import open_view
 from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.options import BatchOptions, StopCondition
-from raftkit.runs.batch.pool import Pool, open_pool
-from raftkit.runs.batch.reporters import JsonSummary
-from raftkit.runs.batch.spec import BatchError, BatchSpec
-from raftkit.runs.batch.subjects import name_tests
-from raftkit.runs.batch.suite_worker import SuiteWorker
-from raftkit.runs.batch.task import BatchTask, TaskFiles
+from raftkit.runs.batch.plan.options import BatchOptions, StopCondition
+from raftkit.runs.batch.plan.spec import BatchError, BatchSpec
+from raftkit.runs.batch.plan.subjects import name_tests
+from raftkit.runs.batch.record.batch_folder import begin, lock_run, run_folder
+from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY
+from raftkit.runs.batch.views.live_view import open_view
+from raftkit.runs.batch.views.reporters import JsonSummary
+from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.runs.batch.workers.pool import Pool, open_pool
+from raftkit.runs.batch.workers.suite_worker import SuiteWorker
+from raftkit.runs.batch.workers.task import BatchTask, TaskFiles
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.shown_build import make_first_build
 from raftkit.suite import Test
@@ -53,7 +53,7 @@ def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
     progress = compared.progress
     say(first_lines(progress, pool.jobs, compared.labels))
     if progress.spec.mode.isolate:
-        from raftkit.runner.isolation import isolation_warnings
+        from raftkit.runner.setup.isolation import isolation_warnings
 
         say((f"warning: {text}", "yellow") for text in isolation_warnings())
     with (

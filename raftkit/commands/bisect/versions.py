@@ -10,14 +10,14 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.errors import ContractError
-from raftkit.runner.subject import name_for
-from raftkit.runner.tested_source import (
+from raftkit.runner.repeating.tested_source import (
     TRUSTED,
     Implementation,
     SourceScope,
 )
-from raftkit.runs.batch.spec import BatchError
-from raftkit.runs.batch.subjects import load_implementation
+from raftkit.runner.setup.subject import name_for
+from raftkit.runs.batch.plan.spec import BatchError
+from raftkit.runs.batch.plan.subjects import load_implementation
 from raftkit.suite import Test
 from raftkit.support.paths import relative_path
 

@@ -16,7 +16,7 @@ import msgspec
 from raftkit.commands.debug.dry_run import DryRun
 from raftkit.commands.debug.probe_files import run_folder
 from raftkit.errors import RaftkitError
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go.delve import Delve
 from raftkit.worlds.sandbox import die_with_parent

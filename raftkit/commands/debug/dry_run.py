@@ -14,7 +14,6 @@ from raftkit.contract import has_make
 from raftkit.model import SECOND, US, Clock, Limits, Verdict, seconds
 from raftkit.report.trace_diff import describe_difference
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.find_test import find_test
 from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.labs import raft_beside
@@ -23,6 +22,7 @@ from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing.layout import RunLayout, title_of
 from raftkit.runner.gotest.tracing.taps import read_taps
 from raftkit.runner.gotest.tracing.tracer import COMPARED_BYTES, outline
+from raftkit.runner.setup.find_test import find_test
 from raftkit.runs.gotest.replay import read_saved_output
 from raftkit.runs.past.replay import ReplayPlan, first_difference
 from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE

@@ -1,7 +1,7 @@
 """What raftkit says before the debugger's first prompt. With the debugger's own lines, it fits on 24 rows."""
 
 from raftkit.explain.server_names import blamed_headline
-from raftkit.report.terminal import say
+from raftkit.report.screen.terminal import say
 from raftkit.runs.past.replay import ReplayPlan
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line

@@ -9,7 +9,7 @@ from typing import NamedTuple
 import msgspec
 
 from raftkit.commands.debug.searches import StopSearch
-from raftkit.runner.debugger import Condition
+from raftkit.runner.instruments.debugger import Condition
 from raftkit.worlds.go import ProbeSite
 
 ANY_SERVER = -1

@@ -8,9 +8,9 @@ from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_f
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import say
-from raftkit.runner.debugger import Breakpoints, TimeDebugger
-from raftkit.runner.line_visits import LineStop, Visit
+from raftkit.report.screen.terminal import say
+from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
+from raftkit.runner.instruments.line_visits import LineStop, Visit
 from raftkit.runner.run_test import run_test
 from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
 from raftkit.runs.past.replay_text import replay_lines

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlace
 from raftkit.model.stack_text import stack_frames
-from raftkit.runner.debugger import Breakpoints, Condition
-from raftkit.runner.recipe import SavedFailure
+from raftkit.runner.instruments.debugger import Breakpoints, Condition
+from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.support.stored_texts import read_failure
 from raftkit.trace import read_trace
 from raftkit.worlds.go.race_report import KIND as DATA_RACE

@@ -6,7 +6,7 @@ from raftkit.commands.explore.bounds import KINDS, MOST_SERVERS, PART, PARTS, Te
 from raftkit.commands.shrink.suite_tree import STEP_LISTS, Tree, isolate_test, the_test
 from raftkit.errors import RaftkitError
 from raftkit.model import FIRST_SCHEDULE
-from raftkit.runs.batch.subjects import only_for_rafts
+from raftkit.runs.batch.plan.subjects import only_for_rafts
 from raftkit.suite import StepTrait, Test, find_tests, steps_with, suites_dir
 
 EXAMPLE = "TestRejoin2B"

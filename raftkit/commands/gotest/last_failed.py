@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from raftkit.runs.batch.options import BatchOptions
+from raftkit.runs.batch.plan.options import BatchOptions
 from raftkit.runs.open_failures import FailedRuns, with_changes
 
 

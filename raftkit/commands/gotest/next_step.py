@@ -7,8 +7,8 @@ from raftkit.model import SCHEDULE, Clock, RunMode
 from raftkit.report.reported_result import next_line
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, names_a_lab
-from raftkit.runs.batch.options import BatchOptions
-from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.options import gotest_options
 
 MANY_RUNS = 100

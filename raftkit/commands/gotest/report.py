@@ -5,17 +5,17 @@ from contextlib import suppress
 from pathlib import Path
 
 from raftkit.model import Result
-from raftkit.report.console import Console, ProgressLine
-from raftkit.report.finding_text import defects_json, findings_json
-from raftkit.report.json_report import encode_test, json_report
+from raftkit.report.checks.finding_text import defects_json, findings_json
+from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.terminal import open_screen
-from raftkit.runs.batch.defects import for_screen
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.live_view import output_lines
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.reporters import ResultFile, View
-from raftkit.runs.batch.summary import group_report, left_lines
+from raftkit.report.screen.console import Console, ProgressLine
+from raftkit.report.screen.terminal import open_screen
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.defects import for_screen
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.live_view import output_lines
+from raftkit.runs.batch.views.reporters import ResultFile, View
+from raftkit.runs.batch.views.summary import group_report, left_lines
 from raftkit.support.files import AtomicFile
 from raftkit.support.processes.stats import command_seconds
 

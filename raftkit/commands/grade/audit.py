@@ -14,7 +14,7 @@ from typing import TypeVar
 
 from raftkit.commands.grade.gradebook import AuditSummary, CheatOdds, Visibility
 from raftkit.commands.grade.rubric import GradedTest, Rubric
-from raftkit.runner.secret_seeds import LEAST_SECRET_SEED
+from raftkit.runner.setup.secret_seeds import LEAST_SECRET_SEED
 from raftkit.suite import suites_dir
 
 USUAL_SHARE = Fraction(1, 10)

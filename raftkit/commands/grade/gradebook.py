@@ -40,7 +40,7 @@ from raftkit.model import (
     schedules,
 )
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import found_in_refusal, refusal_in_words
 from raftkit.support.text import pluralize, sanitize_line, shorten

@@ -27,7 +27,7 @@ from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import submission_at
-from raftkit.report.terminal import print_error
+from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.suite import suites_dir
@@ -46,7 +46,7 @@ TIME_IS_UP = (
 
 
 class DeadlinePool:
-    """Makes runs one after another, until the time is up; a :class:`~raftkit.runs.batch.pool.Pool`.
+    """Makes runs one after another, until the time is up; a :class:`~raftkit.runs.batch.workers.pool.Pool`.
 
     Args:
         is_over: Whether the time is up; asked ten times a second. A run under way is given up then.

@@ -43,7 +43,7 @@ from raftkit.commands.grade.total_time import Overrun, find_overruns
 from raftkit.commands.grade.unwritten_parts import unwritten_tests
 from raftkit.model import SECOND, RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
-from raftkit.runs.batch.run_folder import repeat_gotest
+from raftkit.runs.batch.record.run_folder import repeat_gotest
 from raftkit.runs.options import gotest_options, run_options
 from raftkit.suite import suites_dir
 from raftkit.support.option_values import duration_text

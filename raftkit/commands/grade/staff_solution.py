@@ -7,7 +7,7 @@ from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output import write_student
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, Submission, submission_at
-from raftkit.runs.batch.pool import Pool
+from raftkit.runs.batch.workers.pool import Pool
 from raftkit.support.paths import relative_path
 from raftkit.support.text import sanitize_line, sanitize_lines
 

@@ -20,9 +20,9 @@ from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.contract import locate
 from raftkit.model import CHECKS, USUAL_MODE, Limits
 from raftkit.report.reported_result import repeat_command
-from raftkit.runs.batch.pool import Pool
-from raftkit.runs.batch.run_folder import case_folder, remove_run_folder
-from raftkit.runs.batch.task import TaskFiles
+from raftkit.runs.batch.record.run_folder import case_folder, remove_run_folder
+from raftkit.runs.batch.workers.pool import Pool
+from raftkit.runs.batch.workers.task import TaskFiles
 from raftkit.runs.options import run_options
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import impls_dir, relative_path, suites_dir

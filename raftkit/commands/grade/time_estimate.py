@@ -11,7 +11,7 @@ from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, RunMode
-from raftkit.runs.batch.subjects import name_tests
+from raftkit.runs.batch.plan.subjects import name_tests
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import pluralize

@@ -18,9 +18,9 @@ from raftkit.commands.grade.execution.journal import JournalEntry, key_of
 from raftkit.commands.grade.gradebook import OverTotalLimit, RunGrade
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.model import SECOND, TOTAL_LIMIT, Failure, Limits, Result, Verdict
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.build import total_limit_ns
-from raftkit.runner.total_limit import TotalLimit, account_of
+from raftkit.runner.judging.total_limit import TotalLimit, account_of
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from raftkit.commands.shrink.passes import CUTS, is_valid
 from raftkit.commands.shrink.search import Candidate, minimise
 from raftkit.commands.shrink.size import servers_of
 from raftkit.commands.shrink.suite_tree import Tree, less, put, test_path, the_test, without_unused_steps
-from raftkit.report.needs import FEWEST_FAILURES, Needs, SeedComparison
+from raftkit.report.failure.needs import FEWEST_FAILURES, Needs, SeedComparison
 
 SEEDS_FOR_A_CUT = 3
 MOST_WITHOUT = 20

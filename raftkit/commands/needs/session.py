@@ -24,12 +24,12 @@ from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model import DISK, DiskModel, Verdict, is_storm
 from raftkit.report.defects import Defect
-from raftkit.report.needs import NEEDS_FILE, Needs
-from raftkit.report.terminal import open_screen
+from raftkit.report.failure.needs import NEEDS_FILE, Needs
+from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runner.find_test import find_test
+from raftkit.runner.setup.find_test import find_test
 from raftkit.runs.after_verdict import after_verdict
-from raftkit.runs.batch.cores_and_signals import cores
+from raftkit.runs.batch.workers.cores_and_signals import cores
 from raftkit.runs.chaos import TEST
 from raftkit.runs.course_tests import has_course_test
 from raftkit.runs.past.history import SavedRun

@@ -15,7 +15,7 @@ from raftkit.commands.new_app_adapter._submit import submit_candidates
 from raftkit.contract import OPENS_PORT, app_files, imported_names, is_generated, transports_of
 from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.course.go.text import read_text
-from raftkit.runner.python_imports import imported_files
+from raftkit.runner.repeating.python_imports import imported_files
 
 MOST_MAINS = 10
 _LISTENS = re.compile(

@@ -11,7 +11,7 @@ from raftkit.commands.shrink.suite_tree import Tree, suite_text
 from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.model import Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.runner.failure_signature import failure_signature
+from raftkit.runner.explaining.failure_signature import failure_signature
 from raftkit.runner.request import RunRequest
 
 # -- When two runs fail in the same way

@@ -22,11 +22,11 @@ from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import Screen, open_screen
+from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
-from raftkit.runner.subject import name_for
-from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.runner.setup.subject import name_for
+from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.past.lookup import find_run
 from raftkit.runs.past.replay import plan_replay
 from raftkit.support.files import check_writable
@@ -150,7 +150,7 @@ def run_shrink(options: ShrinkOptions) -> int:
     Raises:
         RaftkitError: There is nothing to shrink.
     """
-    from raftkit.runner.find_test import find_test
+    from raftkit.runner.setup.find_test import find_test
 
     screen = open_screen()
     with interrupt_on_signals():
@@ -213,7 +213,7 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
 
 def sound_for(request: RunRequest) -> str:
     """Return a correct Raft with the optional parts that the test needs."""
-    from raftkit.runner.find_test import find_test
+    from raftkit.runner.setup.find_test import find_test
 
     needs = find_test(request).needs
     name = next(

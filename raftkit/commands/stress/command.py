@@ -13,27 +13,27 @@ from raftkit.commands.stress.next_step import next_step
 from raftkit.contract import SAVING, locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
-from raftkit.report.terminal import print_text
+from raftkit.report.screen.terminal import print_text
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.examining_limits import EXAMINING_SECONDS, expected_seconds
-from raftkit.runner.subject import name_for, scope_for
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.counts import Line
+from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runner.setup.subject import name_for, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.offered_parts import offered_parts, tests_of_files, tests_of_parts
-from raftkit.runs.batch.options import BatchOptions
-from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.reporters import BatchReporter, JsonSummary, ResultFile
-from raftkit.runs.batch.second_runs import CheckPlan, FailureToExplain, choose_explained
+from raftkit.runs.batch.plan.offered_parts import offered_parts, tests_of_files, tests_of_parts
+from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.runs.batch.plan.second_runs import CheckPlan, FailureToExplain, choose_explained
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
+from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.session import (
     BatchCommand,
 )
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
-from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests, selection_of
-from raftkit.runs.batch.suite_worker import SuiteWorker
-from raftkit.runs.batch.task import BatchTask, TaskWorker
+from raftkit.runs.batch.tally.counts import Line
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.reporters import BatchReporter, JsonSummary, ResultFile
+from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.runs.batch.workers.suite_worker import SuiteWorker
+from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.runs.past.examine_saved import find_unexamined
 from raftkit.runs.past.history import SavedRun
@@ -147,8 +147,8 @@ def _fits(test: Test, fits: NameFilter | None) -> bool:
 
 
 def _planned_tests(tests: list[Test], version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
-    from raftkit.runner.go_lab import edition_for
-    from raftkit.runner.left_out import tests_for
+    from raftkit.runner.setup.go_lab import edition_for
+    from raftkit.runner.setup.left_out import tests_for
 
     kept, left_out = tests_for(edition_for(locate(version.spec), mode), tests)
     if left_out:
@@ -173,8 +173,8 @@ def tested_chaos(options: ChaosOptions) -> PlannedTest:
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
     """Leave out the faults and services that the implementation does not support, and add its optional parts."""
-    from raftkit.runner.go_lab import edition_for
-    from raftkit.runner.left_out import impossible_faults
+    from raftkit.runner.setup.go_lab import edition_for
+    from raftkit.runner.setup.left_out import impossible_faults
 
     location = locate(version.spec)
     edition = edition_for(location, mode)

@@ -2,12 +2,12 @@
 
 from typing import Any
 
-from raftkit.report.finding_text import defects_json, findings_json
-from raftkit.report.json_report import VERSIONS
-from raftkit.runs.batch.counts import RunCount
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.statistics import CONFIDENCE, Interval
-from raftkit.runs.batch.summary import group_report
+from raftkit.report.checks.finding_text import defects_json, findings_json
+from raftkit.report.files.json_report import VERSIONS
+from raftkit.runs.batch.tally.counts import RunCount
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.tally.statistics import CONFIDENCE, Interval
+from raftkit.runs.batch.views.summary import group_report
 
 
 def stress_report(progress: RunProgress) -> dict[str, Any]:

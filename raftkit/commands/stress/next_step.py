@@ -7,10 +7,10 @@ from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
 from raftkit.model import DISK, DiskModel, Limits
 from raftkit.report.reported_result import A_WHILE, next_line
-from raftkit.runner.left_out import can_seek_races
-from raftkit.runs.batch.offered_parts import lacks_power_losses
-from raftkit.runs.batch.spec import BatchSpec
-from raftkit.runs.batch.subjects import selection_of
+from raftkit.runner.setup.left_out import can_seek_races
+from raftkit.runs.batch.plan.offered_parts import lacks_power_losses
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.plan.subjects import selection_of
 from raftkit.runs.options import run_options
 
 LEAST_SEEDS = 100

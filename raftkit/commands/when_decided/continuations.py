@@ -8,7 +8,7 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import Continuation
-from raftkit.runs.batch.pool import LocalPool
+from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.runs.past.replay import ReplayPlan
 
 FEWEST_RUNS = 60

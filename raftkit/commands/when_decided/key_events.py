@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from raftkit.model import ExplanationStep
-from raftkit.report.decided import SHARP_LINES
+from raftkit.report.failure.decided import SHARP_LINES
 from raftkit.report.trace_diff import TraceContext, describe_event
 from raftkit.trace import (
     Disconnected,

@@ -8,7 +8,7 @@ worker makes the runs, or in which order.
 
 from collections.abc import Callable
 
-from raftkit.report.decided import Rate
+from raftkit.report.failure.decided import Rate
 
 SAMPLE = 20
 """Continuations behind each rate that is shown."""

@@ -17,11 +17,11 @@ from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model import Verdict
-from raftkit.report.decided import DECIDED_FILE, Decided
-from raftkit.report.failure_layout import decided_lines
-from raftkit.report.terminal import Screen
+from raftkit.report.failure.decided import DECIDED_FILE, Decided
+from raftkit.report.failure.failure_layout import decided_lines
+from raftkit.report.screen.terminal import Screen
 from raftkit.report.timeline import draw_beside
-from raftkit.runs.batch.cores_and_signals import cores
+from raftkit.runs.batch.workers.cores_and_signals import cores
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import ReplayPlan, plan_replay
 from raftkit.support.files import AtomicFile

@@ -1,6 +1,6 @@
 """Explains the failure of a key/value service. It follows one call of a clerk, or else one server's service.
 
-Its rows are laid out in ``raftkit/report/service_rows.py``. For ``gotest``,
+Its rows are laid out in ``raftkit/report/failure/service_rows.py``. For ``gotest``,
 ``raftkit/runner/gotest/tracing/services.py`` finds the call that has failed.
 """
 

@@ -10,8 +10,8 @@ A chain states facts, and blames nobody. It is made of the threads' stacks and t
 same for a Raft and a service, in Go and in Python. An instrumented run also knows who has taken a lock, and which
 threads have ended. With only stacks, the source tells which locks a thread must hold.
 
-``raftkit/explain/instrumented/stuck.py`` says which threads of a Raft are stuck, and ``raftkit/report/wait_rows.py``
-lays out the row.
+``raftkit/explain/instrumented/stuck.py`` says which threads of a Raft are stuck, and
+``raftkit/report/failure/wait_rows.py`` lays out the row.
 
 A channel is followed through local variables, as in ``ch := kv.waiters[index]``, and through the arguments of one
 call. A loop that waits for its own requests is stuck, such as a ticker that collects votes from a channel for more

@@ -13,10 +13,10 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from raftkit.model import SECOND, US
-from raftkit.report.folding import fit
 from raftkit.report.log_view.cells import BAD, BOLD, DIM, GOOD, Span, joined, paint, topic_code, width, wrap
 from raftkit.report.log_view.lifelines import WHOLE
 from raftkit.report.log_view.line import Line, LineStyle
+from raftkit.report.screen.folding import fit
 
 GUTTER = 17
 """Cells before the first column: time, topic, and the space around them."""

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from raftkit.explain.instrumented.states import read_changes, read_states
-from raftkit.report.server_logs import with_crashes
+from raftkit.report.failure.server_logs import with_crashes
 from raftkit.report.timeline._fields import fields_for_page
 from raftkit.report.timeline._reading import read_for_page
 from raftkit.trace import Event, TestBegan, TraceError, TraceReader, open_lines

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from raftkit.explain.instrumented.field_changes import FieldChanges, FieldHistory
-from raftkit.report.field_listing import change_text, command_text, escaped, notes_on, place_text
+from raftkit.report.failure.field_listing import change_text, command_text, escaped, notes_on, place_text
 from raftkit.trace import Event, ServerCrashed
 
 

@@ -22,14 +22,15 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import MOST_FIELD_FACTS, WRONG_STEP, Failure
-from raftkit.report.crash_rows import code_of, stack_beside_code
-from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
-from raftkit.report.failure_layout import other_steps, suite_path
-from raftkit.report.field_facts import fact_lines
+from raftkit.report.failure.crash_rows import code_of, stack_beside_code
+from raftkit.report.failure.decided import NOT_THE_BUG, finding, load_decided, steps
+from raftkit.report.failure.failure_layout import other_steps, suite_path
+from raftkit.report.failure.field_facts import fact_lines
+from raftkit.report.failure.service_rows import call_rows
+from raftkit.report.failure.short_failure import NO_CAUSE, cause_of, lacks_cause
+from raftkit.report.failure.source_listing import code_place, listing
+from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import repeat_stored
-from raftkit.report.service_rows import call_rows
-from raftkit.report.short_failure import NO_CAUSE, cause_of, lacks_cause
-from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import (
     packed,
@@ -38,7 +39,6 @@ from raftkit.report.timeline._embedded_data import (
     packed_reading,
     packed_states,
 )
-from raftkit.report.wait_rows import wait_lines
 from raftkit.support.explaining_limits import (
     is_too_long,
 )

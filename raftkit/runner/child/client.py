@@ -40,7 +40,7 @@ from raftkit.runner.child.messages import (
 )
 from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
 from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog, harness_limits
-from raftkit.runner.examining_limits import (
+from raftkit.runner.explaining.examining_limits import (
     EXAMINING_FACTOR,
     EXAMINING_SECONDS,
     can_be_examined,
@@ -49,8 +49,8 @@ from raftkit.runner.examining_limits import (
     has_open_blame,
     without_line,
 )
-from raftkit.runner.first_blame import with_first_blame
-from raftkit.runner.machine_check import checked_run, may_be_the_machines, was_killed
+from raftkit.runner.judging.first_blame import with_first_blame
+from raftkit.runner.judging.machine_check import checked_run, may_be_the_machines, was_killed
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
@@ -206,7 +206,7 @@ class RunnerClient:
             return without_cause(judged[0], answer.reason)
         if answer.trace_digest:  # the child has added all this
             return answer
-        from raftkit.runner.find_test import with_drawn  # slow to import
+        from raftkit.runner.setup.find_test import with_drawn  # slow to import
 
         return with_first_blame(with_drawn(answer, request), request)
 

@@ -16,8 +16,8 @@ from types import FrameType
 
 import msgspec
 
-from raftkit.runner import progress
 from raftkit.runner.child.messages import Heartbeat
+from raftkit.runner.instruments import progress
 from raftkit.support.processes.stats import own_resident_bytes
 
 _INLINE_WORLD = "raftkit.worlds.inline"

@@ -6,10 +6,10 @@ import pickle
 import msgspec
 
 from raftkit.model import Verdict
-from raftkit.runner import progress
 from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed
+from raftkit.runner.instruments import progress
+from raftkit.runner.instruments.server_output import ServerOutput
 from raftkit.runner.run_test import run_once
-from raftkit.runner.server_output import ServerOutput
 from raftkit.runner.side_runs.learn_fields import NotLearned, script
 from raftkit.support.processes.frames import ChildPipe
 from raftkit.worlds.sandbox import Payload, SpawnRequest, child, forbid_processes, zygote

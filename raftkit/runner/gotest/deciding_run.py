@@ -4,7 +4,7 @@ With ``--oracles all``, the program with taps runs. If the tester complains, the
 use memory, and show in stacks. A wrong step in the fields fails only a run to which nothing else objects, unless the
 mode seeks that very step.
 
-With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/slow_runs.py``:
+With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/setup/slow_runs.py``:
 
 1. It proves a bug by itself, as two leaders do.
 2. The seed fails without pauses, too. That run is also made after a pass, because pauses can hide a bug.

@@ -18,7 +18,7 @@ from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.labs import is_service, labs_beside
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram
-from raftkit.runner.machine_check import refused_memory
+from raftkit.runner.judging.machine_check import refused_memory
 from raftkit.support.machine_faults import FREE_MEMORY
 from raftkit.support.processes.abnormal_exit import killed
 from raftkit.support.text import describe_exit_code

@@ -9,7 +9,7 @@ from raftkit.contract import Location, has_make
 from raftkit.course.editions import shared_name
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Layer, RunMode
-from raftkit.report.terminal import say
+from raftkit.report.screen.terminal import say
 from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
 from raftkit.support.text import sanitize_line, shorten

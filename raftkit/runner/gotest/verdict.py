@@ -9,7 +9,7 @@ from pathlib import Path
 
 from raftkit.model import MS, SECOND, Failure, Limits, Verdict, seconds
 from raftkit.model.evidence import CallProgress, Evidence, Flood
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.go_test_output import LONGEST_LINE, GoTestOutput
 from raftkit.runner.gotest.goroutines import (
     Stack,

@@ -16,13 +16,13 @@ from dataclasses import replace
 from raftkit.cluster import Saving
 from raftkit.errors import RunFailed
 from raftkit.model import SECOND, RunMode, schedules
-from raftkit.runner.assemble import assemble_side_run, run_unjudged
-from raftkit.runner.failures import too_many_events
-from raftkit.runner.go_lab import edition_for
-from raftkit.runner.left_out import lacking
+from raftkit.runner.judging.failures import too_many_events
+from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.request import RunRequest
-from raftkit.runner.subject import scope_for
-from raftkit.runner.tested_source import implementation
+from raftkit.runner.setup.assemble import assemble_side_run, run_unjudged
+from raftkit.runner.setup.go_lab import edition_for
+from raftkit.runner.setup.left_out import lacking
+from raftkit.runner.setup.subject import scope_for
 from raftkit.suite import Test
 from raftkit.trace import Event, Trace
 

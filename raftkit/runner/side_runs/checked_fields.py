@@ -6,8 +6,8 @@ from dataclasses import replace
 from raftkit.explain.wrong_steps import failure_of_step
 from raftkit.field_rules.check import check_fields
 from raftkit.model import Result, Verdict
-from raftkit.runner import progress
 from raftkit.runner.child.messages import FieldsChecked
+from raftkit.runner.instruments import progress
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.instrumented_run import record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording

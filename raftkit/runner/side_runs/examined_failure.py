@@ -7,8 +7,8 @@ from itertools import islice
 from msgspec import structs
 
 from raftkit.model import WRONG_STEP, Result
-from raftkit.runner.examining_limits import is_above_raft, without_line
-from raftkit.runner.explained import explained
+from raftkit.runner.explaining.examining_limits import is_above_raft, without_line
+from raftkit.runner.explaining.explained import explained
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.collector import RecordCollector
 from raftkit.runner.side_runs.instrumented_run import record, record_passed

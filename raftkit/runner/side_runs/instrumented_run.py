@@ -6,7 +6,7 @@ from dataclasses import replace
 from raftkit.contract import locate
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Result
-from raftkit.runner import progress
+from raftkit.runner.instruments import progress
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.collector import RecordCollector

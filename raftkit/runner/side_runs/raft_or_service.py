@@ -15,8 +15,8 @@ from raftkit.errors import ContractError
 from raftkit.explain.service import BEYOND_RAFT
 from raftkit.explain.story import follows_service
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
-from raftkit.runner.explained import explained
-from raftkit.runner.first_blame import breaks_raft
+from raftkit.runner.explaining.explained import explained
+from raftkit.runner.judging.first_blame import breaks_raft
 from raftkit.runner.request import RunRequest
 from raftkit.support.explaining_limits import (
     EXPLAINING_LIMITS,

@@ -7,11 +7,11 @@ from raftkit.cluster.folders import Folders
 from raftkit.model import SECOND, Clock, Code, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
 from raftkit.model.repair import Repair
-from raftkit.runner.assemble import assemble_side_run, run_unjudged
+from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.assemble import assemble_side_run, run_unjudged
+from raftkit.runner.setup.subject import scope_for
 from raftkit.runner.side_runs.folder_archive import write_archive
-from raftkit.runner.subject import scope_for
-from raftkit.runner.tested_source import implementation
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
 from raftkit.trace.messages import MessageKind, kind_of

@@ -15,14 +15,14 @@ import msgspec
 
 from raftkit.model import Result
 from raftkit.report.defects import defect_key
-from raftkit.report.terminal import open_screen
-from raftkit.runs.batch.findings import FindingRun, Findings
-from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.reporters import BatchReporter
-from raftkit.runs.batch.result_writer import complete_folder, result_of
-from raftkit.runs.batch.second_runs import seconds_for_finding
-from raftkit.runs.batch.task import BatchTask, TaskWorker
+from raftkit.report.screen.terminal import open_screen
+from raftkit.runs.batch.plan.second_runs import seconds_for_finding
+from raftkit.runs.batch.record.result_writer import complete_folder, result_of
+from raftkit.runs.batch.tally.findings import FindingRun, Findings
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.reporters import BatchReporter
+from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
 from raftkit.support.paths import RESULT_FILE
 
 Worker = TypeVar("Worker", bound=TaskWorker[BatchTask])

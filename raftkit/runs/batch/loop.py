@@ -8,20 +8,20 @@ from typing import Self
 
 from raftkit.errors import MachineFault
 from raftkit.model import MACHINE_FAULT
-from raftkit.report.terminal import is_silenced
+from raftkit.report.screen.terminal import is_silenced
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runs.batch.cores_and_signals import defer_interrupt
 from raftkit.runs.batch.dask import ClusterError
-from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, earlier_runs
-from raftkit.runs.batch.options import StopCondition
-from raftkit.runs.batch.planner import Chunk
-from raftkit.runs.batch.pool import Pool
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.reporters import BatchReporter
-from raftkit.runs.batch.result_writer import record_run
-from raftkit.runs.batch.run_folder import case_folder, remove_run_folder
-from raftkit.runs.batch.task import BatchTask, TaskFiles
-from raftkit.runs.batch.total_limit import in_test_order
+from raftkit.runs.batch.plan.options import StopCondition
+from raftkit.runs.batch.plan.planner import Chunk
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal, earlier_runs
+from raftkit.runs.batch.record.result_writer import record_run
+from raftkit.runs.batch.record.run_folder import case_folder, remove_run_folder
+from raftkit.runs.batch.record.total_limit import in_test_order
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.reporters import BatchReporter
+from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt
+from raftkit.runs.batch.workers.pool import Pool
+from raftkit.runs.batch.workers.task import BatchTask, TaskFiles
 from raftkit.support.machine_faults import fault_of
 
 SHOW_SECONDS = 0.25

@@ -20,7 +20,7 @@ from dataclasses import asdict, dataclass
 import msgspec
 
 from raftkit.errors import RaftkitError
-from raftkit.runner.tested_source import SourceScope, find_source
+from raftkit.runner.repeating.tested_source import SourceScope, find_source
 from raftkit.support.file_stamps import change_stamp
 
 QUIET_MS = 50

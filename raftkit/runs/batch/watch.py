@@ -12,7 +12,7 @@ from functools import partial
 from raftkit.errors import NothingToRepeat, RaftkitError
 from raftkit.model import RunMode
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import TerminalScreen, open_screen, print_error
+from raftkit.report.screen.terminal import TerminalScreen, open_screen, print_error
 from raftkit.runs.batch.saved_files import SavedFiles
 from raftkit.runs.open_failures import Command, FailedRuns, open_entries
 from raftkit.support.paths import relative_path

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from raftkit.model import Result
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.process import GoTestProgram
-from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.plan.spec import BatchSpec
 
 if TYPE_CHECKING:
     from raftkit.runner.gotest.tracing.tracer import Tracer

@@ -7,15 +7,15 @@ from pathlib import Path
 from typing import TypeVar
 
 from raftkit.model import Result, Verdict
-from raftkit.report.terminal import open_screen
-from raftkit.runner.examining_limits import LONG_EXAMINING_SECONDS
+from raftkit.report.screen.terminal import open_screen
+from raftkit.runner.explaining.examining_limits import LONG_EXAMINING_SECONDS
 from raftkit.runner.gotest.labs import is_service
 from raftkit.runner.gotest.traceable import tracing_seconds
-from raftkit.runs.batch.journal import Entry, earlier_runs
-from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.batch.result_writer import record_cause
-from raftkit.runs.batch.second_runs import EXAMINING, LONGEST_SECONDS, FailureToExplain, choose_explained
-from raftkit.runs.batch.worker_processes import WorkerProcesses
+from raftkit.runs.batch.plan.second_runs import EXAMINING, LONGEST_SECONDS, FailureToExplain, choose_explained
+from raftkit.runs.batch.record.journal import Entry, earlier_runs
+from raftkit.runs.batch.record.result_writer import record_cause
+from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.runs.batch.workers.worker_processes import WorkerProcesses
 from raftkit.runs.gotest.explainer import Explainer
 from raftkit.runs.gotest.lab_worker import LabWorker, LabWorkerClient
 from raftkit.support.processes.fork import wait_for_threads

@@ -1,4 +1,4 @@
-"""The checked runs that a hunt makes after a seed has passed; ``raftkit/runs/batch/second_runs`` chooses them.
+"""The checked runs that a hunt makes after a seed has passed; ``raftkit/runs/batch/plan/second_runs`` chooses them.
 
 They are made as ``--oracles all`` or ``--oracles all --harsh`` would make them. What fails there is a finding.
 
@@ -13,11 +13,11 @@ from dataclasses import replace
 import msgspec
 
 from raftkit.model import WRONG_STEP, Result
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
 from raftkit.runner.gotest.process import GoTestProgram
-from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.second_runs import CheckPlan
+from raftkit.runs.batch.plan.second_runs import CheckPlan
+from raftkit.runs.batch.record.checked_run import CheckedRun
 
 EVENTS_AN_RPC = 4
 """It is sent, delivered, replied to and answered."""

@@ -8,8 +8,8 @@ from typing import Self, TypeVar
 
 from raftkit.model import Result
 from raftkit.runner.gotest.traceable import tracing_seconds
-from raftkit.runs.batch.task import BatchTask, TaskOutcome
-from raftkit.runs.batch.worker_processes import ShouldStop, WorkerProcesses
+from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
+from raftkit.runs.batch.workers.worker_processes import ShouldStop, WorkerProcesses
 from raftkit.runs.gotest.explainer import Explainer
 from raftkit.runs.gotest.worker import GoTestWorker
 

@@ -4,14 +4,14 @@ from pathlib import Path
 
 from raftkit.course.editions import shared_name
 from raftkit.model import Clock, OracleSet, schedules
-from raftkit.report.terminal import say
+from raftkit.report.screen.terminal import say
 from raftkit.runner.gotest.build import Package, build_tests
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.select import part_of
 from raftkit.runner.gotest.tapped_build import TappedBuild, build_tapped
-from raftkit.runner.recipe import Recipe
-from raftkit.runs.batch.second_runs import CheckPlan
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runner.repeating.recipe import Recipe
+from raftkit.runs.batch.plan.second_runs import CheckPlan
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.shown_build import shown_build
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go import go_test_remarks, limits_for, setting_notes

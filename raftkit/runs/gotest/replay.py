@@ -13,9 +13,9 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.model import SHOWN_UP_TO, Clock, Result, Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
-from raftkit.report.terminal import open_screen, print_error, say
+from raftkit.report.screen.lab_output import ending, heading
+from raftkit.report.screen.terminal import open_screen, print_error, say
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.child.watchdog import harness_limits
 from raftkit.runner.gotest.build import Package
@@ -25,10 +25,10 @@ from raftkit.runner.gotest.labs import find_package, names_a_lab
 from raftkit.runner.gotest.select import list_tests, select_tests
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.tracing.tracer import Tracer
-from raftkit.runner.recipe import Recipe, SavedFailure, load_failure, use_recorded_go
+from raftkit.runner.repeating.recipe import Recipe, SavedFailure, load_failure, use_recorded_go
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.run_folder import write_run_folder, write_timeline
-from raftkit.runs.batch.task import BatchTask
+from raftkit.runs.batch.record.run_folder import write_run_folder, write_timeline
+from raftkit.runs.batch.workers.task import BatchTask
 from raftkit.runs.gotest.preparation import build_program, planned_test
 from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.runs.options import gotest_options, one_test_limits

@@ -16,15 +16,15 @@ from raftkit.model import Limits, Result, RunMode
 from raftkit.model.evidence import CRASHES_CUT_SHORT
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.failure_signature import failure_signature
+from raftkit.runner.explaining.failure_signature import failure_signature
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.crash_tests import crash_limits, crash_mode, planned_crash_test
-from raftkit.runs.batch.run_folder import remove_run_folder
-from raftkit.runs.batch.second_runs import LONGEST_SECONDS
-from raftkit.runs.batch.task import BatchTask, TaskOutcome
+from raftkit.runs.batch.plan.crash_tests import crash_limits, crash_mode, planned_crash_test
+from raftkit.runs.batch.plan.second_runs import LONGEST_SECONDS
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.run_folder import remove_run_folder
+from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.support.paths import TRACE_FILE
 
 

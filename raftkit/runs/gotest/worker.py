@@ -10,7 +10,7 @@ import msgspec
 
 from raftkit.model import Failure, Result, RunMode, Verdict
 from raftkit.runner.child.client import never_cancel
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
 from raftkit.runner.gotest.go_test_output import readable_output
@@ -20,17 +20,17 @@ from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.remarks import remarks_on
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runner.machine_check import as_error, checked_run
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.crash_tests import (
+from raftkit.runner.judging.machine_check import as_error, checked_run
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.crash_tests import (
     WITH_SNAPSHOTS,
     WITHOUT_SNAPSHOTS,
 )
-from raftkit.runs.batch.run_folder import remove_run_folder
-from raftkit.runs.batch.second_runs import CheckPlan
-from raftkit.runs.batch.slowest_agreement import SlowAgreement
-from raftkit.runs.batch.task import BatchTask, TaskOutcome
+from raftkit.runs.batch.plan.second_runs import CheckPlan
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.run_folder import remove_run_folder
+from raftkit.runs.batch.tally.slowest_agreement import SlowAgreement
+from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.runs.gotest.hunt import check_seed, checks_of, kill_while_busy
 from raftkit.runs.gotest.save_crashes import SaveCrashes
 from raftkit.support.machine_faults import full_disk
@@ -43,7 +43,7 @@ SHOWN_BYTES = 1 << 21
 
 @dataclass(frozen=True, slots=True)
 class GoTestWorker:
-    """A :class:`~raftkit.runs.batch.task.TaskWorker` that starts the test program once for each run.
+    """A :class:`~raftkit.runs.batch.workers.task.TaskWorker` that starts the test program once for each run.
 
     Attributes:
         is_verbose: Whether outcomes have what their tests printed.

@@ -11,7 +11,11 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.examining_limits import can_be_examined, has_open_blame, with_reason_for_no_line
+from raftkit.runner.explaining.examining_limits import (
+    can_be_examined,
+    has_open_blame,
+    with_reason_for_no_line,
+)
 from raftkit.runner.request import RunRequest
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import SavedRun

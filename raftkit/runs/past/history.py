@@ -16,8 +16,8 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
-from raftkit.report.check_extent import CheckExtent
-from raftkit.report.side_failure import ReportedSideFailure
+from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
     run_argument,

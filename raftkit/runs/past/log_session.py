@@ -23,9 +23,9 @@ from raftkit.report.log_view import (
     fitting_columns,
     least_width,
 )
-from raftkit.report.pager import Write, paged
-from raftkit.report.terminal import print_error
-from raftkit.runner.recipe import load_failure
+from raftkit.report.screen.pager import Write, paged
+from raftkit.report.screen.terminal import print_error
+from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runs.past.log_source import STDIN, open_source, resolve
 from raftkit.support.paths import OUTPUT_FILE
 from raftkit.support.stored_texts import read_failure

@@ -13,7 +13,7 @@ from itertools import chain
 from pathlib import Path
 
 from raftkit.report.log_view import Line, events_to_lines, plain_lines
-from raftkit.report.terminal import print_error
+from raftkit.report.screen.terminal import print_error
 from raftkit.runs.past.lookup import find_trace
 from raftkit.runs.past.store import LAST
 from raftkit.trace import Event, TestEnded, TraceError, TraceReader, name_of, open_lines

@@ -11,7 +11,7 @@ from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
 from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.recipe import (
+from raftkit.runner.repeating.recipe import (
     SUITE_COPY,
     Recipe,
     SavedFailure,
@@ -19,12 +19,12 @@ from raftkit.runner.recipe import (
     load_failure,
     use_recorded_go,
 )
-from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
-from raftkit.runner.tested_source import (
+from raftkit.runner.repeating.tested_source import (
     Implementation,
     find_location,
     text_digest,
 )
+from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
 from raftkit.runs.past.history import SavedRun
 from raftkit.support.paths import TRACE_FILE, relative_path
 from raftkit.support.stored_texts import read_failure

@@ -4,13 +4,13 @@ import shlex
 
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Result, seconds
-from raftkit.report.lab_output import ending, heading
+from raftkit.report.failure.short_failure import cause_and_code
+from raftkit.report.failure.source_listing import line_style
 from raftkit.report.reported_result import next_line
-from raftkit.report.short_failure import cause_and_code
-from raftkit.report.source_listing import line_style
-from raftkit.report.terminal import open_screen
+from raftkit.report.screen.lab_output import ending, heading
+from raftkit.report.screen.terminal import open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
-from raftkit.runner.recipe import SavedFailure
+from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.runs.options import gotest_options, mode_options, one_test_limits
 from raftkit.runs.past.replay import Replay, unchanged_text
 from raftkit.runs.past.test_names import test_name

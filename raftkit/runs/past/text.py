@@ -11,17 +11,17 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
-from raftkit.report.advised_commands import with_argument
-from raftkit.report.decided import load_decided
+from raftkit.report.checks.finding_text import finding_rate
 from raftkit.report.ending import RunVerdict, count_texts, verdict_word
-from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text
-from raftkit.report.finding_text import finding_rate
-from raftkit.report.last_screen import shrunk
-from raftkit.report.needs import load_needs
+from raftkit.report.failure.advised_commands import with_argument
+from raftkit.report.failure.decided import load_decided
+from raftkit.report.failure.failure_layout import LABEL_WIDTH, decided_lines, failure_text
+from raftkit.report.failure.needs import load_needs
+from raftkit.report.failure.server_logs import server_logs
+from raftkit.report.failure.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.report.reported_result import ReportedResult, repeat_stored
-from raftkit.report.server_logs import server_logs
-from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
-from raftkit.runner.recipe import Recipe
+from raftkit.report.screen.last_screen import shrunk
+from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way

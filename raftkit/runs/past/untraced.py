@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import Limits, RunMode, Verdict
-from raftkit.runner.tested_source import Implementation
+from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RUNS
 

@@ -6,7 +6,7 @@ A place is a lock, an unlock, an operation on a queue, condition or event, or th
 call of the tester. With asyncio, it is an ``await`` that suspends.
 
 ``_choice`` has a twin for Go in ``raftkit/worlds/go/source/slow/``, and a change to either needs a new schedule.
-``raftkit/runner/slow_runs.py`` and ``raftkit/runner/gotest/deciding_run.py`` say which failures slowness excuses.
+``raftkit/runner/setup/slow_runs.py`` and ``raftkit/runner/gotest/deciding_run.py`` say which failures slowness excuses.
 """
 
 from raftkit.simulator.slow_places._holding import SlowPlaces

@@ -23,9 +23,9 @@ from raftkit.model import (
     ThreadPlace,
     seconds,
 )
-from raftkit.runner.debugger import parse_time
-from raftkit.runner.line_visits import Visit
-from raftkit.runner.recipe import SavedFailure
+from raftkit.runner.instruments.debugger import parse_time
+from raftkit.runner.instruments.line_visits import Visit
+from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.worlds.go import ProbeSite
 
 CAUSE = Explanation(source="", rule="", servers=(2,), cause_ns=5)

@@ -17,9 +17,9 @@ from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Limits, RunMode
 from raftkit.model.exit_codes import Exit
-from raftkit.runner.left_out import impossible_faults, refuse_faults
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.runner.setup.left_out import impossible_faults, refuse_faults
 from raftkit.suite import load_suite
 from raftkit.support.paths import impls_dir
 from raftkit.trace import (

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit import trace
 from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.report.failure_layout import code_lines
+from raftkit.report.failure.failure_layout import code_lines
 from raftkit.runner.gotest.tracing.stacks import final_stacks, source_at
 from raftkit.trace.run_history import RunHistory
 

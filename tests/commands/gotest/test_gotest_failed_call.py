@@ -10,7 +10,7 @@ from packages import LAB, gotest, needs_go, results
 from raftkit_command import run_raftkit
 
 from raftkit.model import SECOND
-from raftkit.report.short_failure import cause_and_code
+from raftkit.report.failure.short_failure import cause_and_code
 from raftkit.support.stored_texts import read_failure
 from raftkit.trace import RpcDelivered, RpcSent, read_trace
 

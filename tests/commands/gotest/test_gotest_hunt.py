@@ -12,16 +12,16 @@ from raftkit_command import run_raftkit
 
 from raftkit.model import WRONG_STEP, Failure, Result, Verdict
 from raftkit.model.evidence import Evidence
-from raftkit.report.check_summary import ReportedFinding
-from raftkit.report.finding_text import finding_reason
+from raftkit.report.checks.check_summary import ReportedFinding
+from raftkit.report.checks.finding_text import finding_reason
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.gotest.deciding_run import GoTestRun
 from raftkit.runner.gotest.tracing.rule_check import RuleCheck
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runs.batch.live_page import LivePage
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.reporters import PageReporter
-from raftkit.runs.batch.spec import load_spec
+from raftkit.runs.batch.plan.spec import load_spec
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.live_page import LivePage
+from raftkit.runs.batch.views.reporters import PageReporter
 from raftkit.runs.gotest.hunt import other_finding
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")

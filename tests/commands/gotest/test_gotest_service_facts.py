@@ -7,7 +7,7 @@ import pytest
 from raftkit.linearizability import Action, Kind, Operation, Outcome, VersionedResult, check_versions
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.model.evidence import CallProgress, Evidence
-from raftkit.report.short_failure import cause_and_code
+from raftkit.report.failure.short_failure import cause_and_code
 from raftkit.runner.gotest.go_test_output import read_output
 from raftkit.runner.gotest.traceable import early_stops, tracing_seconds
 from raftkit.runner.gotest.tracing.answers import with_unique_values

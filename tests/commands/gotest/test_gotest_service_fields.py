@@ -10,7 +10,7 @@ from raftkit_command import run_raftkit
 from test_gotest_failed_call import make_lab
 
 from raftkit.explain.instrumented.states import read_changes
-from raftkit.report.service_field_listing import service_field_lines
+from raftkit.report.failure.service_field_listing import service_field_lines
 from raftkit.report.timeline._fields import fields_for_page
 
 pytestmark = [needs_go, pytest.mark.slow]

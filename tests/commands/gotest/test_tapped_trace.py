@@ -5,7 +5,7 @@ import pytest
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.model import SCHEDULE, SECOND, Failure, Limits, Result, RunMode, Verdict
-from raftkit.report.short_failure import cause_of
+from raftkit.report.failure.short_failure import cause_of
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.complaints import OWN_CHECK
 from raftkit.runner.gotest.notes import SHARED_FILE, TAPS_AT

@@ -35,7 +35,7 @@ class Killed(BaseException):
 
 
 class FakePool:
-    """Keeps :class:`~raftkit.runs.batch.pool.Pool`.
+    """Keeps :class:`~raftkit.runs.batch.workers.pool.Pool`.
 
     Args:
         ends: How runs end, by student and seed; those that are not named pass.

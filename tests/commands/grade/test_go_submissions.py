@@ -13,7 +13,7 @@ from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runs.batch.dask import ClusterError
-from raftkit.runs.batch.task import TaskFiles
+from raftkit.runs.batch.workers.task import TaskFiles
 from raftkit.worlds.go import _toolchain
 
 

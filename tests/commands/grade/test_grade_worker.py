@@ -9,7 +9,7 @@ from raftkit.commands.grade.execution import worker as workers
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import Failure, Result, Verdict
-from raftkit.runs.batch import spec
+from raftkit.runs.batch.plan import spec
 from raftkit.support.paths import impls_dir
 from raftkit.worlds import go
 

@@ -16,7 +16,7 @@ from raftkit.commands.grade import (
     redact_for_student,
 )
 from raftkit.model import Failure, Verdict
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 
 SECRET = "the leader of term 7 lacks an entry"
 FAILED = RunGrade(

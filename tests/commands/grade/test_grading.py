@@ -15,7 +15,7 @@ from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.output.edited_tables import keep_edited_tables
 from raftkit.commands.grade.output.summary import last_lines
 from raftkit.model import CHECKS, SCHEDULE
-from raftkit.runs.batch.folder_lock import FolderInUse
+from raftkit.runs.batch.record.folder_lock import FolderInUse
 
 CLASS = {"alice": "fine", "bob": "wrong", "carl": "refused"}
 ENDS = {("bob", 1): "fails", ("bob", 3): "fails", ("bob", 4): "fails"}

@@ -12,7 +12,7 @@ from raftkit.commands.grade.grading import TRUSTED
 from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.model import Failure, FailureLocation
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.suite import suites_dir
 
 FOLDER = Path("/home/staff/my grades/evidence/ada/submission")

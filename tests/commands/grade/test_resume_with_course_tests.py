@@ -9,7 +9,7 @@ from raftkit.cli import app
 from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.commands.grade.execution.run_conditions import RunConditions
 from raftkit.model import CHECKS, SCHEDULE
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 
 TERMS = RunConditions(python="3.13")
 OLDER = JournalEntry(

@@ -15,7 +15,7 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.suite_trial import RAFT_DESIGNS, SERVICE_DESIGNS, SuiteTrials, Trial
 from raftkit.contract import locate
 from raftkit.model import SCHEDULE
-from raftkit.runs.batch.pool import LocalPool
+from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.support.paths import impls_dir
 
 SUITE = """part: mine

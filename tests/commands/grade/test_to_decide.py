@@ -20,7 +20,7 @@ from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.submissions.submission import Person, Submission
 from raftkit.errors import SuiteError
 from raftkit.model import SECOND
-from raftkit.report.folding import fit
+from raftkit.report.screen.folding import fit
 from raftkit.support.paths import impls_dir
 
 RUBRIC = """title: Raft

@@ -12,10 +12,10 @@ from raftkit_command import run_raftkit
 from raftkit.commands.needs.session import BOUND_VARIABLE, find_needs
 from raftkit.model import Failure, Result, Verdict
 from raftkit.report.defects import find_defects
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.needs import NEEDS_FILE, Needs, SeedComparison, load_needs
+from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.needs import NEEDS_FILE, Needs, SeedComparison, load_needs
+from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
 from raftkit.runs.course_tests import has_course_test
 from raftkit.support.paths import impls_dir
 

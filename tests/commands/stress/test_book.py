@@ -11,18 +11,18 @@ from stress_fakes import asked, entry
 from raftkit.commands.gotest.report import OneSeedView
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.model import NotJudged, Verdict
-from raftkit.report.console import ProgressLine
 from raftkit.report.ending import RunVerdict
-from raftkit.report.folding import fit
-from raftkit.runner.failure_signature import FailureSignature
-from raftkit.runs.batch.failure_groups import Tally
-from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
-from raftkit.runs.batch.live_view import LiveView, PlainView, rows
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.run_folder import repeat_test
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.subjects import name_tests
-from raftkit.runs.batch.summary import summary_lines
+from raftkit.report.screen.console import ProgressLine
+from raftkit.report.screen.folding import fit
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.subjects import name_tests
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, Journal, JournalReader
+from raftkit.runs.batch.record.run_folder import repeat_test
+from raftkit.runs.batch.tally.failure_groups import Tally
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.live_view import LiveView, PlainView, rows
+from raftkit.runs.batch.views.summary import summary_lines
 from raftkit.runs.past.history import SavedRun
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.text import format_duration
@@ -71,7 +71,7 @@ def test_what_oracles_could_not_see_is_told_at_the_end(progress):
 )
 def test_the_last_line_has_the_processor_time_of_the_whole_command(progress, monkeypatch, of_each_run, shown):
     """Like the real time beside it, it leaves out the sessions before a resume."""
-    monkeypatch.setattr("raftkit.runs.batch.progress.command_cpu_seconds", lambda: 5.0)
+    monkeypatch.setattr("raftkit.runs.batch.tally.progress.command_cpu_seconds", lambda: 5.0)
     with closing(Journal(progress.folder / JOURNAL_FILE)) as journal:
         journal.append(structs.replace(entry(100), cpu_seconds=60.0))
     progress.resume()
@@ -81,7 +81,7 @@ def test_the_last_line_has_the_processor_time_of_the_whole_command(progress, mon
 
 
 def test_one_seed_of_gotest_shows_the_processor_time_of_the_whole_command(progress, monkeypatch, capsys):
-    monkeypatch.setattr("raftkit.runs.batch.progress.command_cpu_seconds", lambda: 5.0)
+    monkeypatch.setattr("raftkit.runs.batch.tally.progress.command_cpu_seconds", lambda: 5.0)
     OneSeedView(progress, ProgressLine(4)).summary(progress, "")
     assert capsys.readouterr().out.endswith(" real, 5.0 s CPU\n")
 

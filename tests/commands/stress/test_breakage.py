@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.model import SECOND, Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.failure_signature import FailureSignature, failure_signature
+from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
 from raftkit.runner.run_test import run_test
 
 ROOT = Path(__file__).parents[3]

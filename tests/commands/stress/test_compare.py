@@ -9,7 +9,7 @@ from raftkit.commands.bisect.compare import Comparison, NeighbourVerdict, Versio
 from raftkit.commands.bisect.versions import version
 from raftkit.errors import RaftkitError
 from raftkit.model import Verdict
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 
 
 def both(seed, old, new, **fields):

@@ -4,7 +4,7 @@ import threading
 
 from stress_fakes import entry
 
-from raftkit.runs.batch.journal import Entry, Journal, JournalReader
+from raftkit.runs.batch.record.journal import Entry, Journal, JournalReader
 
 
 def test_what_is_written_is_read_once_and_at_once(tmp_path):

@@ -9,7 +9,7 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.model import Result, Verdict
-from raftkit.report.console import table
+from raftkit.report.screen.console import table
 from raftkit.support.paths import impls_dir
 
 SUITE = """

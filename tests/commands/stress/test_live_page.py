@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress, page
+from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, page
 
 
 def get(address: str) -> tuple[int, str, Any]:
@@ -91,7 +91,7 @@ def test_a_failures_picture_is_one_click_away(served: LivePage, tmp_path: Path) 
 
 def test_it_ends_when_it_is_closed_and_tells_the_end_first(monkeypatch: pytest.MonkeyPatch) -> None:
     """To a browser that looks on; nobody else is waited for."""
-    monkeypatch.setattr("raftkit.runs.batch.live_page.LOOKS_SECONDS", 60.0)
+    monkeypatch.setattr("raftkit.runs.batch.views.live_page.LOOKS_SECONDS", 60.0)
     shown = LivePage()
     began = time.monotonic()
     shown.close()

@@ -14,14 +14,14 @@ from stress_fakes import asked
 
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runs.batch.batch_folder import begin
-from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
-from raftkit.runs.batch.live_view import PlainView
 from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.options import StopCondition
-from raftkit.runs.batch.pool import LocalPool
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.task import RunTask, TaskFiles, TaskOutcome
+from raftkit.runs.batch.plan.options import StopCondition
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.record.batch_folder import begin
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.runs.batch.views.live_view import PlainView
+from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.runs.batch.workers.task import RunTask, TaskFiles, TaskOutcome
 
 DEADLY = 104
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from stress_fakes import FAIL
 
-from raftkit.runs.batch.journal import Entry, JournalReader
+from raftkit.runs.batch.record.journal import Entry, JournalReader
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,8 @@ import pytest
 
 from raftkit.commands.when_decided.search import SAMPLE, search
 from raftkit.model import MS, ExplanationStep
-from raftkit.report.decided import NOT_THE_BUG, Decided, Rate, finding, steps
-from raftkit.report.failure_layout import decided_lines
+from raftkit.report.failure.decided import NOT_THE_BUG, Decided, Rate, finding, steps
+from raftkit.report.failure.failure_layout import decided_lines
 
 LINES = 5000
 

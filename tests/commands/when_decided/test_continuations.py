@@ -11,7 +11,7 @@ from raftkit.commands.when_decided.search import SAMPLE
 from raftkit.errors import RaftkitError
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.recipe import SavedFailure
+from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.runner.request import Continuation
 from raftkit.runner.run_test import run_test
 from raftkit.runs.past.replay import ReplayPlan

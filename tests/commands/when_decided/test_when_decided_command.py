@@ -21,7 +21,7 @@ from waiting import children, wait_until_ended
 from raftkit.cli.commands import run
 from raftkit.commands.when_decided.session import show_if_cheap
 from raftkit.model.exit_codes import Exit
-from raftkit.report.terminal import PlainScreen
+from raftkit.report.screen.terminal import PlainScreen
 
 pytestmark = pytest.mark.slow
 

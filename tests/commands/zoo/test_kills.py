@@ -20,7 +20,7 @@ from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.failure_signature import failure_signature
+from raftkit.runner.explaining.failure_signature import failure_signature
 from raftkit.suite import Test
 from raftkit.support.paths import impls_dir
 from raftkit.trace import read_trace

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.cli.commands import run
-from raftkit.report.folding import fit
+from raftkit.report.screen.folding import fit
 
 ROOT = Path(__file__).parents[3]
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("impls/*/*.md")])

@@ -10,8 +10,8 @@ from raftkit.contract import edition_of, locate
 from raftkit.errors import ContractError
 from raftkit.model import NO_SAVING, NO_SNAPSHOTS, USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.go_build import check_go
 from raftkit.runner.run_test import run_test
+from raftkit.runner.setup.go_build import check_go
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.go import find_toolchain
 from raftkit.worlds.inline import check_implementation

@@ -8,7 +8,7 @@ import pytest
 from raftkit.commands.grade.gradebook import RunGrade
 from raftkit.model import NO_SNAPSHOTS, USUAL_MODE, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir
 

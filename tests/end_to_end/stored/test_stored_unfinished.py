@@ -17,9 +17,9 @@ from typer.main import get_command
 from raftkit import __version__
 from raftkit.cli import app
 from raftkit.model import Verdict
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.run_folder import repeat_run
-from raftkit.runs.batch.spec import load_spec
+from raftkit.runs.batch.plan.spec import load_spec
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.record.run_folder import repeat_run
 
 Command = Callable[..., str]
 

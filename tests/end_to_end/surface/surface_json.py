@@ -21,13 +21,13 @@ from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
 from raftkit.commands.zoo.matrix import cell
 from raftkit.model import Result, Verdict
 from raftkit.report.ending import CommandEnding
-from raftkit.report.json_report import encode_test, json_report
+from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runner.recipe import Recipe
-from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runner.repeating.recipe import Recipe
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, Journal
+from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.trace import Event
 
 Tree = dict[str, "Tree"]

@@ -11,7 +11,7 @@ from watching import REFERENCE, edited, watch
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.model import CodeBasis
-from raftkit.report.short_failure import shown_finding
+from raftkit.report.failure.short_failure import shown_finding
 
 
 @dataclass(frozen=True)

@@ -14,9 +14,9 @@ from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.saving import _log_difference
 from raftkit.model import SECOND, CodeBasis, Failure, remedies
 from raftkit.model import paper_rules as paper
-from raftkit.report.failure_layout import failure_text
+from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.short_failure import cause_of
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import cause_of
 
 slow = pytest.mark.slow
 Edit = tuple[str, str]

@@ -8,9 +8,9 @@ from watching import edited, marked, watch
 
 from raftkit.model import CodeBasis
 from raftkit.report import ReportedResult
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.short_failure import cause_of
-from raftkit.report.source_listing import around_marked, listing
+from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.short_failure import cause_of
+from raftkit.report.failure.source_listing import around_marked, listing
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow

@@ -9,9 +9,9 @@ from raftkit.field_rules.recording.asides import without_asides
 from raftkit.field_rules.recording.program import Program
 from raftkit.model import OracleSet
 from raftkit.report.defects import find_defects
+from raftkit.report.failure.short_failure import Detail, short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import Detail, short_report
-from raftkit.runner.failure_signature import failure_signature
+from raftkit.runner.explaining.failure_signature import failure_signature
 
 pytestmark = pytest.mark.slow
 

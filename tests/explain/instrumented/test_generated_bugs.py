@@ -9,8 +9,8 @@ import pytest
 from watching import watch
 
 from raftkit.report import ReportedResult
-from raftkit.report.last_screen import COLUMNS, ROWS, shrunk
-from raftkit.report.short_failure import short_report
+from raftkit.report.failure.short_failure import short_report
+from raftkit.report.screen.last_screen import COLUMNS, ROWS, shrunk
 from raftkit.support.paths import impls_dir
 
 ROOT = impls_dir().parent

@@ -5,7 +5,7 @@ from watching import REFERENCE, accusations, edited, go_lab, marked, watch
 
 from raftkit.field_rules.rules import applying
 from raftkit.model import CodeBasis
-from raftkit.report.source_listing import listing
+from raftkit.report.failure.source_listing import listing
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow

@@ -4,7 +4,7 @@ import pytest
 from watching import accusations, edited, go_lab, marked, watch
 
 from raftkit.model import CodeBasis, Failure
-from raftkit.report.source_listing import around_marked
+from raftkit.report.failure.source_listing import around_marked
 from raftkit.trace import Started
 
 pytestmark = pytest.mark.slow

@@ -12,7 +12,7 @@ from raftkit.commands.grade.submissions.delivery import Delivery
 from raftkit.commands.grade.submissions.submission import Person, Submission, UnpackedSubmission
 from raftkit.commands.grade.to_decide import ClassFacts, list_questions
 from raftkit.model import Code, Failure, Limits, Result, SourceLine, Verdict
-from raftkit.runner.failure_signature import FailureSignature, failure_signature
+from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir

@@ -8,7 +8,7 @@ from raftkit import trace as events
 from raftkit.explain.failure import from_trace
 from raftkit.model import SECOND, USUAL_MODE, Basis, Blame, Failure, Layer, Limits, Result, Verdict
 from raftkit.model.evidence import Evidence
-from raftkit.report.json_report import json_test
+from raftkit.report.files.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
 from raftkit.runner.request import RunRequest

@@ -26,7 +26,7 @@ from raftkit.commands.grade.execution.evidence import own_failure
 from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.grade.output.pages import write_class_page, write_student_page
 from raftkit.model import Code, Failure, SourceLine
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 
 TITLE = "Lab 2"
 

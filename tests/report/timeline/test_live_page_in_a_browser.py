@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress, PageRow, PageTest
+from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, PageRow, PageTest
 
 pytestmark = pytest.mark.slow
 

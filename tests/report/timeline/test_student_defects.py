@@ -10,7 +10,7 @@ from raftkit.commands.grade.output.pages._failure_groups import student_problems
 from raftkit.commands.grade.output.pages._student import write_student_page
 from raftkit.course import names
 from raftkit.model import Code, Failure
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 
 
 def failing(name: str, kind: str, line: int = 0) -> TestGrade:

@@ -9,7 +9,7 @@ import pytest
 
 from raftkit.errors import ContractError
 from raftkit.model import Basis, Blame, Failure, Layer, Limits, Result, Verdict
-from raftkit.runner.first_blame import with_first_blame
+from raftkit.runner.judging.first_blame import with_first_blame
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.raft_or_service import EVENTS_A_SECOND, with_final_blame
 from raftkit.support.paths import impls_dir, suites_dir

@@ -16,13 +16,13 @@ from raftkit_command import run_raftkit
 from raftkit.commands.grade.execution.examined_failures import keep_examined
 from raftkit.explain.instrumented.states import read_changes, read_states
 from raftkit.model import NO_STATEMENT, USUAL_MODE, Clock, Explanation, Failure, Limits, Result, Verdict
-from raftkit.report.json_report import encode_test
+from raftkit.report.files.json_report import encode_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.examining_limits import can_be_examined, with_reason_for_no_line
-from raftkit.runner.recipe import load_failure
+from raftkit.runner.explaining.examining_limits import can_be_examined, with_reason_for_no_line
+from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.support.paths import impls_dir, states_file, suites_dir

@@ -21,8 +21,8 @@ from waiting import children, wait_for, wait_until_ended
 
 from raftkit.cli import app
 from raftkit.cli.commands import run
-from raftkit.runs.batch.journal import Entry, Journal, JournalReader
-from raftkit.runs.batch.resume import FOLLOWED
+from raftkit.runs.batch.plan.resume import FOLLOWED
+from raftkit.runs.batch.record.journal import Entry, Journal, JournalReader
 from raftkit.runs.past.lookup import find_failure
 
 __all__ = ["lab"]

@@ -8,15 +8,15 @@ import pytest
 
 from raftkit.field_rules.check import CHECKED_RULES
 from raftkit.model import WRONG_STEP, Failure, Limits, Verdict
-from raftkit.report.check_extent import CheckExtent
-from raftkit.runner.failure_signature import FailureSignature
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
-from raftkit.runs.batch.summary import summary_lines
+from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.summary import summary_lines
 
 ALL = len(CHECKED_RULES)
 WHOLE = CheckedRun(rules=ALL)

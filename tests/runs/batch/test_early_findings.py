@@ -8,14 +8,14 @@ import pytest
 from waiting import wait_for
 
 from raftkit.model import SECOND, WRONG_STEP, Failure, Limits, Result, RunMode, Verdict
-from raftkit.runner.failure_signature import VERSION, FailureSignature
+from raftkit.runner.explaining.failure_signature import VERSION, FailureSignature
 from raftkit.runs.batch import finding_search
-from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.findings import Findings
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
-from raftkit.runs.batch.task import TaskOutcome
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.findings import Findings
+from raftkit.runs.batch.workers.task import TaskOutcome
 
 TEST = PlannedTest(name="T", id="T", command="T", suite="", part="", title="", servers=3, cost=1.0)
 

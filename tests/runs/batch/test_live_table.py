@@ -7,8 +7,8 @@ from rich.console import Console
 from stress_fakes import asked, entry
 
 from raftkit.model import Verdict
-from raftkit.runs.batch.live_view import LiveView
-from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.live_view import LiveView
 
 
 def shown(folder, spec, *entries):

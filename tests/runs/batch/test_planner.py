@@ -5,8 +5,8 @@ from itertools import islice
 import pytest
 from stress_fakes import asked
 
-from raftkit.runs.batch.planner import LARGEST_CHUNK, Planner
-from raftkit.runs.batch.seeds import DoneSeeds, Seeds
+from raftkit.runs.batch.plan.planner import LARGEST_CHUNK, Planner
+from raftkit.runs.batch.plan.seeds import DoneSeeds, Seeds
 
 
 def unknown(place: int) -> float:

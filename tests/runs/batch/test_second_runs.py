@@ -3,14 +3,14 @@
 import pytest
 
 from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
-from raftkit.runner.failure_signature import FailureSignature
-from raftkit.runner.tested_source import Implementation
-from raftkit.runs.batch.checked_run import CheckedRun
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.second_runs import CheckPlan, FailureToExplain, choose_checked, choose_explained
-from raftkit.runs.batch.seeds import Seeds
-from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.second_runs import CheckPlan, FailureToExplain, choose_checked, choose_explained
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.gotest.hunt import estimate_events
 
 CHEAP, COSTLY = 60, 50_000

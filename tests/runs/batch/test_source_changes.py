@@ -15,8 +15,14 @@ import pytest
 from raftkit.commands.bisect.versions import version
 from raftkit.contract import locate
 from raftkit.course.go.command import packaged_go
-from raftkit.runner import subject
-from raftkit.runner.tested_source import TRUSTED, Implementation, SourceScope, implementation, whole_folder
+from raftkit.runner.repeating.tested_source import (
+    TRUSTED,
+    Implementation,
+    SourceScope,
+    implementation,
+    whole_folder,
+)
+from raftkit.runner.setup import subject
 from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
 from raftkit.runs.past.replay import changes_since
 from raftkit.support.paths import impls_dir, suites_dir

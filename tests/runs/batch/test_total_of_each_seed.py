@@ -8,10 +8,10 @@ import pytest
 from stress_fakes import asked
 
 from raftkit.model import SECOND, TOTAL_LIMIT, Limits, Result, Verdict
-from raftkit.runner.failure_signature import FailureSignature
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.task import BatchTask, TaskOutcome
-from raftkit.runs.batch.total_limit import in_test_order
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.record.total_limit import in_test_order
+from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 
 SPEC = msgspec.structs.replace(asked(tests=3), limits=Limits(total_ns=15 * SECOND))
 

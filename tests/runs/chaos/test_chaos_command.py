@@ -12,9 +12,9 @@ from raftkit_command import run_raftkit
 from raftkit.cli.commands import run
 from raftkit.commands.stress.command import StressCommand
 from raftkit.model import Verdict
-from raftkit.runs.batch.journal import Entry
-from raftkit.runs.batch.run_folder import repeat_run
-from raftkit.runs.batch.spec import load_spec
+from raftkit.runs.batch.plan.spec import load_spec
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.record.run_folder import repeat_run
 from raftkit.runs.chaos import ChaosOptions, HarshSeeds, draw_suite
 
 pytestmark = pytest.mark.slow

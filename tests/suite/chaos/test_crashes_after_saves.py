@@ -12,14 +12,14 @@ from raftkit.cluster.faults._late_snapshot import LateSnapshot
 from raftkit.course.editions import EDITIONS
 from raftkit.model import USUAL_MODE, Failure, Limits, Result, Verdict
 from raftkit.model.evidence import Evidence, SaveCrash
-from raftkit.report.check_extent import CheckExtent
+from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.left_out import tests_for as fitting_tests
 from raftkit.runner.run_test import run_test
+from raftkit.runner.setup.left_out import tests_for as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
-from raftkit.runs.batch.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
+from raftkit.runs.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from raftkit.runs.gotest.save_crashes import SaveCrashes
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir

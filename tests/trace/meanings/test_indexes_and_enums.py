@@ -10,10 +10,10 @@ from renamed import MUTANTS, SHAPES, write
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.json_report import json_test
+from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.short_failure import short_report
+from raftkit.report.files.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import Lessons

@@ -11,7 +11,7 @@ import pytest
 from app_runs import EXAMPLES, changed_example
 from raftkit_command import run_raftkit
 
-from raftkit.report.app_notes import covered_lines
+from raftkit.report.checks.app_notes import covered_lines
 from raftkit.support.manual import read_page
 from raftkit.support.paths import impls_dir
 

@@ -7,9 +7,9 @@ from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.contract import Edition
 from raftkit.errors import SuiteError
 from raftkit.model import OTHER_SIZE, SCHEDULE
-from raftkit.runner.left_out import lacking
-from raftkit.runner.recipe import is_recorded_suite
-from raftkit.runner.tested_source import text_digest
+from raftkit.runner.repeating.recipe import is_recorded_suite
+from raftkit.runner.repeating.tested_source import text_digest
+from raftkit.runner.setup.left_out import lacking
 from raftkit.suite import find_tests, load_suite, suites_dir
 
 TESTS = find_tests(["2A", "2B", "2C"], suites_dir=suites_dir())

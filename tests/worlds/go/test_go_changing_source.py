@@ -18,7 +18,7 @@ from variants import LAB, copy_lab, needs_go
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Clock, Limits
 from raftkit.runner.gotest.build import Package, build_tests
-from raftkit.runner.tested_source import implementation
+from raftkit.runner.repeating.tested_source import implementation
 from raftkit.worlds.go import _go_command, build, runtime_settings, try_build
 
 pytestmark = [needs_go, pytest.mark.slow]

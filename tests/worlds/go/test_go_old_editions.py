@@ -12,7 +12,7 @@ from variants import copy_lab, needs_go
 from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Result, RunMode, Verdict
-from raftkit.runner.progress import progress
+from raftkit.runner.instruments.progress import progress
 from raftkit.trace import SnapshotApplied, read_trace
 from raftkit.worlds.go import _build, build
 

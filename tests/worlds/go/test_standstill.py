@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.runner.failures import deadlock
+from raftkit.runner.judging.failures import deadlock
 from raftkit.worlds import StuckThread
 from raftkit.worlds.go._world import find_standstill
 

@@ -10,8 +10,8 @@ import pytest
 
 from raftkit.errors import RunFailed
 from raftkit.model import ChangeRule, InForce, Limits, OptionalParts, Result, Verdict
+from raftkit.report.failure.short_failure import in_short
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import in_short
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.support.processes.crash_output import CrashOutput
 from raftkit.worlds import (

@@ -91,7 +91,8 @@ def test_what_is_missing_is_said(level_name):
 @pytest.mark.slow
 def test_an_implementation_may_load_slowly(tmp_path, monkeypatch):
     """The process that waits for it makes progress, so that its own watchdog does not end it as hung."""
-    from raftkit.runner import isolation, progress
+    from raftkit.runner.instruments import progress
+    from raftkit.runner.setup import isolation
 
     seen, look = [], isolation.Watchdog.look
     monkeypatch.setattr(
@@ -118,7 +119,7 @@ def test_an_answer_is_progress_although_the_watch_has_just_looked():
 @pytest.mark.parametrize("verdict", [Verdict.ERROR, Verdict.BUSY])
 def test_only_a_fault_of_the_implementation_refuses_it(monkeypatch, verdict):
     """A machine without time for it says nothing about it."""
-    from raftkit.runner import isolation
+    from raftkit.runner.setup import isolation
 
     def fail(*_):
         raise RunFailed.of("Starved", "no processor time", verdict=verdict)
@@ -133,7 +134,7 @@ def test_only_a_fault_of_the_implementation_refuses_it(monkeypatch, verdict):
 
 def test_shape_is_looked_at_in_there(tmp_path):
     """Top-level code is code: what it does cannot reach us, and what is wrong with it arrives."""
-    from raftkit.runner.isolation import check_isolated
+    from raftkit.runner.setup.isolation import check_isolated
 
     path = tmp_path / "raft.py"
     path.write_text("import posix\nposix._exit(0)\n")

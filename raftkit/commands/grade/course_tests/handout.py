@@ -22,7 +22,7 @@ from raftkit.course.go.text import (
 from raftkit.course.tester_functions import daemon_starters
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.select import part_of
-from raftkit.runs.batch.spec import PlannedTest
+from raftkit.runs.batch.plan.spec import PlannedTest
 from raftkit.worlds.go import go_line, go_reader, godebug_lines, modules_at_hand
 
 DEPTH = 3

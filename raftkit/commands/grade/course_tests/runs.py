@@ -14,7 +14,7 @@ from raftkit.model import Clock, Failure, Limits, Result, RunMode, Verdict
 from raftkit.runner.gotest.build import Package, build_tests, daemons_of
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing.tracer import Tracer
-from raftkit.runs.batch.task import BatchTask, RunTask
+from raftkit.runs.batch.workers.task import BatchTask, RunTask
 from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.support.processes.scratch_folder import ScratchFolder
 

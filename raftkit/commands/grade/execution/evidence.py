@@ -16,13 +16,13 @@ from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import SECOND, Clock, Failure, Limits, NotJudged, Result, RunMode, Verdict
-from raftkit.report.source_listing import with_paths
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.report.failure.source_listing import with_paths
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.tracing.tracer import saved_outline
-from raftkit.runner.recipe import Recipe, load_failure, recipe
-from raftkit.runner.subject import scope_for
-from raftkit.runner.tested_source import implementation
-from raftkit.runs.batch.run_folder import (
+from raftkit.runner.repeating.recipe import Recipe, load_failure, recipe
+from raftkit.runner.repeating.tested_source import implementation
+from raftkit.runner.setup.subject import scope_for
+from raftkit.runs.batch.record.run_folder import (
     case_folder,
     remove_run_folder,
     repeat_gotest,

@@ -13,16 +13,16 @@ from raftkit.commands.grade.rubric import Rubric
 from raftkit.course.editions import shared_name
 from raftkit.errors import NoSuchRun
 from raftkit.model import Result
-from raftkit.runner.examining_limits import (
+from raftkit.runner.explaining.examining_limits import (
     EXAMINING_SECONDS,
     expected_seconds,
     has_open_blame,
     may_have_line,
 )
 from raftkit.runner.gotest.traceable import can_be_traced
-from raftkit.runner.recipe import load_failure
-from raftkit.runs.batch.run_folder import remove_run_folder
-from raftkit.runs.batch.second_runs import FailureToExplain, choose_explained
+from raftkit.runner.repeating.recipe import load_failure
+from raftkit.runs.batch.plan.second_runs import FailureToExplain, choose_explained
+from raftkit.runs.batch.record.run_folder import remove_run_folder
 from raftkit.runs.gotest.explaining import failure_to_explain
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.support.paths import TRACE_FILE, states_file

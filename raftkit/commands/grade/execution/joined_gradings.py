@@ -9,7 +9,7 @@ import msgspec
 from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
 from raftkit.commands.grade.execution.journal import JournalEntry
-from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, JournalReader
 from raftkit.support.files import AtomicFile
 from raftkit.support.submission_folder import EVIDENCE
 

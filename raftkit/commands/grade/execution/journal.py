@@ -14,9 +14,9 @@ from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome, 
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
 from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict, schedules
-from raftkit.runner.failure_signature import FailureSignature, failure_signature
-from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, JournalReader
-from raftkit.runs.batch.spec import PlannedTest
+from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
+from raftkit.runs.batch.plan.spec import PlannedTest
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.support.stored_texts import lacked_module
 
 _Key = tuple[str, str, str, int, Placement | None]

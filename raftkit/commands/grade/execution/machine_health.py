@@ -1,9 +1,9 @@
 """Whether a verdict says something about the submission, or about the machine that ran it.
 
-Every command makes an error of a run that the machine has ended (``raftkit.runner.machine_check``). A grade needs more
-care: a limit on real time may also have struck because the machine was slow. Limits on virtual time follow from the
-seed, and so does processor time that was really spent. A doubtful run is made a second time. If that ends no better,
-it counts only where the machine is found in good health.
+Every command makes an error of a run that the machine has ended (``raftkit.runner.judging.machine_check``). A grade
+needs more care: a limit on real time may also have struck because the machine was slow. Limits on virtual time follow
+from the seed, and so does processor time that was really spent. A doubtful run is made a second time. If that ends no
+better, it counts only where the machine is found in good health.
 """
 
 import os

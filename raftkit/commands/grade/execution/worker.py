@@ -25,12 +25,12 @@ from raftkit.errors import ContractError, MachineFault, Refusal
 from raftkit.model import MACHINE_FAULT, SCHEDULE, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
-from raftkit.runner.machine_check import as_error
+from raftkit.runner.judging.machine_check import as_error
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.dask import ClusterError
-from raftkit.runs.batch.run_folder import remove_run_folder
-from raftkit.runs.batch.spec import PlannedTest
-from raftkit.runs.batch.task import RunTask, TaskOutcome
+from raftkit.runs.batch.plan.spec import PlannedTest
+from raftkit.runs.batch.record.run_folder import remove_run_folder
+from raftkit.runs.batch.workers.task import RunTask, TaskOutcome
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.paths import TRACE_FILE
 from raftkit.worlds.go import find_toolchain
@@ -89,7 +89,7 @@ _PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(iso
 
 
 class GradingWorker:
-    """The :class:`~raftkit.runs.batch.task.TaskWorker` of a grading.
+    """The :class:`~raftkit.runs.batch.workers.task.TaskWorker` of a grading.
 
     Args:
         should_stop: Asked ten times a second.

@@ -2,8 +2,8 @@
 
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
 from raftkit.course.names import rename_tests
-from raftkit.report.failure_layout import failure_text
-from raftkit.report.unchecked import UncheckedSummary
+from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.report.failure.failure_layout import failure_text
 from raftkit.support.text import sanitize_line, sanitize_lines
 
 LONGEST = 4000

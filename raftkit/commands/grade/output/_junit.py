@@ -3,7 +3,7 @@
 from raftkit.commands.grade.gradebook import StudentGrade, TestGrade
 from raftkit.commands.grade.output._feedback import decision, refusal, test_feedback
 from raftkit.commands.grade.output._visibility import redact_for_student
-from raftkit.report.junit import JunitCase, JunitOutcome, junit_xml
+from raftkit.report.files.junit import JunitCase, JunitOutcome, junit_xml
 
 
 def junit_report(grade: StudentGrade, title: str) -> bytes:

@@ -18,7 +18,7 @@ from raftkit.commands.grade.gradebook import StudentGrade, read_gradebook
 from raftkit.commands.grade.people.stamps import with_subject
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
-from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, JournalReader
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import relative_path
 

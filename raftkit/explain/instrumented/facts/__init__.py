@@ -8,7 +8,7 @@
 A fact blames nothing. It helps where the bug is an omission, or lies in another thread than the marked line.
 
 ``_choice.py`` orders the facts, and ``_checked.py`` has the variables of each rule and cause. The row is laid out in
-``raftkit/report/field_facts.py``.
+``raftkit/report/failure/field_facts.py``.
 """
 
 from raftkit.explain.instrumented.facts._checked import connected_lives

@@ -29,8 +29,8 @@ from raftkit.model import (
 )
 from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import is_overdue, rule_of
-from raftkit.report.crash_rows import own_frames
-from raftkit.report.short_failure import cause_of
+from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.short_failure import cause_of
 from raftkit.runner.gotest.complaints import (
     OF_APPLIES,
     OF_SNAPSHOTS,

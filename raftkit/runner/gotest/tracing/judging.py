@@ -9,7 +9,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import SCHEDULE, Failure, NotJudged, Quorum, RunMode, schedules
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.gotest.tracing.killed_rafts import KilledRafts
-from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.suite import Test
 from raftkit.trace import Applied, Event, Restored, RpcAnswered, ServerCrashed, SnapshotApplied, Trace
 from raftkit.trace.messages import SERVICE_PREFIX, MessageKind, kind_of

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 from raftkit.cluster.network import NameTranslator
 from raftkit.errors import RaftkitError
 from raftkit.model import SideFailure
-from raftkit.runner.go_lab import declared_names
 from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.go_lab import declared_names
 from raftkit.trace.layouts import MethodLayouts
 from raftkit.worlds.go import built_edition
 

@@ -14,7 +14,7 @@ from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
 from raftkit.runner.gotest.tracing.tapped_run import TappedRun, WrittenTrace, worst_of
-from raftkit.runner.slow_runs import STUCK_NS
+from raftkit.runner.setup.slow_runs import STUCK_NS
 from raftkit.support.explaining_limits import EXPLAINING_LIMITS, PastLimits, limits_text, within_limits
 from raftkit.trace import Event
 from raftkit.trace.collected import as_stored

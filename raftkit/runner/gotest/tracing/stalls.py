@@ -7,7 +7,7 @@ replaced. So the trace must show something that every correct lab would have don
 from collections.abc import Sequence
 
 from raftkit.model import seconds
-from raftkit.runner.slow_runs import STUCK_NS
+from raftkit.runner.setup.slow_runs import STUCK_NS
 from raftkit.trace import (
     Applied,
     Connected,

@@ -9,7 +9,6 @@ from typing import NamedTuple
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.model import NotJudged, Result, schedules
-from raftkit.runner.failures import traced_reason
 from raftkit.runner.gotest.complaints import kind_meant
 from raftkit.runner.gotest.traceable import is_broken_rule
 from raftkit.runner.gotest.tracing import taps
@@ -17,6 +16,7 @@ from raftkit.runner.gotest.tracing.events import EventWriter, SnapshotOffer, Tra
 from raftkit.runner.gotest.tracing.judging import Judge, Objection
 from raftkit.runner.gotest.tracing.layout import Group, Instance, RunLayout, title_of
 from raftkit.runner.gotest.tracing.unseen import UnseenParts
+from raftkit.runner.judging.failures import traced_reason
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.support.text import sanitize_line
 from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any, Generic, TypeVar
 
-from raftkit.report.terminal import print_error
+from raftkit.report.screen.terminal import print_error
 from raftkit.runs.batch.dask.bundle import Bundle
 from raftkit.runs.batch.dask.version_check import ClusterError, EngineVersion, engine, require_same_version
 

@@ -13,13 +13,13 @@ import msgspec
 
 from raftkit.errors import ContractError
 from raftkit.runner.child.client import RunCancelled, never_cancel
-from raftkit.runner.failure_signature import failure_signature
+from raftkit.runner.explaining.failure_signature import failure_signature
 from raftkit.runs.batch.dask.bundle import Bundle, pack
 from raftkit.runs.batch.dask.cluster import DaskCluster
 from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder, is_cancelled, open_worker_folder
-from raftkit.runs.batch.task import KEPT_OF_A_GROUP, TaskFiles, TaskOutcome, TaskT, TaskWorker
+from raftkit.runs.batch.workers.task import KEPT_OF_A_GROUP, TaskFiles, TaskOutcome, TaskT, TaskWorker
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class TaskChunk(Generic[TaskT]):
 
 
 class DaskPool(Generic[TaskT]):
-    """A :class:`~raftkit.runs.batch.pool.Pool` that sends tasks in chunks, with a bundle of their sources."""
+    """A :class:`~raftkit.runs.batch.workers.pool.Pool` that sends tasks in chunks, with a bundle of their sources."""
 
     def __init__(self, address: str, make_worker: Callable[..., TaskWorker[TaskT]]) -> None:
         """Connect to the scheduler.

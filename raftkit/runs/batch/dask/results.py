@@ -11,11 +11,11 @@ from typing import Any, TypeVar
 import msgspec
 
 from raftkit.model import Result
-from raftkit.runner.failure_signature import FailureSignature
-from raftkit.runs.batch.checked_run import CheckedRun
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder
-from raftkit.runs.batch.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.workers.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
 from raftkit.support.paths import FOLDERS_FILE, OUTPUT_FILE, TRACE_FILE, states_file
 
 MOST_TRACE_BYTES = 256 << 20
@@ -28,7 +28,7 @@ _Struct = TypeVar("_Struct")
 
 
 class EncodedOutcome(OutcomeNotes, frozen=True, kw_only=True):
-    """A :class:`~raftkit.runs.batch.task.TaskOutcome` without its task, and with its files.
+    """A :class:`~raftkit.runs.batch.workers.task.TaskOutcome` without its task, and with its files.
 
     Attributes:
         result: JSON, like ``broke``.

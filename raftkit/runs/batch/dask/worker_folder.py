@@ -18,7 +18,7 @@ import msgspec
 
 from raftkit.runs.batch.dask.bundle import Bundle, below
 from raftkit.runs.batch.dask.version_check import engine, require_same_version
-from raftkit.runs.batch.task import TaskWorker
+from raftkit.runs.batch.workers.task import TaskWorker
 
 LOOK_SECONDS = 0.25
 """How often a worker checks whether a folder's bundle is still needed."""

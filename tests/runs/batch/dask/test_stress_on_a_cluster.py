@@ -19,9 +19,9 @@ from raftkit.runs.batch.dask.cluster import DaskCluster
 from raftkit.runs.batch.dask.pool import TaskChunk, run_chunk
 from raftkit.runs.batch.dask.results import receive_outcomes
 from raftkit.runs.batch.dask.version_check import engine
-from raftkit.runs.batch.journal import Entry, JournalReader
-from raftkit.runs.batch.suite_worker import SuiteWorker
-from raftkit.runs.batch.task import BatchTask
+from raftkit.runs.batch.record.journal import Entry, JournalReader
+from raftkit.runs.batch.workers.suite_worker import SuiteWorker
+from raftkit.runs.batch.workers.task import BatchTask
 
 pytestmark = pytest.mark.slow
 

@@ -8,13 +8,13 @@ import msgspec
 import pytest
 
 from raftkit.model import Result, Verdict
-from raftkit.runs.batch import spec
 from raftkit.runs.batch.dask import ClusterError, results
 from raftkit.runs.batch.dask.bundle import Bundle
 from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
 from raftkit.runs.batch.dask.version_check import engine
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder
-from raftkit.runs.batch.task import RunTask, TaskOutcome
+from raftkit.runs.batch.plan import spec
+from raftkit.runs.batch.workers.task import RunTask, TaskOutcome
 
 RESULT = Result(id="TestX", part="2A", title="x", verdict=Verdict.FAILED, seed=7, trace_digest="0" * 64)
 TEST = spec.PlannedTest(

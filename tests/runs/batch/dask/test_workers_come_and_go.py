@@ -18,7 +18,7 @@ from raftkit.runs.batch.dask.cluster import DaskCluster, TaskAnswer
 from raftkit.runs.batch.dask.pool import DaskPool
 from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome
 from raftkit.runs.batch.dask.version_check import ClusterError, engine
-from raftkit.runs.batch.task import RunTask, TaskFiles
+from raftkit.runs.batch.workers.task import RunTask, TaskFiles
 
 distributed = pytest.importorskip("distributed", reason=WITHOUT_DASK)
 BUNDLE = Bundle(name="b", engine=engine(), cwd=os.getcwd(), files={})

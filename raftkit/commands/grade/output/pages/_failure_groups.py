@@ -8,10 +8,10 @@ from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Result
 from raftkit.report.defects import find_defects
+from raftkit.report.failure.short_failure import cause_of, has_cause
+from raftkit.report.failure.source_listing import code_place
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import cause_of, has_cause
-from raftkit.report.source_listing import code_place
-from raftkit.runner.failure_signature import FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.support.text import shorten
 
 COMPLAINTS = ("TestFailed", "TestLimitExceeded")

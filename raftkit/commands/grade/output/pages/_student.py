@@ -10,8 +10,8 @@ from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, student_problems
 from raftkit.commands.grade.output.pages._templates import write_page
 from raftkit.errors import RaftkitError
+from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.report.timeline import write_report
-from raftkit.report.unchecked import UncheckedSummary
 from raftkit.support.explaining_limits import (
     is_too_long,
 )

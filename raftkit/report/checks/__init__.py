@@ -1,0 +1,1 @@
+"""What passing runs have shown: findings, remarks, and how much was checked."""

@@ -1,0 +1,43 @@
+"""What the checked runs of a command have shown, as all reports take it."""
+
+from dataclasses import dataclass, field
+
+from raftkit.model import SAVES
+from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.reported_result import ReportedResult
+
+
+@dataclass(frozen=True, slots=True)
+class ReportedFinding:
+    """One defect, and the run that shows it. Its ``folder`` may not be written yet.
+
+    ``count`` runs had it, ``among`` those that could show it: a run without fields cannot show a wrong step.
+    """
+
+    record: ReportedResult
+    folder: str
+    has_pauses: bool
+    count: int
+    is_gotest: bool = True
+    among: int = 0
+
+    @property
+    def needs_crash(self) -> bool:
+        """Whether a hunt has found it by a crash after a save."""
+        return self.is_gotest and self.record.result.part == SAVES
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckSummary:
+    """The findings, the one to start with first, and how much was checked."""
+
+    findings: list[ReportedFinding] = field(default_factory=list)
+    extent: CheckExtent = field(default_factory=CheckExtent)
+
+    @property
+    def runs(self) -> int:
+        """How many runs were really checked."""
+        return self.extent.runs
+
+
+NO_CHECKS = CheckSummary()

@@ -1,0 +1,206 @@
+"""What a command says of its checked runs and its findings."""
+
+from collections.abc import Sequence
+from typing import Any
+
+import msgspec
+
+from raftkit.model import WRONG_STEP
+from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
+from raftkit.report.defects import Defect, defect_key, findings_in
+from raftkit.report.failure.advised_commands import more_text
+from raftkit.report.failure.short_failure import (
+    WHOLE,
+    Detail,
+    headline,
+    rows_below_title,
+    short_place,
+    short_report,
+    shown_finding,
+)
+from raftkit.report.failure.source_listing import line_style
+from raftkit.report.files.places import report_json
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.screen.folding import wrap_words
+from raftkit.report.screen.last_screen import ROWS, count_rows, shrunk
+from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
+
+LABEL = "finding: "
+LONGEST_HEADLINE = 100
+MOST_REMINDERS = 2
+"""Rows that the findings of failed runs take from the report of the first defect."""
+
+
+def finding_reason(finding: ReportedFinding) -> str:
+    """Return ``S2 became leader with too few votes (election.go:88)``."""
+    failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
+    # After Ctrl-C, a finding may have only its kind and its summary.
+    is_broken_rule = failure.kind == WRONG_STEP or failure.any_evidence.rule_broken_ns is not None
+    if not (is_broken_rule or finding.needs_crash) and not (failure.code and failure.code.headline):
+        # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
+        is_stuck = finding.has_pauses and failure.kind == "TestLimitExceeded"
+        what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
+    place = short_place(failure)
+    return f"{what} ({place})" if place else what
+
+
+def finding_sentence(finding: ReportedFinding) -> str:
+    """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
+    when = "with slow places, " if finding.has_pauses else ""
+    when = "with a crash after a save, " if finding.needs_crash else when
+    test = "The course's test" if finding.is_gotest else sanitize_line(finding.record.result.id)
+    return f"{test} passed, but {when}{finding_reason(finding)}."
+
+
+def finding_rate(count: int, among: int, checked_runs: int) -> str:
+    """Return ``in 20 of 45 checked runs``. A run that only the tester has judged is no checked run."""
+    noun = "checked run" if among <= checked_runs else "further run"
+    return f"in {format_count(count)} of {pluralize(among, noun)}"
+
+
+def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) -> list[str]:
+    """Return the sentence. Once the number of checked ``runs`` is final, also say how often it has happened."""
+    rate = (
+        ""
+        if runs is None
+        else f"This happened {finding_rate(finding.count, finding.among, 0 if finding.needs_crash else runs)}."
+    )
+    return wrap_words(
+        f"{finding_sentence(finding)} {rate}".rstrip(), width, initial_indent=LABEL, subsequent_indent="  "
+    )
+
+
+def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
+    """Return all that a summary says of a finding."""
+    more = more_text(finding.record)
+    return [
+        *finding_head(finding, width, runs),
+        *short_report(finding.record, width, detail),
+        *([f"  more    {more}"] if more else []),
+    ]
+
+
+def closing_findings(
+    found: Sequence[ReportedFinding],
+    runs: int,
+    below: Sequence[str],
+    width: int,
+    statistics: Sequence[str] = (),
+) -> list[str]:
+    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``.
+
+    Of these, the ``statistics`` may give way. If they do, they are among the returned lines.
+    """
+    first, *others = found
+    above = [line for each in reversed(others) for line in (*finding_report(each, runs, width), "")]
+
+    def last(detail: Detail, listed: int) -> list[str]:
+        names = [
+            " ".join(
+                filter(None, ["also found, above:", short_place(each.record.failure), headline(each.record)])
+            )
+            for each in others
+        ]
+        return [
+            *finding_report(first, runs, width, detail),
+            *(shorten(name, width) for name in names[:listed]),
+        ]
+
+    return [*above, *shrunk(last, width, ROWS - count_rows(below, width), statistics)]
+
+
+def beside_defects(
+    checks: CheckSummary, defects: Sequence[Defect], width: int
+) -> tuple[list[str], list[str]]:
+    """Return the lines above and below the reports of defects. A finding at a defect's line needs no second report."""
+    failed = {defect_key(defect.shown) for defect in defects}
+    others = [each for each in checks.findings if defect_key(each.record) not in failed]
+    above = [line for each in reversed(others) for line in (*finding_report(each, checks.runs, width), "")]
+    below = finding_head((others or checks.findings)[0], width, checks.runs) if checks.findings else []
+    in_reports = [step.code for defect in defects if (step := shown_finding(defect.shown.failure))]
+    in_failed_runs = [
+        record
+        for record in findings_in(defects, [each.record for each in checks.findings])
+        if record.failure.code not in in_reports
+    ]
+    for record in reversed(in_failed_runs):
+        above += [*failed_run_report(record, width), ""]
+    return above, [*below, *_reminders(in_failed_runs, width)]
+
+
+def failed_run_report(record: ReportedResult, width: int) -> list[str]:
+    """Return the report of a finding in a run that has failed."""
+    test = sanitize_line(record.result.id)
+    sentence = (
+        f"{headline(record)} ({short_place(record.failure)}). {test} is not known to fail because of this."
+    )
+    return [
+        *wrap_words(sentence, width, initial_indent=LABEL, subsequent_indent="  "),
+        *rows_below_title(record, width),
+        f"  repeat  {sanitize_line(record.repeat)}",
+    ]
+
+
+def _reminders(records: Sequence[ReportedResult], width: int) -> list[str]:
+    """Name the findings whose reports have scrolled away."""
+    named = records if len(records) <= MOST_REMINDERS else records[: MOST_REMINDERS - 1]
+    lines = [
+        shorten(f"{LABEL}{short_place(each.failure)}  {headline(each)}; see above", width) for each in named
+    ]
+    return (
+        lines
+        if len(named) == len(records)
+        else [*lines, f"{LABEL}{len(records) - len(named)} more; see above"]
+    )
+
+
+def with_style(text: str) -> tuple[str, str]:
+    """Return a line of a finding with its colour."""
+    return text, "bold yellow" if text.startswith(LABEL) else line_style(text)
+
+
+def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
+    """Return a finding for ``run.json``. That says enough even if the hunt ends before it writes the folder."""
+    record = finding.record
+    return {
+        "id": record.result.id,
+        "verdict": record.result.verdict.value,
+        "reason": finding_reason(finding),
+        "seed": record.result.seed,
+        "repeat": record.repeat,
+        "folder": finding.folder,
+        "count": finding.count,
+        "among": finding.among,
+        "slow_places": finding.has_pauses,
+    }
+
+
+def defects_json(defects: Sequence[Defect], checks: CheckSummary) -> dict[str, Any]:
+    """Return the fields of a JSON report on the runs that have failed."""
+    return {
+        "defects": [each.as_json() for each in defects],
+        "findings_in_failed_runs": [
+            {"test": each.result.id, "seed": each.result.seed, **report_json(each, "warning")}
+            for each in findings_in(defects, [each.record for each in checks.findings])
+        ],
+    }
+
+
+def findings_json(checks: CheckSummary) -> dict[str, Any]:
+    """Return the fields of a JSON report."""
+    return {
+        "checked": msgspec.to_builtins(checks.extent),
+        "findings": [
+            {
+                "summary": finding_sentence(each),
+                "count": each.count,
+                "among": each.among,
+                "test": each.record.result.id,
+                "seed": each.record.result.seed,
+                "slow_places": each.has_pauses,
+                "folder": each.record.folder,
+                **report_json(each.record, "warning"),
+            }
+            for each in checks.findings
+        ],
+    }

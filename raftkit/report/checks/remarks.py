@@ -1,0 +1,62 @@
+"""Summarises the remarks of many runs, each once: what the lab's page asks for but its tests let pass."""
+
+from collections.abc import Iterable
+from typing import Any
+
+import msgspec
+
+from raftkit.model import Remark
+from raftkit.report.screen.folding import wrap_words
+from raftkit.support.text import sanitize_line
+
+WIDTH = 80
+"""Characters of a line."""
+_GAP = " " * 10
+ADVICE = "a test with remarks still passes, unless you add --fail-on-remarks"
+
+
+class RemarksTold:
+    """Adds up the remarks of runs."""
+
+    def __init__(self, runs: Iterable[tuple[Remark, ...]] = ()) -> None:
+        self._first: dict[str, Remark] = {}
+        self._counts: dict[str, int] = {}
+        self._runs = 0
+        for remarks in runs:
+            self.add(remarks)
+
+    def add(self, remarks: tuple[Remark, ...]) -> None:
+        """Take in one run."""
+        self._runs += 1
+        for remark in remarks:
+            self._first.setdefault(remark.habit, remark)
+            self._counts[remark.habit] = self._counts.get(remark.habit, 0) + 1
+
+    def lines(self) -> list[str]:
+        """Return each habit with its first occurrence; often nothing."""
+        lines = [line for remark in self._first.values() for line in self._lines(remark)]
+        return [*lines, ADVICE] if any(remark.can_fail for remark in self._first.values()) else lines
+
+    def headlines(self) -> list[str]:
+        """Return only the first sentence of each habit."""
+        return [line for remark in self._first.values() for line in _wrapped("remark: ", remark.summary)]
+
+    def as_json(self) -> list[dict[str, Any]]:
+        """Return the same for programs."""
+        return [
+            {**msgspec.to_builtins(remark), "runs": self._counts[remark.habit]}
+            for remark in self._first.values()
+        ]
+
+    def _lines(self, remark: Remark) -> list[str]:
+        runs = f" (in {self._counts[remark.habit]:,} of {self._runs:,} runs)" if self._runs > 1 else ""
+        return [
+            *_wrapped("remark: ", remark.summary + runs),
+            *_wrapped("  wanted  ", remark.expected),
+            *_wrapped("  seen    ", remark.observed),
+            *_wrapped("  try     ", remark.advice),
+        ]
+
+
+def _wrapped(label: str, text: str) -> list[str]:
+    return wrap_words(sanitize_line(text), WIDTH, initial_indent=label, subsequent_indent=_GAP)

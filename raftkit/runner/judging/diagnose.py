@@ -1,0 +1,239 @@
+"""Finds the verdict of a run that did not pass, and adds to its failure what the world and the trace still show."""
+
+import signal
+from dataclasses import replace
+
+from raftkit.cluster.raft_group import RaftGroup
+from raftkit.contract.languages import Ability
+from raftkit.errors import RunFailed
+from raftkit.model import (
+    CHAOS,
+    INFERRED,
+    SAVES,
+    SECOND,
+    STORM,
+    SWARM,
+    Failure,
+    FailureLocation,
+    Verdict,
+    seconds,
+)
+from raftkit.model.evidence import Evidence
+from raftkit.model.failure_kinds import is_overdue, is_unsafe
+from raftkit.runner.judging.failures import (
+    answers_by_calls,
+    deadlock,
+    deadlock_with_service,
+    followers_fetch,
+    internal_error,
+    interrupted,
+    no_fault_effect,
+    no_snapshots,
+    not_a_matter_of_safety,
+    out_of_memory,
+    required_event_missing,
+    ruled_out,
+    with_grown_list,
+    with_late_index,
+    with_threads,
+)
+from raftkit.runner.judging.idle_threads import with_idle_threads
+from raftkit.runner.judging.oracle_runner import OracleRunner
+from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
+from raftkit.suite import StepMark, Test
+from raftkit.support.machine_faults import fault_of
+from raftkit.support.option_values import size_text
+from raftkit.worlds import StuckThread
+
+DEADLOCK_LOOK_NS = 1 * SECOND
+"""How often the threads are looked at for a deadlock."""
+PATIENCE_NS = 10 * SECOND
+"""How long a call of the tester may hang behind a lock that no thread seems able to release."""
+
+UNDER_WAY_NS = 1 * SECOND
+"""If something did not happen in time, the failure lists the handlers that have run for longer than this."""
+
+
+class Diagnosis:
+    """Examines a run at the moment when it ends, while its servers still exist.
+
+    Attributes:
+        step: The step that began last.
+    """
+
+    def __init__(
+        self,
+        request: RunRequest,
+        test: Test,
+        group: RaftGroup,
+        oracle_runner: OracleRunner,
+        is_debugged: bool,
+    ) -> None:
+        self._request = request
+        self._test = test
+        self._group = group
+        self._cluster = group.cluster
+        self._world = group.cluster.world
+        self._oracle_runner = oracle_runner
+        self._is_debugged = is_debugged
+        self._deadlock = deadlock_with_service if test.clerks else deadlock
+        self._only_safety = test.judged_by == "safety"
+        self.step = StepMark(path="", line=test.line, text="", entering=True)
+
+    def of_error(self, error: Exception | KeyboardInterrupt) -> tuple[Verdict, Failure]:
+        """Return the verdict of a run that an exception has ended. The user's own Ctrl-C is raised again."""
+        if isinstance(error, RunFailed):
+            verdict, failure = self._of_failed_check(error)
+            return verdict, self._with_service_threads(failure) if verdict is Verdict.DEADLOCKED else failure
+        if isinstance(error, MemoryError) and not self._request.has_own_process:
+            return Verdict.FAILED, out_of_memory(self._request.limits.memory_bytes, self.where())
+        if not isinstance(error, KeyboardInterrupt):
+            fault = fault_of(error)
+            return Verdict.ERROR, fault.failure if fault else internal_error(error)
+        if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:
+            raise error
+        return Verdict.CRASHED, interrupted(error)  # Ctrl-C is ignored, so the implementation raised it
+
+    def if_untested(self) -> tuple[Verdict, Failure] | None:
+        """Return the verdict of a run in which nothing broke, if what the test is about never happened."""
+        if missing := self._oracle_runner.facts.missing:
+            known = self._oracle_runner.record.configurations
+            failure = required_event_missing(
+                missing, self.where(), is_blind=known is not None and known.is_blind
+            )
+        elif without_effect := self._oracle_runner.fault_effects.toothless:
+            failure = no_fault_effect(without_effect, self.where())
+        else:
+            return None
+        if self._oracle_runner.fetching.is_shown:
+            return Verdict.NOT_APPLICABLE, replace(followers_fetch(failure), variant=INFERRED)
+        fact = self._oracle_runner.excuse(*self._test.ruled_out_by)
+        return (Verdict.NOT_APPLICABLE, ruled_out(failure, fact)) if fact else (Verdict.VACUOUS, failure)
+
+    def watch_for_deadlock(self) -> None:
+        """Look for a deadlock again and again; this runs as a task beside the test."""
+        while True:
+            self._cluster.sleep(DEADLOCK_LOOK_NS)
+            overdue = self._cluster.now_ns - PATIENCE_NS
+            stuck_for_long = any(
+                query.since_ns < overdue and not self._cluster.is_stalled(query.server, overdue)
+                for query in self._cluster.unanswered()
+            )
+            chain = self._world.deadlock(certain=self._only_safety or not stuck_for_long)
+            if chain:
+                raise RunFailed(self._deadlock(chain), Verdict.DEADLOCKED)
+
+    def _of_failed_check(self, error: RunFailed) -> tuple[Verdict, Failure]:
+        """Return the verdict of a failed check. If threads are deadlocked, the deadlock is the failure."""
+        verdict, failure = error.verdict, error.failure
+        if failure.where is None:
+            failure = replace(failure, where=self.where())
+        if fact := self._oracle_runner.excuse(error.unless):
+            return Verdict.NOT_APPLICABLE, ruled_out(failure, fact)
+        if self._test.part in (STORM, SWARM, CHAOS, SAVES) and failure.any_evidence.lacks_snapshots:
+            return Verdict.NOT_APPLICABLE, no_snapshots(failure)
+        if failure.kind == MemoryError.__name__:  # Python gives it no message
+            limit = size_text(ADDRESS_FACTOR * self._request.limits.memory_bytes, gap=" ")
+            failure = replace(
+                failure,
+                expected=f"the implementation does not ask for more than {limit} of memory "
+                "(--memory-limit changes the limit)",
+            )
+        if verdict in (Verdict.FAILED, Verdict.TIMED_OUT):
+            chain = self._world.deadlock(certain=self._only_safety)
+            if chain:
+                seen_as = f"{failure.kind}: {failure.summary}"
+                return Verdict.DEADLOCKED, replace(
+                    self._deadlock(chain), where=failure.where, observed=seen_as
+                )
+        is_excusable = verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind)
+        if is_excusable and (excuse := self._if_other_design(failure)):
+            return Verdict.NOT_APPLICABLE, replace(excuse, variant=INFERRED)
+        if verdict is Verdict.TIMED_OUT:
+            failure = self._with_service_threads(self._with_pending(failure))
+        elif is_overdue(failure.kind) and not failure.details:
+            failure = self._with_threads(failure)
+        elif failure.kind == "CallNeverReturned":
+            failure = with_threads(failure, sorted(self._world.threads(), key=self._handlers_first))
+            failure = self._with_service_threads(failure)
+        elif failure.kind == "CommittedWithoutMajority":
+            failure = with_grown_list(failure, self._world.grown_lists())
+        elif failure.kind == "AppliedOutOfOrder" and not self._is_debugged:
+            failure = with_late_index(failure, self._group.fate_of_gap())
+        return verdict, failure
+
+    def _if_other_design(self, failure: Failure) -> Failure | None:
+        """Return why the test does not apply, if its faults strike the wrong messages of this Raft."""
+        if self._oracle_runner.fetching.is_shown and self._test.steps_assume_pushed_entries:
+            return followers_fetch(failure)
+        called_answers = self._oracle_runner.record.reader.called_answers
+        if called_answers.is_shown and self._cluster.network.rules.spare_only_replies:
+            return answers_by_calls(failure)
+        return None
+
+    def _with_service_threads(self, failure: Failure) -> Failure:
+        """In a test with clerks, add the lines at which threads wait. The explanation chooses among them."""
+        service = self._request.fitted(has_clerks=True).location.service if self._test.clerks else None
+        if service is None:
+            return failure
+        threads = sorted(self._world.threads(), key=self._handlers_first)
+        from raftkit.runner.judging.service_threads import (
+            service_threads,  # a run that passes has no need of it
+        )
+
+        places = service_threads(threads, service, self._test.servers, isolate=self._request.mode.isolate)
+        return replace(failure, evidence=replace(failure.any_evidence, threads=places))
+
+    def _handlers_first(self, thread: StuckThread) -> tuple[bool, bool, int]:
+        """The oldest handler, then the calls of clerks: the first stack names the failure's line."""
+        return thread.asked_ns < 0, thread.server >= self._test.servers, thread.asked_ns
+
+    def where(self) -> FailureLocation:
+        """Return the present step and time."""
+        return FailureLocation(
+            suite=self._test.suite,
+            line=self.step.line,
+            test=self._test.id,
+            step=self.step.path,
+            at_ns=self._cluster.now_ns,
+        )
+
+    def _with_pending(self, failure: Failure) -> Failure:
+        """Add what was still running at a limit. The threads of the tester's calls come first, then their servers'."""
+        queries = self._cluster.unanswered()
+        calls = {(query.server, query.what) for query in queries}
+        silent = {query.server for query in queries}
+
+        def order(thread: StuckThread) -> tuple[bool, bool]:
+            return (thread.server, thread.name) not in calls, thread.server not in silent
+
+        if not failure.details:
+            failure = with_threads(failure, sorted(self._world.threads(), key=order))
+        if queries:
+            failure = replace(failure, evidence=Evidence(unreturned_call=str(queries[0])))
+        step = f"step {self.step.path} ({self.step.text})" if self.step.path else "the test"
+        pending = [f"{query} has not returned since t={seconds(query.since_ns)}" for query in queries]
+        return replace(failure, observed="; ".join([f"{step} was still running", *pending]))
+
+    def _with_threads(self, failure: Failure) -> Failure:
+        """Add the threads that have ended and the calls that do not return; or else why nothing happens any more."""
+        now_ns = self._cluster.now_ns
+        threads = self._world.threads()
+        gone = [thread for thread in threads if thread.has_ended]
+        stuck = [
+            thread
+            for thread in threads
+            if 0 <= thread.asked_ns < now_ns - UNDER_WAY_NS and not 0 <= thread.wakes_ns <= now_ns
+        ]
+        alive = [server for server in range(self._test.servers) if self._cluster.is_alive(server)]
+        if gone or stuck:
+            return with_threads(failure, gone + stuck)
+        knows_timers = Ability.INLINE in self._request.location.language.can
+        return with_idle_threads(failure, threads, alive, now_ns, knows_timers=knows_timers)
+
+
+def only_if_unsafe(verdict: Verdict, failure: Failure) -> tuple[Verdict, Failure]:
+    """Keep a failure that breaks safety; make any other failure vacuous."""
+    if not verdict.is_failure or is_unsafe(verdict, failure.kind):
+        return verdict, failure
+    return Verdict.VACUOUS, not_a_matter_of_safety(failure)

@@ -1,0 +1,45 @@
+"""Judges the call of ``start`` that a test with slow places makes after it has killed the servers.
+
+The clients of the course's tests of churn can call a Raft that has just been killed. A lock that is never released
+hangs such a test, and is a bug in any design. An exception is only a remark: a library may say so that it has stopped.
+"""
+
+from collections.abc import Sequence
+
+from raftkit.model import Failure, Remark
+from raftkit.runner.judging.failures import with_threads
+from raftkit.worlds import AfterKillState
+
+_EXPECTED = "start() returns even after kill(): the course's tests of churn can call it then"
+
+
+def stuck_start(remains: Sequence[AfterKillState]) -> Failure | None:
+    """Return the failure of the first server whose call still waits for a lock."""
+    for left in remains:
+        if left.stuck_start is not None:
+            failure = Failure(
+                kind="LockedAfterKill",
+                summary=f"after kill(), start() of server {left.server} waits for a lock that is not released",
+                expected=_EXPECTED,
+                advice="look for a thread that has the lock when it ends, or begins to wait, because of kill()",
+                servers=(left.server,),
+            )
+            return with_threads(failure, [left.stuck_start])
+    return None
+
+
+def raising_starts(remains: Sequence[AfterKillState], now_ns: int) -> list[Remark]:
+    """Return a remark for each server whose call has raised."""
+    return [
+        Remark(
+            kind="RaisesAfterKill",
+            summary="start() fails if it is called after kill()",
+            expected=_EXPECTED,
+            observed=f"server {left.server}: {left.start_raised}",
+            advice="let start() of a killed server say that it does not lead",
+            at_ns=now_ns,
+            servers=(left.server,),
+        )
+        for left in remains
+        if left.start_raised
+    ]

@@ -1,0 +1,216 @@
+"""The one record of which source was tested. Whoever wants to know whether the code has changed asks it.
+
+A file belongs to the source if the implementation uses it, wherever it lies. So a fix in an imported library counts,
+and an edit of the next lab in the same module does not. For Go, the cache of programs has the same list.
+
+In Go, that includes packages found by ``replace``, ``go.work`` or ``vendor/``, their assembly and embedded files,
+``go.sum``, ``GOWORK``, and ``-tags`` and ``-mod`` in ``GOFLAGS``. If a Python file computes the name of a module, all
+files beside it count.
+"""
+
+import hashlib
+import os
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from raftkit.contract import Location, app_files, go_module, locate
+from raftkit.contract.languages import Ability
+from raftkit.course.go.text import source_files
+from raftkit.errors import ContractError
+from raftkit.runner.repeating.python_imports import imported_files, library_folders
+from raftkit.support.paths import impls_dir
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SourceScope:
+    """How a run reads an implementation.
+
+    Attributes:
+        isolate: Whether it is untrusted. Then no import is followed out of its folders.
+        with_service: Whether some test runs the key/value service on a Raft that was named alone.
+    """
+
+    isolate: bool = False
+    with_service: bool = False
+
+
+TRUSTED = SourceScope()
+APP_SETTINGS = (".cfg", ".conf", ".ini", ".toml", ".yaml", ".yml", "config.json", "config.txt")
+"""How the names of an app's config files usually end. Any other JSON or text may be a report of this very run."""
+
+
+@dataclass(frozen=True, slots=True)
+class SourceOnDisk:
+    """What an implementation consists of at this moment.
+
+    Attributes:
+        root: The folder from which its files are named, as in ``raft/log.go`` or ``../lib/lib.go``.
+        inputs: Its files, those that would count if they existed, and the folders in which a new file may count.
+        go: As in :class:`Implementation`, like ``settings``.
+    """
+
+    root: Path
+    inputs: list[Path]
+    go: str = ""
+    settings: dict[str, str] = field(default_factory=dict)
+
+    def hashes(self) -> dict[str, str]:
+        """Return the SHA-256 of each file, by its name."""
+        hashes = (
+            (os.path.relpath(path, self.root), text_digest(path)) for path in dict.fromkeys(self.inputs)
+        )
+        # JSON cannot hold a name that is not UTF-8.
+        return {name.encode(errors="backslashreplace").decode(): hashed for name, hashed in hashes if hashed}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Implementation:
+    """What was tested.
+
+    Attributes:
+        named: As the user named it.
+        spec: The same, absolute.
+        files: SHA-256 of its files, by their names; the file itself comes first.
+        go: The version of Go that builds it, as ``go1.22.12``. With another, a seed gives another run.
+        settings: Those of Go that choose among its files, as ``{"GOFLAGS": "-tags=debug"}``.
+        scope: None in a record of a release up to 1.2.0, whose files are those of :func:`whole_folder`.
+    """
+
+    named: str
+    spec: str
+    files: dict[str, str] = field(default_factory=dict)
+    go: str = ""
+    settings: dict[str, str] = field(default_factory=dict)
+    scope: SourceScope | None = None
+
+    @property
+    def digest(self) -> str:
+        """One SHA-256 for all files; empty when they could not be read."""
+        lines = "".join(f"{digest} {name}\n" for name, digest in sorted(self.files.items()))
+        return hashlib.sha256(lines.encode("utf-8", "surrogateescape")).hexdigest() if lines else ""
+
+    @property
+    def changed_files(self) -> list[str]:
+        """The files, and then the settings, that are not what they were."""
+        if self.scope is None:
+            return self._used_among(self.changed_in_folder)
+        if (source := find_source(self.spec, self.scope)) is None:
+            return list(self.files)
+        # A file that is no longer imported has not changed for that: the one that imported it has.
+        now = replace(source, inputs=[*(source.root / name for name in self.files), *source.inputs]).hashes()
+        return _differing(self.files, now) + (_differing(self.settings, source.settings) if source.go else [])
+
+    @property
+    def changed_in_folder(self) -> list[str]:
+        """Of an old record, all files that have changed, also neighbours that the implementation does not use."""
+        return _differing(self.files, whole_folder(self.spec).files)
+
+    def _used_among(self, changed: list[str]) -> list[str]:
+        if not changed or (source := find_source(self.spec, None)) is None:
+            return changed
+        used = {os.path.relpath(path, source.root) for path in source.inputs}
+        # A Go file that was removed shows only by the folder of its package.
+        return [name for name in changed if {name, os.path.dirname(name)} & used]
+
+    def has_same_code(self, other: "Implementation") -> bool:
+        """Whether two versions have the same texts. Only the name of the main file may differ."""
+        ours, theirs = list(self.files.items()), list(other.files.items())
+        return bool(ours and theirs) and ours[0][1] == theirs[0][1] and set(ours[1:]) == set(theirs[1:])
+
+
+def implementation(named: str, spec: str, scope: SourceScope = TRUSTED) -> Implementation:
+    """Make the record of an implementation as it is now. It has no files if there is none."""
+    source = find_source(spec, scope) or SourceOnDisk(Path(), [])
+    return Implementation(
+        named=named, spec=spec, files=source.hashes(), go=source.go, settings=source.settings, scope=scope
+    )
+
+
+def whole_folder(spec: str) -> Implementation:
+    """Make the record as releases up to 1.2.0 did: all code in the folder or the module, whether it is used or not."""
+    if (location := find_location(spec)) is None:
+        return Implementation(named="", spec=spec)
+    root = location.roots[0]
+    files = [*location.language.sources(location.path, root), *sorted(Path(spec).glob("*_test.go"))]
+    return Implementation(named="", spec=spec, files=SourceOnDisk(root, files).hashes())
+
+
+def find_location(spec: str) -> Location | None:
+    """Find an implementation. For ``gotest``, the spec is a package's folder, and a file of its tests stands for it."""
+    tests = source_files(Path(spec), "*_test.go")
+    try:
+        return Location(tests[0], (go_module(tests[0])[0],), "") if tests else locate(spec)
+    except ContractError:
+        return None
+
+
+def find_source(spec: str, scope: SourceScope | None) -> SourceOnDisk | None:
+    """Find what an implementation consists of; None if it is gone, or too broken to be recognised.
+
+    An old record has no scope, so its code may be untrusted, and Go is not asked.
+    """
+    if (location := find_location(spec)) is None:
+        return None
+    root = location.roots[0]
+    if scope and scope.with_service:
+        with suppress(ContractError):  # the tests of the service will say so
+            location = locate(spec, service=True)
+    if location.language.is_package:
+        return _go_source(location, scope)
+    if Ability.INLINE in location.language.can:
+        return SourceOnDisk(root, _python_inputs(location, isolate=not scope or scope.isolate))
+    return SourceOnDisk(root, [*location.language.sources(location.path, root), root])
+
+
+def _python_inputs(location: Location, *, isolate: bool) -> list[Path]:
+    halves = (location.service.code, location.service.raft) if location.service else ()
+    # A half that raftkit supplies is not the user's code, and moves with each installation.
+    own = [location, *(half for half in halves if not half.path.is_relative_to(impls_dir()))]
+    roots = list(dict.fromkeys(root for each in own for root in each.roots))
+
+    def may_read(path: Path) -> bool:
+        return not isolate or any(map(path.is_relative_to, roots))
+
+    files, settings = [each.path for each in own], list[Path]()
+    if location.is_app:
+        files += app_files(location.path.parent)
+        settings += app_files(location.path.parent, APP_SETTINGS)
+    return [*imported_files(files, [*roots, *library_folders()], may_read), *settings]
+
+
+def _go_source(location: Location, scope: SourceScope | None) -> SourceOnDisk:
+    from raftkit.worlds.go import SOURCE_NAMES, GoSource, toolchain_for  # slow to import
+
+    isolate = scope is not None and scope.isolate
+    if location.path.name.endswith("_test.go"):
+        source = GoSource.of_tests(location.path, isolate=isolate)
+    else:
+        source = GoSource.of_lab(location, isolate=isolate)
+    listed = source.inputs() if scope else source.found_by_patterns()
+    built = (path.parent if path.name == SOURCE_NAMES else path for path in listed)
+    inputs = [location.path, *built, *source.test_data()]
+    try:
+        toolchain = toolchain_for(source.root)
+    except ContractError:  # a build says so
+        return SourceOnDisk(source.root, inputs)
+    # A downloaded module never changes, and go.mod has its version.
+    own = [
+        path
+        for path in inputs
+        if path.is_relative_to(source.root) or not path.is_relative_to(toolchain.module_cache)
+    ]
+    return SourceOnDisk(source.root, own, toolchain.version, toolchain.source_settings)
+
+
+def _differing(before: dict[str, str], now: dict[str, str]) -> list[str]:
+    return [name for name in before | now if before.get(name) != now.get(name)]
+
+
+def text_digest(path: Path) -> str:
+    """SHA-256 of a file; empty when it cannot be read, or is no regular file."""
+    with suppress(OSError):
+        if path.is_file():
+            with path.open("rb") as file:
+                return hashlib.file_digest(file, "sha256").hexdigest()
+    return ""

@@ -1,0 +1,140 @@
+"""Builds what a run needs: a world, a simulation, a cluster, and one Raft group of all its servers."""
+
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from raftkit.cluster import Cluster, ClusterOptions, Simulation
+from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions, SnapshotSizes
+from raftkit.contract import DataModel
+from raftkit.errors import RunFailed
+from raftkit.model import schedules
+from raftkit.runner.instruments import progress
+from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.go_lab import edition_for
+from raftkit.runner.setup.make_world import make_world
+from raftkit.runner.setup.slow_runs import may_be_slow
+from raftkit.simulator import random_stream
+from raftkit.suite import Test
+from raftkit.trace import Trace
+
+if TYPE_CHECKING:
+    from raftkit.runner.instruments.debugger import TimeDebugger
+    from raftkit.runner.side_runs.collector import RecordCollector
+
+
+def assemble_test(
+    request: RunRequest,
+    test: Test,
+    seed: str,
+    trace: Trace,
+    debugger: "TimeDebugger | None",
+    collector: "RecordCollector | None" = None,
+) -> RaftGroup:
+    """Return the group for a test, with the network and the services that the test asks for."""
+    simulation = Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
+    if collector is not None:
+        collector.attach(simulation, trace, request)
+    schedule = test.schedule_in(request.mode.schedule)
+    edition = edition_for(request.location, request.mode)
+    has_snapshots = edition.has_snapshots and (test.takes_snapshots or test.max_raft_state > 0)
+    cluster_options = ClusterOptions(
+        servers=test.servers,
+        unreliable=test.network == "unreliable",
+        steady=test.network == "steady",
+        rough=schedules.ROUGH_NETWORK.is_in(schedule) and test.may_be_rough,
+        tells_reach=request.location.is_app and schedules.APP_CONNECTIONS.is_in(schedule),
+        network_salt=request.network_salt,
+        timeouts=test.timeouts,
+        voters=test.voters,
+        disk=request.mode.disk,
+        repair=request.repair,
+        checks_snapshots=has_snapshots and schedules.GO_SNAPSHOT_FIELDS.is_in(schedule),
+        calls_killed=may_be_slow(request, test),
+        is_app=request.location.is_app,
+        needs_log=test.needs_log or not schedules.ELECTIONS_WITHOUT_LOG.is_in(schedule),
+    )
+    if test.clerks and (service := request.location.service) is not None:
+        # One more clerk makes the calls of the checks.
+        cluster_options = replace(
+            cluster_options, clerks=test.clerks + 1, shuffles=service.model is DataModel.APPEND
+        )
+    sizes = None
+    if test.largest_snapshot:
+        sizes = SnapshotSizes(test.largest_snapshot, random_stream(f"{seed}/snapshot sizes"))
+    service_options = ServiceOptions(
+        snapshots=test.takes_snapshots,
+        every=test.snapshot_every,
+        sizes=sizes,
+        staggered=test.service in ("staggered", "slow"),
+        slow=test.service == "slow",
+        loose_applies=edition.allows_loose_applies,
+    )
+    return _group(simulation, seed, trace, test, cluster_options, service_options)
+
+
+def assemble_side_run(
+    request: RunRequest,
+    test: Test,
+    seed: str,
+    trace: Trace,
+    collector: "RecordCollector | None" = None,
+    *,
+    needs_log: bool = True,
+) -> RaftGroup:
+    """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
+    # It must end as it did beside the first run, so it has no debugger's probes, and a recorder only of its own.
+    plain = replace(request, probed_program="", is_instrumented=collector is not None)
+    simulation = Simulation(make_world(plain, test, seed, None), seed)
+    if collector is not None:
+        collector.attach(simulation, trace, plain)
+    options = ClusterOptions(
+        servers=test.servers,
+        voters=test.voters,
+        disk=request.mode.disk,
+        is_app=request.location.is_app,
+        needs_log=needs_log,
+    )
+    return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
+
+
+def _group(
+    simulation: Simulation,
+    seed: str,
+    trace: Trace,
+    test: Test,
+    options: ClusterOptions,
+    services: ServiceOptions,
+) -> RaftGroup:
+    options = replace(
+        options,
+        is_service=test.clerks > 0,
+        max_state=test.max_raft_state,
+        slow_handlers=test.handlers == "slow",
+    )
+    group = ObservedGroup if test.clerks else RaftGroup
+    return group(Cluster(simulation, seed, trace, options), range(test.servers), services)
+
+
+@contextmanager
+def running(simulation: Simulation) -> Iterator[None]:
+    """Let the child's heartbeat report the progress of this simulation, and close it at the end."""
+    world, kernel = simulation.world, simulation.kernel
+    with (
+        progress.reported_by(lambda: world.progress() + kernel.steps),
+        closing(simulation),
+    ):
+        yield
+
+
+def run_unjudged(simulation: Simulation, main: Callable[[], None], limit_ns: int) -> str:
+    """Run a side run to its end. Return what has ended it early, if anything; that is never a verdict."""
+    with running(simulation):
+        try:
+            simulation.run(main, limit_ns=limit_ns)
+        except RunFailed as error:
+            return f"{error.failure.kind}: {error.failure.summary}"
+        except MemoryError:
+            return MemoryError.__name__
+    return ""

@@ -1,0 +1,66 @@
+"""Which runs have slow places, and which of their failures count.
+
+A failure counts if an oracle objects, if the run is still stuck long after its last pause, or if the seed also fails
+without pauses. ``raftkit/runner/gotest/deciding_run.py`` applies this rule to the course's tests.
+
+Any step may assume that calls return at once, or that a leader lasts. Instead of teaching each step about slowness,
+raftkit drops a run whose end slowness can excuse, and makes it again without slow places. That run gives the verdict.
+
+The row ``pause`` leaves out pauses that only shift the timing, such as that of a thread which waits for work while
+another one takes the wrong step.
+"""
+
+from random import Random
+
+from raftkit.cluster import Slowness
+from raftkit.cluster.clerks import PATIENCE_NS
+from raftkit.contract.languages import Ability
+from raftkit.model import Clock, Failure, Verdict, schedules
+from raftkit.model.failure_kinds import Trait, has_trait, is_unsafe
+from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.secret_seeds import seed_for_servers
+from raftkit.suite import Test
+
+SHARE = 0.75
+"""Of the runs that may have slow places. Some bugs need a quick cluster, such as one with many commands in a term."""
+STUCK_NS = PATIENCE_NS
+"""What has not happened so long after the last pause is not merely late."""
+
+
+class ExcusedBySlowness(Exception):
+    """A run has ended in a way that proves nothing, because it had slow places."""
+
+
+def may_be_slow(request: RunRequest, test: Test) -> bool:
+    """Whether some seeds of a test have slow places."""
+    return (
+        test.slow_places
+        and schedules.SLOW_PLACES.is_in(test.schedule_in(request.mode.schedule))
+        and request.mode.clock is Clock.VIRTUAL
+        and Ability.SLOW_PLACES in request.location.language.can
+    )
+
+
+def seed_of_places(request: RunRequest, test: Test) -> int | None:
+    """Return the number from which the world draws its slow places; None if this run has none."""
+    if request.is_never_slow or not may_be_slow(request, test):
+        return None
+    random = Random(seed_for_servers(f"{request.seed}/{test.id}/slow places", schedules.SLOW_PLACES.since))
+    return random.getrandbits(62) if random.random() < SHARE else None
+
+
+def is_excused(
+    verdict: Verdict, failure: Failure, slowness: Slowness, *, is_healed: bool, now_ns: int
+) -> bool:
+    """Whether a correct implementation could end so, because of slowness.
+
+    After ``heal``, a test allows for whatever its faults have left. If slowness has ended by itself, the test does not
+    know of it, so only what has outlasted the longest wait of any step counts.
+    """
+    if not slowness.pauses or verdict is Verdict.ERROR:
+        return False
+    if not verdict.is_failure:
+        return True  # what the test is about has not happened
+    if is_unsafe(verdict, failure.kind) or has_trait(failure.kind, Trait.AT_ANY_PACE):
+        return False
+    return not is_healed and now_ns < slowness.until_ns + STUCK_NS

@@ -1,0 +1,61 @@
+"""The tests of ``suites/saves.yaml`` in a batch of ``gotest``. They are stored as ``stress`` would store them."""
+
+import os
+from dataclasses import replace
+
+import msgspec
+
+from raftkit.errors import ContractError
+from raftkit.model import SAVES, Limits, RunMode
+from raftkit.runner.gotest.labs import find_package, is_service, raft_beside
+from raftkit.runner.repeating.tested_source import Implementation, SourceScope
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.support.paths import impls_dir, suites_dir
+
+WITHOUT_SNAPSHOTS, WITH_SNAPSHOTS = CRASH_TESTS = "TestCrashAfterEachSave", "TestCrashAfterEachSnapshot"
+
+
+def planned_crash_test(name: str) -> PlannedTest:
+    """Describe one of them, without the time that reading a suite takes."""
+    suite = str(suites_dir().resolve() / f"{SAVES}.yaml")
+    return PlannedTest(
+        name=name, id=name, command=name, suite=suite, part=SAVES, title=name, servers=3, cost=1.0
+    )
+
+
+def crash_mode(hunt: RunMode) -> RunMode:
+    """Return their mode. A hunt's other options are meant for the lab's own tests."""
+    return RunMode(isolate=hunt.isolate, schedule=hunt.schedule)
+
+
+def crash_limits(hunt: Limits) -> Limits:
+    """Return their limits. A short ``--test-limit`` may suit the hunted test, but would fail these."""
+    return replace(hunt, test_ns=Limits().test_ns, total_ns=Limits().total_ns)
+
+
+def spec_of_run(spec: BatchSpec, test: PlannedTest) -> BatchSpec:
+    """Return the spec by which a test's run is stored and repeated. These tests run the Raft below a service."""
+    if not (spec.is_gotest and test.suite):
+        return spec
+    return msgspec.structs.replace(
+        spec,
+        versions=(_raft_of(spec),),
+        tests=(test,),
+        limits=crash_limits(spec.limits),
+        mode=crash_mode(spec.mode),
+        is_gotest=False,
+    )
+
+
+def _raft_of(spec: BatchSpec) -> Implementation:
+    from raftkit.runs.batch.plan.subjects import load_implementation  # slow to import
+
+    hunted = spec.versions[0]
+    try:
+        package = find_package(hunted.spec, impls=impls_dir())
+        raft = raft_beside(package)
+        folder = str(raft.path.parent if raft else package.folder)
+        named = os.path.relpath(folder, spec.started_in) if is_service(package) else hunted.named
+        return replace(load_implementation(folder, SourceScope(isolate=spec.mode.isolate)), named=named)
+    except ContractError:  # the user may move or edit the lab during a hunt, which must still be counted
+        return hunted

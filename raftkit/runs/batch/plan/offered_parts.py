@@ -1,0 +1,88 @@
+"""Finds the optional parts of an implementation before its tests are chosen."""
+
+import re
+from contextlib import closing, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from raftkit.contract import locate
+from raftkit.contract.languages import Ability
+from raftkit.errors import ContractError
+from raftkit.model import DISK, FIRST_SCHEDULE, MEMBERS, READS, DiskModel, OptionalParts, RunMode
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.child.watchdog import CHECK_LIMITS
+from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.subject import scope_for
+from raftkit.runs.batch.plan.subjects import load_implementation
+from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.support.paths import impls_dir
+from raftkit.trace import PartsDeclared, read_trace
+
+_METHODS = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)\b")
+"""``def read_index(self)``: a class or an adapter cannot have an optional part without one of these names."""
+_DECLARATION = re.compile(rb"parts")
+"""``parts: ["reads"]``: a program must write this key of the protocol to declare any."""
+_FOLDER = re.compile(rb"(?s)raftkit\.contract\.(?:async_)?adapter\b.*\bself\.folder\b(?! *=[^=])")
+"""``Store(self.folder)``, below the import of a base class for adapters."""
+_ONLY_START = "{part: parts, tests: {TestParts: {servers: 1, needs: [reads], steps: [sleep: 1ms]}}}"
+
+
+def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
+    """Return what a Raft declares. One that cannot start declares nothing: its first test says why.
+
+    Only a running server can tell. To save that start, a Raft whose files name no optional method is not asked.
+    """
+    with suppress(ContractError, OSError):
+        location = locate(implementation, impls=impls_dir())
+        if (read_parts := location.language.read_parts) is not None:
+            return read_parts(location.path)
+        if location.is_app:
+            return OptionalParts()
+        is_inline = Ability.INLINE in location.language.can
+        words = _METHODS if is_inline else _DECLARATION
+        version = load_implementation(implementation, scope_for(mode))
+        if any(words.search((location.roots[0] / name).read_bytes()) for name in version.files):
+            return _ask_a_server(version.spec, mode)
+    return OptionalParts()
+
+
+def tests_of_parts(parts: OptionalParts) -> list[Test]:
+    """Return those tests of the suites for reads and members that fit a Raft."""
+    suites = [suite for suite in (READS, MEMBERS) if not parts.lacks([suite])]
+    tests = find_tests(suites, suites_dir=suites_dir()) if suites else []
+    return [test for test in tests if not parts.lacks(test.needs)]
+
+
+def tests_of_files(implementation: str) -> list[Test]:
+    """Return the tests of the suite ``disk`` for an app, or an adapter that names its folder; else none."""
+    with suppress(ContractError, OSError):
+        location = locate(implementation, impls=impls_dir()).raft
+        if location.is_app or (
+            Ability.INLINE in location.language.can and _FOLDER.search(location.path.read_bytes())
+        ):
+            return find_tests([DISK], suites_dir=suites_dir())
+    return []
+
+
+def lacks_power_losses(implementation: str, mode: RunMode) -> bool:
+    """Whether a Raft has files, and crashes in this mode lose nothing of them. A missing sync then goes unnoticed."""
+    return mode.disk is DiskModel.KILL and bool(tests_of_files(implementation))
+
+
+def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:
+    with TemporaryDirectory(prefix="raftkit-") as folder, closing(RunnerClient()) as child:
+        suite, trace = Path(folder, "parts.yaml"), Path(folder, "trace.jsonl")
+        suite.write_text(_ONLY_START, encoding="utf-8")
+        request = RunRequest(
+            suite=str(suite),
+            test="TestParts",
+            implementation=spec,
+            seed=0,
+            limits=CHECK_LIMITS,
+            mode=RunMode(isolate=mode.isolate, schedule=FIRST_SCHEDULE),
+            trace_file=str(trace),
+        )
+        child.run(request, RunInfo(part="", title="", servers=1))
+        declared = (event.parts for event in read_trace(trace) if type(event) is PartsDeclared)
+        return next(declared, OptionalParts())

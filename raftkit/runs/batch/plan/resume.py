@@ -1,0 +1,168 @@
+"""The option ``--resume``: finds a stored batch, and follows or refuses each other option."""
+
+from contextlib import ExitStack
+from dataclasses import asdict
+from pathlib import Path
+
+import msgspec
+import typer
+
+from raftkit.model import schedules
+from raftkit.report.screen.terminal import say
+from raftkit.runner.repeating.recipe import use_recorded_go
+from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, load_spec
+from raftkit.runs.batch.record.batch_folder import lock_run
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.summary import resume_command
+from raftkit.runs.past.history import STRESS_FILE
+from raftkit.runs.past.lookup import all_runs
+from raftkit.runs.past.store import LAST, list_as_last
+from raftkit.support.run_names import (
+    find_path,
+)
+
+FOLLOWED = (
+    "--resume --runs --loop --for --until-fail --jobs --dask "
+    "--output --keep --archive --json --junit --verbose --quiet --page"
+)
+"""The options that change no run. Any other one, also a future one, is refused unless the batch has it already."""
+
+
+def reopen(command: str, options: BatchOptions, stack: ExitStack) -> tuple[Path, BatchSpec]:
+    """Lock the batch that the options name. Return its folder, and its spec as the options change it.
+
+    Raises:
+        BatchError: There is no such batch, or its code has changed.
+    """
+    *tests, name = [*options.names, *([str(options.output)] if options.output else [])] or [""]
+    folder = lock_run(_find_batch(name, command), stack)
+    spec = load_spec(folder)
+    allowed = {*FOLLOWED.split(), *_unchanged_options(options, spec)}
+    if refused := [*tests, *(option for option in options.given if option not in allowed)]:
+        raise typer.BadParameter(
+            "a continued run keeps its tests, seeds and options, so that all its results mean the same. Leave out "
+            f"{' and '.join(refused)}, or begin a new run. To continue, run: {resume_command(folder, spec)}",
+            param_hint="--resume",
+        )
+    seeds = spec.seeds
+    if options.runs or options.loop:
+        if seeds.listed:
+            option = "-n" if options.runs else "--loop"
+            raise typer.BadParameter(
+                f"that run has a list of seeds, so {option} has no effect", param_hint=option
+            )
+        seeds = Seeds(first=seeds.first, count=options.runs)
+    for note in use_recorded_go(spec.versions[0]):
+        raise BatchError(f"{note}\n  try: install that version, or begin a new run, without --resume")
+    _refuse_changed_code(spec)
+    return folder, msgspec.structs.replace(
+        spec, seeds=_with_recorded(seeds, folder), keep=options.keep or spec.keep
+    )
+
+
+def _with_recorded(seeds: Seeds, folder: Path) -> Seeds:
+    """Extend the seeds to all that the journal has, because a smaller ``-n`` must not erase a failure."""
+    if seeds.listed or seeds.count is None:
+        return seeds
+    entries = JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True)
+    begun = max((entry.seed - seeds.first + 1 for entry in entries), default=0)
+    if begun <= seeds.count:
+        return seeds
+    say([(f"note: this run has results of {begun:,} seeds already, and keeps all of them", "yellow")])
+    return Seeds(first=seeds.first, count=begun)
+
+
+def resume(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
+    """Count the earlier runs of a reopened batch. It becomes the last one, which ``raftkit why`` opens."""
+    _refuse_changed_code(spec)  # again, because a file may have been saved during a build
+    if spec != load_spec(folder):
+        spec.save(folder)
+    list_as_last(folder, spec.seeds.at(0))
+    progress = RunProgress(folder, spec, jobs)
+    progress.resume()
+    return progress
+
+
+def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
+    """Return the options whose values are those of the batch: a script may repeat its first command."""
+    tested, named, fits = spec.versions[0], options.implementation or ".", options.fits
+    place = Path(named).expanduser().resolve()
+    is_above_package = spec.is_gotest and Path(tested.spec).is_relative_to(place)
+    all_fit = fits is None or all(fits(f"{test.id} {test.title}") for test in spec.tests)
+    mode = asdict(spec.mode)
+    is_same = {
+        f"--{name.replace('_', '-')}": value == mode[name] for name, value in asdict(options.mode).items()
+    }
+    knows_checks = spec.is_gotest or schedules.FIELD_FINDINGS.is_in(spec.mode.schedule)
+    is_same |= {
+        "--impl": place == Path(tested.spec) or is_above_package or named == tested.named,
+        "-k": all_fit,
+        "-run": all_fit,
+        "--seed": options.seed == spec.seeds.first and not spec.seeds.listed,
+        "--seeds": options.seeds == spec.seeds.listed,
+        "--sequential": spec.in_turn,
+        "--real": options.mode.clock is spec.mode.clock,
+        "--oracles": is_same["--oracles"] and (is_same["--checks-rules"] or not knows_checks),
+        "--test-limit": options.limits.test_ns == spec.limits.test_ns,
+        "--total-limit": options.limits.total_ns == spec.limits.total_ns,
+        "--cpu-limit": options.limits.cpu_seconds == spec.limits.cpu_seconds,
+        "--memory-limit": options.limits.memory_bytes == spec.limits.memory_bytes,
+    }
+    return [option for option in is_same if is_same[option]]
+
+
+def _refuse_changed_code(spec: BatchSpec) -> None:
+    if changed := spec.versions[0].changed_files:
+        raise BatchError(
+            f"{', '.join(changed)} changed since that run began, so the earlier results are about different code\n"
+            "  try: begin a new run, without --resume"
+        )
+
+
+def _find_batch(name: str, command: str) -> Path:
+    """Find the folder of a batch: a path, a run's id or its beginning; the last one for no name.
+
+    Raises:
+        BatchError: There is none, or more than one, or it belongs to another command.
+    """
+    is_gotest = command == "gotest"
+    folder = _find_run("" if name == LAST else name, is_gotest)
+    spec = load_spec(folder)
+    if len(spec.versions) > 1:
+        raise BatchError(f"{folder} has a comparison of two versions, which cannot be continued")
+    if spec.command != command and not (spec.is_chaos and command == "stress"):
+        raise BatchError(
+            f"{folder.name} is a run of raftkit {spec.command}\n  try: {resume_command(folder, spec)}"
+        )
+    return folder
+
+
+def _find_run(name: str, is_gotest: bool) -> Path:
+    if name and (find_path(name) / STRESS_FILE).is_file():
+        return find_path(name).resolve()
+    known = [run for run in all_runs() if (run.path / STRESS_FILE).is_file()]
+    own = [run for run in known if _is_gotest(run.path) == is_gotest]
+    fitting = [run for run in known if run.id.startswith(name)] if name else own
+    if name and len(fitting) > 1:
+        raise BatchError(f"several runs begin with {name!r}: {', '.join(run.id for run in fitting[:5])}")
+    if not fitting:
+        advice = (
+            f"to continue the last run: {resume_command(known[0].path.resolve(), load_spec(known[0].path))}"
+            if known
+            else "`raftkit gotest` begins one"
+            if is_gotest
+            else "`raftkit stress` or `raftkit chaos` begins one"
+        )
+        kind = "gotest" if is_gotest else "stress"
+        raise BatchError(f"there is no {kind} run {name!r}".replace(" ''", "") + f"\n  try: {advice}")
+    return fitting[0].path.resolve()
+
+
+def _is_gotest(folder: Path) -> bool:
+    try:
+        return load_spec(folder).is_gotest
+    except BatchError:  # the user hears of it if this run is the one to continue
+        return False

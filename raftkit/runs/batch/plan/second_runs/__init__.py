@@ -1,0 +1,37 @@
+"""Chooses which runs are made again: passing ones to check them, and failures and findings to explain them.
+
+A second run is instrumented, and costs several plain ones. The commands only describe their runs, and make those that
+are chosen here.
+
+``docs/reference/findings.md`` states some of the numbers, and must follow a change.
+"""
+
+from raftkit.runs.batch.plan.second_runs._checks import (
+    EARLY_SEEDS,
+    LATER_WORK,
+    CheckPlan,
+    PlannedCheck,
+    choose_checked,
+    has_checks,
+)
+from raftkit.runs.batch.plan.second_runs._explanations import (
+    EXAMINING,
+    LONGEST_SECONDS,
+    FailureToExplain,
+    choose_explained,
+    seconds_for_finding,
+)
+
+__all__ = [
+    "EARLY_SEEDS",
+    "EXAMINING",
+    "LATER_WORK",
+    "LONGEST_SECONDS",
+    "CheckPlan",
+    "FailureToExplain",
+    "PlannedCheck",
+    "choose_checked",
+    "choose_explained",
+    "has_checks",
+    "seconds_for_finding",
+]

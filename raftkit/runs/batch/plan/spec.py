@@ -1,0 +1,153 @@
+"""What the user asked a batch to do, as a file beside its journal.
+
+::
+
+    .raftkit/runs/20260301T101500Z-1000-4711/stress.json      the BatchSpec
+    .raftkit/runs/20260301T101500Z-1000-4711/journal.jsonl    one line for each run that has ended
+"""
+
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from raftkit.contract import service_title, title_of
+from raftkit.errors import RaftkitError
+from raftkit.model import Clock, Limits, RunMode, with_stored_schedule
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.chaos import ChaosOptions
+from raftkit.runs.past.history import STRESS_FILE
+from raftkit.support.files import AtomicFile
+from raftkit.support.run_names import current_folder
+
+
+class BatchError(RaftkitError):
+    """A batch cannot begin or continue; the text says what to do."""
+
+
+class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
+    """One test.
+
+    Attributes:
+        name: Its unique name in this batch.
+        id: Its name in its suite.
+        command: Its name for ``raftkit test``; empty where each seed draws its own suite.
+        suite: Absolute path; empty where each seed draws its own, and for a Go package's own test.
+        part: ``2A`` .. ``2D``, or what the suite says.
+        title: The lab's title.
+        cost: Processor time relative to an ordinary test.
+        chaos: The options for drawing a suite from each seed; None if the test has a suite.
+        has_clerks: Whether it tests a key/value service.
+        lab: In a grading, the folder of the Go package whose own test it is.
+    """
+
+    name: str
+    id: str
+    command: str
+    suite: str
+    part: str
+    title: str
+    servers: int
+    cost: float
+    chaos: ChaosOptions | None = None
+    has_clerks: bool = False
+    lab: str = ""
+
+
+class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
+    """The options of a batch: all that is needed to resume it.
+
+    Attributes:
+        versions: The implementations; a batch has one.
+        keep: ``few`` traces of each kind of failure, of all ``failing`` runs, or of ``all`` runs.
+        in_turn: Whether one test runs with all its seeds before the next.
+        is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
+        selection: The arguments that choose these tests, for the command that repeats a failure by the total limit.
+            It is None for ``chaos`` and ``bisect``, and in batches of releases up to 1.2.0.
+        started_in: The folder from which the user has named the suites and the implementation.
+        own_seeds: For ``--last-failed``, those of the ``seeds`` with which each test runs.
+    """
+
+    versions: tuple[Implementation, ...]
+    tests: tuple[PlannedTest, ...]
+    seeds: Seeds
+    limits: Limits
+    keep: str = "few"
+    in_turn: bool = False
+    mode: RunMode = msgspec.field(default_factory=RunMode)
+    is_gotest: bool = False
+    selection: tuple[str, ...] | None = None
+    started_in: str = msgspec.field(default_factory=current_folder)
+    own_seeds: dict[str, list[int]] = {}
+
+    @property
+    def has_total_limit(self) -> bool:
+        """Whether the times of each seed are summed. Older journals of ``stress`` lack what that needs."""
+        return self.is_gotest or self.selection is not None
+
+    @property
+    def titles(self) -> list[str]:
+        """The implementations as verdicts name them: raftkit's own code must not pass for the user's."""
+        names = [  # a batch can be resumed from another folder
+            each.spec if each.named == "." and not Path(each.spec).is_relative_to(Path.cwd()) else each.named
+            for each in self.versions
+        ]
+        if all(test.has_clerks for test in self.tests):
+            with suppress(RaftkitError):  # the files may be gone
+                return list(map(service_title, names))
+        return list(map(title_of, names))
+
+    @property
+    def command(self) -> str:
+        """The command that continues it."""
+        return "gotest" if self.is_gotest else "chaos" if self.is_chaos else "stress"
+
+    @property
+    def seeds_text(self) -> str:
+        """The runs of each test, by their seeds where these mean something."""
+        size = self.seeds.size
+        if self.mode.clock is Clock.REAL:
+            return "once" if size == 1 else f"{size or 'any number of'} times"
+        return f"seed {self.seeds}" if size == 1 and self.is_gotest else f"seeds {self.seeds}"
+
+    @property
+    def is_like_go_test(self) -> bool:
+        """Whether a Go package's own tests run once. Each run is then reported, and not only counted."""
+        return self.is_gotest and self.seeds.size == 1
+
+    @property
+    def is_chaos(self) -> bool:
+        """Whether seeds draw their suites."""
+        return any(test.chaos is not None for test in self.tests)
+
+    def test(self, name: str) -> PlannedTest:
+        """Return the test with this name."""
+        return next(test for test in self.tests if test.name == name)
+
+    def has_run(self, test: str, seed: int) -> bool:
+        """Whether a test runs with one of the batch's seeds."""
+        return test not in self.own_seeds or seed in self.own_seeds[test]
+
+    def save(self, folder: Path) -> None:
+        """Write the spec into a batch's folder.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        AtomicFile(folder / STRESS_FILE).write_value(msgspec.to_builtins(self))
+
+
+def load_spec(folder: Path) -> BatchSpec:
+    """Read the spec from a batch's folder.
+
+    Raises:
+        BatchError: That is not a batch's folder, or it is damaged.
+    """
+    try:
+        stored = msgspec.json.decode((folder / STRESS_FILE).read_bytes())
+        return msgspec.convert(with_stored_schedule(stored), BatchSpec)
+    except OSError:
+        raise BatchError(f"{folder} has no results of gotest, stress or chaos") from None
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise BatchError(f"{folder / STRESS_FILE} is damaged: {error}") from None

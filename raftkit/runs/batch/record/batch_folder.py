@@ -1,0 +1,85 @@
+"""Makes and locks the folder of a batch."""
+
+from contextlib import ExitStack
+from pathlib import Path
+
+from raftkit.report.screen.terminal import say
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, load_spec
+from raftkit.runs.batch.record.folder_lock import lock_folder
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.summary import resume_command
+from raftkit.runs.past.history import STRESS_FILE
+from raftkit.runs.past.store import RunWriter, list_as_last
+from raftkit.support.paths import RUNS, new_run_folder, relative_path
+from raftkit.support.text import sanitize_line
+
+
+class UnwritableFolder(BatchError):
+    """The folder of a run cannot be written; ``reason`` says so without the advice."""
+
+    def __init__(self, folder: Path, error: OSError) -> None:
+        self.reason = f"{relative_path(str(folder))} cannot be written: {error.strerror}"
+        super().__init__(
+            f"{self.reason}\n  try: add -o DIR with a folder for the results, in which raftkit can write"
+        )
+
+
+def run_folder(output: Path | None, seeds: Seeds) -> Path:
+    """The folder of a new run: the one that was asked for, or a new one below ``.raftkit/runs``."""
+    return (output or new_run_folder(seeds.at(0))).resolve()
+
+
+def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
+    """Make the run's folder and open its progress.
+
+    Raises:
+        BatchError: The folder is another run's, or cannot be written.
+    """
+    if (folder / STRESS_FILE).exists():
+        earlier = load_spec(folder)
+        advice = (
+            f"to continue it: {resume_command(folder, earlier)}; or " if len(earlier.versions) == 1 else ""
+        )
+        command = earlier.command if len(earlier.versions) == 1 else "bisect"
+        raise BatchError(
+            f"{relative_path(str(folder))} already has the results of `raftkit {command}`\n"
+            f"  try: {advice}use another folder"
+        )
+    try:
+        if folder.parent == RUNS.resolve():
+            RunWriter(folder).open()
+        folder.mkdir(parents=True, exist_ok=True)
+        spec.save(folder)
+    except OSError as error:
+        raise UnwritableFolder(folder, error) from None
+    return RunProgress(folder, spec, jobs)
+
+
+def lock_run(folder: Path, stack: ExitStack) -> Path:
+    """Keep other runs out of a run's folder until ``stack`` is closed; return the folder.
+
+    Raises:
+        RaftkitError: One is under way there, or the folder cannot be written.
+    """
+    try:
+        lock_folder(folder, stack, "raftkit command")
+    except OSError as error:
+        raise UnwritableFolder(folder, error) from None
+    return folder
+
+
+def begin_locked(
+    spec: BatchSpec, output: Path | None, spare: Path | None, jobs: int, stack: ExitStack
+) -> RunProgress:
+    """Begin a batch in the folder ``output``, or else in a new one. If none can be made, ``spare`` will do."""
+    try:
+        progress = begin(spec, lock_run(run_folder(output, spec.seeds), stack), jobs)
+        list_as_last(progress.folder, spec.seeds.at(0))
+    except UnwritableFolder as error:
+        if output or not spare:
+            raise
+        say([(f"warning: the results are not kept: {sanitize_line(error.reason)}", "yellow")])
+        progress = begin(spec, spare, jobs)
+        progress.is_kept = False
+    return progress

@@ -1,0 +1,36 @@
+"""A further run that was made to check a test that passed; see ``raftkit/runs/batch/plan/second_runs``."""
+
+import msgspec
+
+from raftkit.runner.explaining.failure_signature import FailureSignature
+
+
+class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """All that is kept of it. To show a finding, raftkit makes the run again.
+
+    Attributes:
+        seed: None for that of the run that passed.
+        has_oracles: False if only the tester has judged it, as in a lab without a Raft.
+        broke: What the oracles or the tester have found, if anything.
+        wrong_steps: What the rules on fields have found, once for each kind.
+        rules: How many rules on fields have judged it. Journals up to release 1.4.0 do not say.
+        has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
+        blind_spot: Why not all rules could be checked; mostly empty.
+        crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
+    """
+
+    seed: int | None = None
+    has_pauses: bool = False
+    has_oracles: bool = True
+    broke: FailureSignature | None = None
+    wrong_steps: tuple[FailureSignature, ...] = ()
+    rules: int | None = None
+    has_messages: bool = False
+    blind_spot: str = ""
+    crash_test: str = ""
+    wall_seconds: float = 0.0
+
+    @property
+    def is_checked(self) -> bool:
+        """Whether anything but the tester has judged it."""
+        return self.has_oracles if self.rules is None else bool(self.rules) or self.has_messages

@@ -1,0 +1,84 @@
+"""Settles the runs of each seed in the order of the tests, for the total limit."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+
+import msgspec
+
+from raftkit.model import Result, Verdict
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.judging.total_limit import TotalLimit
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.record.result_writer import result_of
+from raftkit.runs.batch.tally.defects import stored_result
+from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
+
+Outcome = TaskOutcome[BatchTask]
+
+
+@dataclass(slots=True)
+class _Seed:
+    """The runs of one seed, by the places of their tests."""
+
+    limit: TotalLimit
+    open_places: list[int]
+    waiting: dict[int, Outcome] = field(default_factory=dict)
+
+    def settle(self, place: int) -> Outcome:
+        outcome = self.waiting.pop(place)
+        return _with_total_limit(outcome, self.limit.judge(result_of(outcome)))
+
+
+def in_test_order(
+    outcomes: Iterable[Outcome], spec: BatchSpec, earlier: Iterable[Entry]
+) -> Iterator[Outcome]:
+    """Yield a run only after the earlier tests with its seed, as if ``go test`` had run them in turn.
+
+    If runs are cancelled or break off, those that have ended behind them come last.
+
+    Args:
+        earlier: The runs of earlier sessions. Their verdicts stand, so their times count first.
+    """
+    places = {test.name: place for place, test in enumerate(spec.tests)}
+    seeds: dict[int, _Seed] = {}
+
+    def runs_of(seed: int) -> _Seed:
+        if seed not in seeds:
+            planned = [place for test, place in places.items() if spec.has_run(test, seed)]
+            seeds[seed] = _Seed(TotalLimit(spec.limits.total_ns), planned)
+        return seeds[seed]
+
+    for entry in earlier:
+        seed, place = runs_of(entry.seed), places[entry.test]
+        if place in seed.open_places:
+            seed.open_places.remove(place)
+            seed.limit.judge(stored_result(entry, spec.tests[place]))
+        if not seed.open_places:
+            del seeds[entry.seed]
+
+    def settle_rest() -> list[Outcome]:
+        return [seed.settle(place) for seed in seeds.values() for place in sorted(seed.waiting)]
+
+    try:
+        for outcome in outcomes:
+            assert outcome.task.test is not None
+            seed = runs_of(outcome.task.seed)
+            seed.waiting[places[outcome.task.test.name]] = outcome
+            while seed.open_places and seed.open_places[0] in seed.waiting:
+                yield seed.settle(seed.open_places.pop(0))
+            if not seed.open_places:
+                del seeds[outcome.task.seed]
+    except Exception:
+        yield from settle_rest()
+        raise
+    yield from settle_rest()
+
+
+def _with_total_limit(outcome: Outcome, settled: Result) -> Outcome:
+    if settled.failure is None or not settled.is_over_total_limit:
+        return outcome
+    broke = (
+        None if settled.verdict is Verdict.NOT_RUN else FailureSignature.of(settled.failure, settled.lab_ns)
+    )
+    return msgspec.structs.replace(outcome, result=settled, broke=broke)

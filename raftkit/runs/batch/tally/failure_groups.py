@@ -1,0 +1,102 @@
+"""What a batch has found so far: counts for each test, and groups of failures, in constant memory."""
+
+from bisect import insort
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from raftkit.model import Verdict
+from raftkit.report.checks.remarks import RemarksTold
+from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.counts import RunCount
+from raftkit.runs.batch.workers.task import KEPT_OF_A_GROUP
+
+SEEDS_OF_A_GROUP = 5
+"""Seeds that are remembered of a group; one is enough to repeat it."""
+RECENT = 200
+"""Failures whose moments are remembered, for the rate of the last minutes."""
+
+
+@dataclass(slots=True)
+class Group:
+    """Failures with one signature. Those with the lowest seeds represent the group, whichever ended first.
+
+    Attributes:
+        tests: How many in each test.
+        first: The first few by seed, to repeat.
+        kept: Those whose folders are kept, by seed.
+    """
+
+    tests: dict[str, int] = field(default_factory=dict)
+    first: list[Entry] = field(default_factory=list)
+    kept: list[Entry] = field(default_factory=list)
+
+    @property
+    def broke(self) -> FailureSignature:
+        """What broke."""
+        assert self.first[0].broke is not None
+        return self.first[0].broke
+
+    @property
+    def verdict(self) -> Verdict:
+        """How the first of them ended."""
+        return self.first[0].verdict
+
+    @property
+    def count(self) -> int:
+        return sum(self.tests.values())
+
+    def add(self, entry: Entry) -> None:
+        """Count one more."""
+        self.tests[entry.test] = self.tests.get(entry.test, 0) + 1
+        _insert(self.first, entry, most=SEEDS_OF_A_GROUP)
+
+    def keep(self, entry: Entry) -> Entry | None:
+        """Keep the folder of a run; return the run whose folder is one too many, if any."""
+        return _insert(self.kept, entry, most=KEPT_OF_A_GROUP)
+
+
+def _insert(entries: list[Entry], entry: Entry, *, most: int) -> Entry | None:
+    """Insert an entry by seed and test; remove and return the last one if there are more than ``most``."""
+    insort(entries, entry, key=lambda entry: (entry.seed, entry.test))
+    return entries.pop() if len(entries) > most else None
+
+
+class Tally:
+    """Counts runs as they end."""
+
+    def __init__(self, tests: Iterable[str]) -> None:
+        self.tests = {test: RunCount() for test in tests}
+        self.all = RunCount()
+        self._groups: dict[tuple[str, str, str], Group] = {}
+        self.recent_failures: deque[float] = deque(maxlen=RECENT)
+        """When the latest failures came, on the caller's clock."""
+        self.unjudged = UncheckedSummary()
+        self.remarks = RemarksTold()
+
+    def add(self, entry: Entry, now: float) -> Group | None:
+        """Count a run; return its group when something broke."""
+        self.tests.setdefault(entry.test, RunCount()).add(entry)
+        self.all.add(entry)
+        self.unjudged.add(entry.not_judged)
+        self.remarks.add(entry.remarks)
+        if entry.broke is None:
+            return None
+        if entry.has_failed:
+            self.recent_failures.append(now)
+        group = self._groups.setdefault(entry.broke.key, Group())
+        group.add(entry)
+        return group
+
+    @property
+    def groups(self) -> list[Group]:
+        """The groups, the largest first; groups of inconclusive runs come last."""
+        found = sorted(self._groups.values(), key=lambda group: -group.count)
+        return sorted(found, key=lambda group: group.verdict.is_inconclusive)
+
+    def failures_a_minute(self, now: float) -> float:
+        """Failures a minute, over the last minute or since the run began."""
+        since = min(60.0, now) or 1.0
+        return sum(at > now - since for at in self.recent_failures) * 60.0 / since

@@ -1,0 +1,213 @@
+"""Counts the checked runs of a command, and groups what they have found, in constant memory."""
+
+import re
+from bisect import bisect_left
+from collections import Counter
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import msgspec
+
+from raftkit.model import SECOND, WRONG_STEP, Verdict, schedules
+from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
+from raftkit.report.defects import find_defects
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runs.batch.plan.crash_tests import (
+    CRASH_TESTS,
+    planned_crash_test,
+    spec_of_run,
+)
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.record.run_folder import case_folder
+from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY, for_screen, reported_run
+
+LATENESS_NS = (5 * SECOND, 15 * SECOND, 45 * SECOND)
+"""A mistake that comes early in its run is cheap to explain, and has a short story. Times are compared only by these
+bounds, so that a finding is not explained again for each run in which it comes a little earlier."""
+_NONE_CHOSEN = "none of the runs that are chosen for checks has passed"
+
+
+@dataclass(frozen=True, slots=True)
+class FindingRun:
+    """A checked run that has found something, as the failure of a batch with the options that repeat it.
+
+    It is stored like one, too. So ``why``, ``timeline``, ``debug`` and ``replay`` need not know of findings.
+
+    Attributes:
+        place: Sorts the runs as one job would make them, and the findings of one run by their time.
+    """
+
+    spec: BatchSpec
+    entry: Entry
+    place: tuple[int, ...]
+
+    @property
+    def found_ns(self) -> int:
+        """When the mistake was seen; 0 under a schedule that takes no account of that."""
+        is_known = schedules.EARLY_FINDINGS.is_in(self.spec.mode.schedule)
+        return self.entry.broke.moment_ns if self.entry.broke and is_known else 0
+
+    @property
+    def lateness(self) -> int:
+        """0 for a mistake that is as early as it needs to be."""
+        return bisect_left(LATENESS_NS, self.found_ns)
+
+
+class Findings:
+    """What the checked runs of a batch have shown so far.
+
+    Attributes:
+        expects_checks: Whether the user would take silence for a clean check.
+        news: Findings that have their cause, and have not been shown yet.
+    """
+
+    def __init__(self, folder: Path, spec: BatchSpec) -> None:
+        self.folder, self._spec = folder, spec
+        self._first: dict[tuple[str, ...], FindingRun] = {}
+        self._places: dict[tuple[str, ...], tuple[int, ...]] = {}
+        """Where each kind was first seen. A better run for one kind so changes the rank of no other."""
+        self._counts = Counter[frozenset[tuple[str, ...]]]()
+        """How many runs have had exactly these kinds."""
+        self._extent = CheckExtent()
+        self._reason = 0, ""
+        """That of the run with the fewest rules, behind their number. So it is the same in any order of runs."""
+        self.has_oracles = self.expects_checks = False
+        self.news: list[ReportedFinding] = []
+
+    def add(self, entry: Entry) -> None:
+        """Count the checked runs of a seed."""
+        for number, check in enumerate(entry.checks):
+            self._count(check)
+            if check.crash_test and not check.broke:
+                continue
+            self.has_oracles |= check.has_oracles and not check.crash_test
+            found = [*filter(None, [check.broke]), *check.wrong_steps]
+            self._counts[frozenset(broke.key for broke in found)] += 1
+            for rank, broke in enumerate(found):
+                run = self._as_failure(entry, check, broke, (number, rank))
+                self._places[broke.key] = min(self._places.get(broke.key, run.place), run.place)
+                self._first[broke.key] = min(
+                    self._first.get(broke.key, run), run, key=lambda each: (each.lateness, each.place)
+                )
+
+    def _count(self, check: CheckedRun) -> None:
+        old, rules = self._extent, check.rules or 0
+        if check.crash_test:
+            self._extent = replace(
+                old,
+                with_crashes=old.with_crashes + (not check.blind_spot),
+                why_no_crashes=max(old.why_no_crashes, check.blind_spot),
+            )
+            return
+        if check.blind_spot:
+            reason = rules, check.blind_spot
+            self._reason = min(self._reason, reason) if self._reason[1] else reason
+        if not check.is_checked:
+            self._extent = replace(old, only_tester=old.only_tester + check.has_pauses)
+            return
+        self._extent = replace(
+            old,
+            runs=old.runs + 1,
+            with_slow_places=old.with_slow_places + check.has_pauses,
+            in_part=old.in_part + bool(check.blind_spot),
+            with_fields=old.with_fields + bool(rules),
+            only_messages=old.only_messages + (check.rules == 0),
+            fewest_rules=min(filter(None, (old.fewest_rules, rules)), default=0),
+            most_rules=max(old.most_rules, rules),
+        )
+
+    @property
+    def runs(self) -> int:
+        """How many runs were really checked."""
+        return self._extent.runs
+
+    @property
+    def extent(self) -> CheckExtent:
+        """How much was checked."""
+        if not (self._counts or self.expects_checks):
+            return self._extent
+        from raftkit.field_rules.check import CHECKED_RULES  # slow to import
+
+        reason = self._reason[1] if self._counts else _NONE_CHOSEN
+        return replace(self._extent, rules=len(CHECKED_RULES), reason=reason)
+
+    @property
+    def first_runs(self) -> list[FindingRun]:
+        """Of each kind, the run in which it comes early; of several, the one that a hunt with one job makes first."""
+        return [
+            self._first[kind]
+            for kind in sorted(self._places, key=self._places.__getitem__)[:GROUPS_IN_SUMMARY]
+        ]
+
+    def summary(self, *, is_kept: bool) -> CheckSummary:
+        """Return all of it for a report, which names folders only if they are kept."""
+        return CheckSummary(findings=self._by_defect(is_kept), extent=self.extent)
+
+    def _by_defect(self, is_kept: bool) -> list[ReportedFinding]:
+        """Return the findings by what their folders say now. Kinds with one line of code are one finding."""
+        records = [
+            (for_screen(reported_run(self.folder, run.spec, run.entry, is_kept)), run)
+            for run in self.first_runs
+        ]
+        runs = {id(record): run for record, run in records}
+        findings = []
+        for defect in find_defects(record for record, _ in records):
+            entries = [runs[id(record)].entry for record in (*defect.records, *defect.likely)]
+            kinds = {entry.broke.key for entry in entries if entry.broke}
+            count = sum(count for found, count in self._counts.items() if found & kinds)
+            shown = runs[id(defect.shown)]
+            among = max(count, self._runs_able_to_show(entries))
+            findings.append(
+                ReportedFinding(
+                    defect.shown,
+                    shown.entry.folder,
+                    shown.spec.mode.harsh,
+                    count,
+                    self._spec.is_gotest,
+                    among,
+                )
+            )
+        return findings
+
+    def _runs_able_to_show(self, entries: list[Entry]) -> int:
+        extent = self._extent
+        if self._spec.is_gotest and all(entry.test in CRASH_TESTS for entry in entries):
+            return extent.with_crashes
+        needs_fields = all(entry.broke and entry.broke.kind == WRONG_STEP for entry in entries)
+        return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.only_tester
+
+    def _as_failure(
+        self, entry: Entry, check: CheckedRun, broke: FailureSignature, place_in_seed: tuple[int, int]
+    ) -> FindingRun:
+        spec, seed = self._spec, entry.seed if check.seed is None else check.seed
+        place = spec.seeds.index_of(entry.seed), spec.tests.index(spec.test(entry.test)), *place_in_seed
+        if test := check.crash_test:
+            failed = Entry(
+                test=test, seed=seed, verdict=Verdict.FAILED, broke=broke, folder=case_folder(test, seed)
+            )
+            return FindingRun(spec_of_run(spec, planned_crash_test(test)), failed, place)
+        step = broke.shape if broke.kind == WRONG_STEP else ""
+        mode = replace(
+            spec.mode,
+            checks_rules=check.has_oracles,
+            harsh=check.has_pauses,
+            sought_step=step,
+            fail_on_remarks=False,
+        )
+        # The step's name has come from another process, so it must not lead out of the folder.
+        names = [
+            case_folder(entry.test, seed),
+            "harsh" if check.has_pauses else "checked",
+            re.sub(r"\W", "_", step),
+        ]
+        failed = Entry(
+            test=entry.test,
+            seed=seed,
+            verdict=Verdict.FAILED,
+            broke=broke,
+            folder="+".join(filter(None, names)),
+        )
+        return FindingRun(msgspec.structs.replace(spec, mode=mode), failed, place)

@@ -1,0 +1,356 @@
+"""The summary of a batch: the tests, the groups of failures, and the failure rate."""
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+from pathlib import Path
+from textwrap import wrap
+from typing import Any
+
+import msgspec
+
+from raftkit.explain.server_names import short_headline
+from raftkit.model import Blame
+from raftkit.report.checks.app_notes import covered_lines, variable_lines
+from raftkit.report.checks.finding_text import (
+    beside_defects,
+    closing_findings,
+    with_style,
+)
+from raftkit.report.defects import Defect
+from raftkit.report.ending import count_texts
+from raftkit.report.failure.advised_commands import advised_commands, more_text
+from raftkit.report.failure.needs import needs_row
+from raftkit.report.failure.short_failure import Detail
+from raftkit.report.failure.source_listing import line_style
+from raftkit.report.files.github import finding_annotations, publish_run
+from raftkit.report.reported_result import faster_rows
+from raftkit.report.screen.console import in_one_row
+from raftkit.report.screen.last_screen import COLUMNS, closing_lines
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.record.run_folder import case_folder, repeat_run
+from raftkit.runs.batch.tally.counts import Line, RunCount, counts_table, has_rates, rate_text
+from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY, BatchDefects
+from raftkit.runs.batch.tally.failure_groups import Group
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.tally.statistics import sentence
+from raftkit.runs.past.text import blame_in, drawn_in, explanation_lines
+from raftkit.support.paths import relative_path
+from raftkit.support.processes.stats import command_seconds
+from raftkit.support.run_names import run_argument
+from raftkit.support.text import (
+    format_count,
+    format_duration,
+    pluralize,
+    sanitize_line,
+    sanitize_lines,
+    shorten,
+)
+from raftkit.support.workflow_commands import is_github_actions
+
+
+def failure_title(broke: FailureSignature, blame: Blame | None = None) -> str:
+    """What broke, in one line: ``LeaderCompletenessViolated: the leader of term 2 lacks ...``."""
+    place = f" at {broke.place}" if broke.place else ""
+    layer = f" {blame.words}" if blame else ""
+    return sanitize_line(f"{broke.kind}{layer}{place}: {short_headline(broke.summary)}")
+
+
+def first_test(group: Group) -> str:
+    """In which test it broke first, and how many others."""
+    others = len(group.tests) - 1
+    return group.first[0].test + (f" and {others} more" if others else "")
+
+
+def tests_of(group: Group) -> str:
+    """In which tests, and how often: ``TestPersist12C (9), TestFigure82C (3)``."""
+    counts = sorted(group.tests.items(), key=lambda item: -item[1])
+    if len(counts) == 1:
+        return counts[0][0]
+    shown = [f"{test} ({count})" for test, count in counts[:4]]
+    return ", ".join(shown) + (f" and {pluralize(len(counts) - 4, 'other test')}" if len(counts) > 4 else "")
+
+
+def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
+    """Return a group for a JSON report."""
+    return {
+        "kind": group.broke.kind,
+        "place": group.broke.place,
+        "summary": group.broke.summary,
+        **({"blame": msgspec.to_builtins(blame)} if (blame := _blame(progress, group)) else {}),
+        "verdict": group.verdict.value,
+        "count": group.count,
+        "tests": group.tests,
+        "seeds": [{"test": entry.test, "seed": entry.seed} for entry in group.first],
+        "repeat": repeat_run(progress.spec, group.first[0]),
+        "folders": [entry.folder for entry in group.kept],
+    }
+
+
+def progress_text(progress: RunProgress, room: int | None = None) -> str:
+    """How far and how fast: ``1,204 of 28,000 runs, 3 failed, 38 a second``. Rates beyond the ``room`` are left out."""
+    done, size = progress.done, progress.planner.size
+    of = f" of {format_count(size)}" if size is not None else ""
+    failed = sum(tally.all.failed for tally in progress.tallies)
+    open_ = progress.ending.counts.inconclusive
+    parts = [f"{format_count(done)}{of} runs", f"{format_count(failed)} failed"]
+    parts += [f"{format_count(open_)} inconclusive"] if open_ else []
+    counts = len(parts)
+    if progress.seconds > 1 and done > progress.before:
+        speed = (done - progress.before) / progress.seconds
+        parts.append(f"{speed:.0f} a second" if speed >= 9.5 else f"{60 * speed:.0f} a minute")
+    if failed:
+        parts.append(f"{progress.failures_a_minute:.1f} failures a minute")
+    while room is not None and len(parts) > counts and len(", ".join(parts)) > room:
+        parts.pop()
+    return ", ".join(parts)
+
+
+RATES_AT_END = 2
+"""Tests whose rates the last screen repeats."""
+LISTED_SEEDS = 6
+"""Of one test's inconclusive runs. The JSON has all."""
+_LABELS = {"why": "more", "logs": "look", "shrink": "smaller", "debug": "debug"}
+
+
+def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
+    """Yield the lines, for a screen of this width. ``next_step`` is the line that follows a pass."""
+    tally = progress.tally
+    if progress.done and not progress.is_quiet:
+        yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
+        yield "", ""
+    ending = progress.ending
+    *lines, last = last_lines(progress, ending.word, sanitize_line(progress.spec.titles[0]), ending.style)
+    lines += [(next_step, "")] if next_step else []
+    rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
+    notes, found = list(note_lines(progress)), progress.find_defects()
+    checks = progress.check_summary()
+    is_clean = not (found.defects or checks.findings)
+    checked = [(text, "") for text in checks.extent.lines(is_clean=is_clean)]
+    if is_clean:
+        yield from (*rate, *checked, *notes, *lines, last)
+        return
+    yield from [*notes, ("", "")] if notes else ()
+    below = [*rate, *checked, *lines, (in_one_row(last[0], width), ending.style)]
+    statistics = [text for text, _ in (*rate, *_folder_lines(progress))]
+    if not found.defects:
+        closing = closing_findings(
+            checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS, statistics
+        )
+        yield from map(with_style, closing)
+        yield from _still_below(below, statistics, closing)
+        return
+    reports, reminder = beside_defects(checks, found.defects, width or COLUMNS)
+    yield from map(with_style, reports)
+    below[:0] = map(with_style, reminder)
+    caveat = _without_causes(found.defects) if progress.lacks_causes else []
+    below[:0] = ((text, "yellow") for text in caveat)
+    report = partial(_defect_lines, progress, found)
+    closing = closing_lines(
+        found.defects,
+        ending.counts,
+        [text for text, _ in below],
+        width,
+        report=report,
+        are_grouped=not caveat,
+        statistics=statistics,
+    )
+    for text in closing:
+        yield text, "red" if text[5:8] == " × " else line_style(text)
+    yield from _still_below(below, statistics, closing)
+
+
+def _still_below(below: list[Line], statistics: list[str], closing: list[str]) -> list[Line]:
+    """Leave out the statistics that have given way to the report, and stand above it."""
+    moved = set(statistics).intersection(closing)
+    return [(text, style) for text, style in below if text not in moved]
+
+
+def _without_causes(defects: list[Defect]) -> list[str]:
+    """Failures become one defect by their line of code, which only the search for causes finds."""
+    without_line = [defect.shown for defect in defects if not defect.shown.failure.code]
+    if not (defects[1:] and without_line):
+        return []
+    why = advised_commands(without_line[0]).get("why")
+    return [
+        "these may all be one bug: raftkit was stopped before it found their lines",
+        *([f"to find a line: {why}"] if why else []),
+    ]
+
+
+def publish_batch(progress: RunProgress) -> None:
+    """On GitHub Actions, annotate the defects and write the job summary."""
+    if not is_github_actions():
+        return
+    tally, found = progress.tally, progress.find_defects()
+    *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
+    overview = [text for text, _ in (*counts_table(tally.tests.items()), *note_lines(progress), *others)]
+    checks = progress.check_summary()
+    overview += checks.extent.lines(is_clean=not (found.defects or checks.findings))
+    findings = finding_annotations(checks, progress.ending)
+    publish_run(last, overview, found.defects, partial(_defect_lines, progress, found), findings)
+
+
+def note_lines(progress: RunProgress) -> Iterator[Line]:
+    """Yield what the counts leave out: inconclusive runs, skipped checks, remarks, and a failure outside the tests."""
+    tally = progress.tally
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
+        yield text, "yellow"
+    yield from ((text, "yellow") for text in progress.ending.reasons)
+    if near := progress.nearest_miss:
+        run = f"{run_argument(progress.folder)}/{case_folder(near.test, near.seed)}"
+        command = f"raftkit timeline {run}" if progress.is_kept else repeat_run(progress.spec, near)
+        yield sanitize_line(f"{near.slow_agreement}: {command}"), "yellow"
+    if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
+        yield f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""
+
+
+def _rates(tests: Mapping[str, RunCount], whole: RunCount, width: int) -> list[str]:
+    """The rate of each test, the highest first: 8 of 8 and 0 of 8 are no rate of 50 %."""
+    rates = sorted(
+        ((name, count.rate) for name, count in tests.items() if count.rate.of), key=lambda each: -each[1].rate
+    )
+    if rates and not has_rates(tests.values()):
+        return []  # the last line has the counts
+    if len(rates) < 2 or not whole.failed:
+        return [sentence(whole.rate)]
+    told = [
+        f"{sanitize_line(name)} in {rate.failed} of {rate.of}"
+        + (f", {rate_text(rate)}" if rate.of > 1 else "")
+        for name, rate in rates[:RATES_AT_END]
+    ]
+    told += (
+        [f"the table has {pluralize(left, 'more test')}"] if (left := len(rates) - RATES_AT_END) > 0 else []
+    )
+    # Only the spaces between tests may break a line.
+    text = "; ".join(each.replace(" ", "\0") for each in told)
+    lines = wrap(
+        f"{whole.failed} of {whole.rate.of} failed: {text}",
+        width,
+        subsequent_indent="  ",
+        break_long_words=False,
+    )
+    return [line.replace("\0", " ") for line in lines]
+
+
+def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
+    """Yield what ends every run: how to go on if it is not complete, its folder, its size."""
+    if (tests := progress.tests_not_run) and not progress.tally.all.failed:  # a failure needs the room
+        others = f" and {pluralize(len(tests) - 1, 'other test')}" if tests[1:] else ""
+        yield f"{sanitize_line(tests[0])}{others} did not run", "yellow"
+        if progress.spec.in_turn and progress.planner.size is None:
+            yield "with --sequential, the first test runs until the end unless you add -n", "yellow"
+    if progress.app_variables and progress.ending.has_passed:
+        yield from (
+            (line, "")
+            for line in (*variable_lines(progress.app_variables), *covered_lines(progress.app_variables))
+        )
+    yield from left_lines(progress)
+    yield from _folder_lines(progress)
+    cpu = progress.session_cpu_seconds
+    runs, wall = _runs_text(progress), format_duration(command_seconds())
+    yield (
+        f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",
+        style,
+    )
+
+
+def _folder_lines(progress: RunProgress) -> list[Line]:
+    return [(f"results are in {relative_path(str(progress.folder))}", "")] if progress.is_kept else []
+
+
+def _runs_text(progress: RunProgress) -> str:
+    """Return ``58 runs, 3 failed, 232 not run``. The runs that are not named have passed."""
+    counts = progress.ending.counts
+    _, *others = count_texts(counts.shown)
+    others += [pluralize(len(findings), "finding")] if (findings := progress.list_findings()) else []
+    return ", ".join([pluralize(counts.made, "run"), *others])
+
+
+def left_lines(progress: RunProgress) -> Iterator[Line]:
+    """Yield what went wrong, and how to go on, if a run is not complete."""
+    yield from ((sanitize_lines(text), "bold yellow") for text in progress.ending.troubles)
+    yield from ((text, "yellow") for text in progress.warnings)
+    if (tests := progress.excused_tests) and not progress.tally.all.failed:
+        others = f" and {pluralize(len(tests) - 1, 'other test')}" if tests[1:] else ""
+        yield f"no run of {sanitize_line(tests[0])}{others} has passed; try more seeds", "yellow"
+    left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
+    versions = progress.spec.versions
+    if left and len(versions) == 1 and progress.is_kept and not versions[0].changed_files:
+        yield (
+            f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
+            "",
+        )
+
+
+def resume_command(folder: Path, spec: BatchSpec) -> str:
+    """Return the command that continues a run."""
+    return f"raftkit {spec.command} --resume {run_argument(folder)}"
+
+
+def _defect_lines(
+    progress: RunProgress, found: BatchDefects, defect: Defect, width: int, detail: Detail
+) -> list[str]:
+    group = found.merged(defect)
+    kept = next((entry for entry in group.kept if entry.folder == defect.shown.folder), None)
+    first = kept if kept and (defect.shown.failure.code or defect.shown.failure.fields) else group.first[0]
+    title = f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}"
+    rows = [("in", tests_of(group))] if detail.has_extras else []
+    likely = dict.fromkeys(each.result.id for each in defect.likely)
+    rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
+    drawn = drawn_in(progress.folder / first.folder) if kept is first else ""
+    label, needs = needs_row(defect.shown.needs, drawn)
+    lines = wrap(sanitize_line(needs), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
+    rows += [("" if number else label, line) for number, line in enumerate(lines)]
+    repeat = repeat_run(progress.spec, first)
+    rows += [("repeat", repeat), *faster_rows(repeat, defect.shown.failure)]
+    if detail.has_extras:
+        commands = advised_commands(defect.shown)
+        rows += [(label, commands[name]) for name, label in _LABELS.items() if name in commands]
+    elif more := more_text(defect.shown, is_short=True):
+        rows += [("more", more)]
+    examined = (
+        explanation_lines(progress.folder / kept.folder, 9, width, detail, is_kept=progress.is_kept)
+        if kept
+        else []
+    )
+    return [
+        shorten(title, width * detail.prose),
+        *examined,
+        *(f"{'':9}{label:<9}{text}" for label, text in rows),
+    ]
+
+
+def _blame(progress: RunProgress, group: Group) -> Blame | None:
+    """Raft or the service, as found for the first failure that is kept."""
+    return blame_in(progress.folder / group.kept[0].folder) if group.kept else None
+
+
+def _inconclusive(progress: RunProgress) -> Iterator[str]:
+    count = progress.tally.all
+    if progress.spec.is_gotest:
+        counts = progress.tally.tests
+        yield from _excused(progress)
+        if tests := [name for name, each in counts.items() if each.not_applicable > len(each.excused_seeds)]:
+            yield f"not applicable in virtual time; run with --real: {' '.join(tests)}"
+        return
+    if count.vacuous:
+        runs = pluralize(count.vacuous, "run")
+        yield f"{runs} vacuous: no check failed, but the situation that the test is about never happened"
+    if count.not_applicable:
+        runs = pluralize(count.not_applicable, "run")
+        yield f"{runs} not applicable: the implementation's design avoids the situation that the test is about"
+    if count.errors:
+        runs = pluralize(count.errors, "run")
+        yield f"{runs} ended with an error of raftkit or of the machine; such runs are not counted above"
+
+
+def _excused(progress: RunProgress) -> Iterator[str]:
+    seeds = {name: each.excused_seeds for name, each in progress.tally.tests.items() if each.excused_seeds}
+    if seeds:
+        yield "inconclusive, because slow places can fail a correct lab in the same way:"
+    for test, own in seeds.items():
+        more = f" and {format_count(len(own) - LISTED_SEEDS)} more" if own[LISTED_SEEDS:] else ""
+        listed = ", ".join(map(str, sorted(own)[:LISTED_SEEDS]))
+        yield f"  {sanitize_line(test)}, {'seeds' if own[1:] else 'seed'} {listed}{more}"
+        yield shorten(f"    {sanitize_line(progress.excused_complaints.get(test, ''))}", COLUMNS)
