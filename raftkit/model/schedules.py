@@ -9,7 +9,7 @@ every schedule.
 
 from dataclasses import dataclass
 
-SCHEDULE = 7
+SCHEDULE = 8
 """The schedule of runs that begin today."""
 FIRST_SCHEDULE = 1
 """Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
@@ -166,3 +166,5 @@ ELECTIONS_WITHOUT_LOG = ScheduleChange(7)
 """A test without commands does not wait for an app's log and commit index to appear."""
 EARLY_FINDINGS = ScheduleChange(7)
 """A finding is shown by a run in which it comes early. In ``gotest``, its trace ends soon after its wrong step."""
+
+# Schedule 8, release 1.6.0
