@@ -25,14 +25,19 @@ class Cost:
     memory_bytes: int
 
 
+def adopt_orphans() -> None:
+    """Become the parent of processes that outlive theirs. Otherwise init gets their times."""
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+
+
 def cost_of(command: Sequence[str], folder: Path, exit_code: int = 0) -> Cost:
     """Run a command in a folder, and wait for all its processes. The caller must have no other children.
 
     Raises:
         SystemExit: The command did not end with ``exit_code``, so its cost is that of another job.
     """
-    if sys.platform == "linux":  # adopt orphans: otherwise init gets their times
-        ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    adopt_orphans()
     cpu_seconds, memory_bytes = 0.0, 0
     with tempfile.TemporaryFile("w+") as output:
         process = subprocess.Popen(command, cwd=folder, stdout=output, stderr=output)
