@@ -1,7 +1,7 @@
-# The pages and sections that `raftkit docs` has accepted in the releases up to 1.4.0. Never remove one.
-bench: [a-save-in-go, bugs-found, compared-with-go-test, correct-rafts-pass, go-labs, grading, growth, how-fast-it-is,
-  hunts, method, options, published-labs, python-labs, reports, runs-that-fail, short-runs, what-the-caches-of-gob-save,
-  what-the-checks-cost, what-they-find]
+# The pages and sections that `raftkit docs` has accepted in the releases up to 1.5.0. Never remove one.
+bench: [a-save-in-go, apps-with-sockets, bugs-found, compared-with-go-test, correct-rafts-pass, go-labs, grading,
+  growth, how-fast-it-is, hunts, method, options, published-labs, python-labs, reports, runs-that-fail, short-runs,
+  what-the-caches-of-gob-save, what-the-checks-cost, what-they-find]
 commands: [commands, raftkit-bisect-old-new-names, raftkit-chaos-run, raftkit-chaos-show-seed, raftkit-debug-run,
   raftkit-diff-run-other, raftkit-docs-page, raftkit-doctor, raftkit-explore-name, raftkit-export-runfile-, raftkit-gotest-names,
   raftkit-grade-init-gradescope-dir, raftkit-grade-submissions, raftkit-linearizable-file-, raftkit-logs-runfile-,
@@ -22,7 +22,8 @@ design: [a-batch-of-runs, a-run, an-app, how-raftkit-works, names-in-the-code, r
 engineer: [connect-a-library, connect-an-app, keep-a-failure, run-it-in-ci, run-the-tests, test-harder, test-your-own-raft-or-a-library,
   what-a-pass-means]
 events: [events]
-findings: [figures-2-and-13, findings, show-that-it-is-fixed, the-rules, where-a-rule-is-silent, which-runs-are-checked]
+findings: [crashes-at-bad-moments, figures-2-and-13, findings, how-much-was-checked, show-that-it-is-fixed, the-rules,
+  what-the-rules-miss, where-a-rule-is-silent, which-runs-are-checked]
 found: [found-in-real-libraries, hashicorpraft-elects-no-leader-after-a-removal, hashicorpraft-refuses-the-entries-after-a-snapshot,
   hashicorpraft-verifies-an-old-leader, known-bugs-of-etcds-raft, pysyncobj-counts-an-old-answer, pysyncobj-forgets-its-vote,
   pysyncobj-uses-wrong-members, pysyncobjs-snapshots-lose-entries, too-slow-for-a-test, what-was-run]
@@ -37,16 +38,18 @@ grading: [copies, decide, download, failures-only-with-separate-processes, grade
   grades-that-the-course-system-already-has, gradescope-and-github, how-raftkit-reads-a-submission, if-a-student-submits-again,
   late-work, preview, rare-cases-with-the-courses-tests, return-the-results, rubrics-and-grading, run, several-people-many-machines,
   the-courses-tests, the-rubric, the-total-limit, update-raftkit-during-a-course, what-a-cheat-can-do, what-a-student-gets,
-  which-runs-count, write-a-rubric, your-own-decisions, your-own-suites]
+  which-runs-count, write-a-rubric, your-own-decisions, your-own-suites, zeros]
 install: [during-a-course, install, install-and-upgrade, other-packages-and-pytest, seeds-that-you-must-search-for-again,
   uninstall, upgrade-raftkit]
-isolation: [go-labs, how-safe-is-my-machine, isolation, run-code-that-you-do-not-trust, secret-seeds, what-is-not-prevented]
-json: [counts, defects, failures-in-json, fields-of-json, findings, grades]
+isolation: [go-labs, how-safe-is-my-machine, isolation, run-code-that-you-do-not-trust, secret-seeds, the-folder-of-a-go-lab,
+  what-is-not-prevented]
+json: [counts, defects, failures-in-json, fields-of-json, findings, grades, problems-in-vs-code]
 kv: [a-keyvalue-service, a-lost-or-doubled-write, raft-or-service, what-is-not-judged, what-runs, what-you-write]
 library: [a-go-library, a-library-that-you-drive, a-library-with-its-own-goroutines, a-python-library, adapters,
   apps, files, late-and-repeated-messages, limits-of-the-simulated-files, missing-parts, reads-and-changes-of-members,
-  reads-and-membership-changes, say-what-messages-mean, slow-timers, test-your-own-raft-or-a-library, the-included-adapters,
-  the-profile-library, what-a-pass-means, what-an-apps-adapter-can-say, what-is-simulated, which-tests-an-app-gets]
+  reads-and-membership-changes, say-what-messages-mean, slow-timers, sockets, test-your-own-raft-or-a-library, the-first-adapter,
+  the-included-adapters, the-profile-library, what-a-pass-means, what-an-apps-adapter-can-say, what-is-simulated,
+  which-tests-an-app-gets]
 linearizability: [formats, from-python, in-a-suite, limits, linearizability]
 protocol: [a-raft-in-any-language, events-on-stdin, lines-on-stdout, rules]
 python-student: [a-test-fails, add-log-lines, check-your-fix, go-further, start-from-the-skeleton, test-harder,
@@ -61,9 +64,10 @@ questions: [all-tests-pass-but-there-is-a-finding-must-i-fix-it, can-i-stop-a-lo
 race: [data-races, go-labs, python]
 readme: [a-failure, figures, gotest-or-test, how-it-compares, limits, look-at-a-failure, pages, raftkit, start-here,
   the-labs-after-raft, the-manual, who-else-it-is-for]
-results: [a-run-that-ends-early, during-a-course, exit-codes, failures-in-json, faults-of-the-machine, files, floods,
-  how-a-test-can-end, in-ci, instrumented-runs, limits, limits-on-explaining, results, results-and-exit-codes, results-exit-codes-and-ci,
-  seeds-that-you-must-search-for-again, the-line-in-json, upgrade-raftkit, watched-runs]
+results: [a-follower-that-commits-by-itself, a-run-that-ends-early, during-a-course, exit-codes, failures-in-json,
+  faults-of-the-machine, files, floods, how-a-test-can-end, in-ci, instrumented-runs, limits, limits-on-explaining,
+  results, results-and-exit-codes, results-exit-codes-and-ci, seeds-that-you-must-search-for-again, the-line-in-json,
+  upgrade-raftkit, watched-runs]
 seeds: [aimed-faults, drawn-storms, find-a-flaky-failure-with-many-seeds, many-machines, many-seeds, named-scenarios,
   options-of-many-runs, raftkit-bisect, raftkit-chaos, raftkit-explore, raftkit-stress, seeds-and-many-runs, seeds-from-an-earlier-release,
   slow-places, swarm-tests, targeted-faults, what-a-defect-needs, with-the-steps-of-a-test]

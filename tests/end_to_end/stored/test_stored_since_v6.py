@@ -4,6 +4,7 @@ The failures of v6 (1.1.0, e9c85381) have the histories of fields, and above Raf
 (1.2.0, 7ac66ea7) need a pause at a slow place, and its ``gotest --harsh`` has inconclusive runs. v8 (1.3.0, c3310c45)
 has an app, a hunt with a finding, the lists of ``--last-failed``, what a defect needs, and a decision about a grade.
 v9 (1.4.0, 9ad7921b) adds findings on fields, of ``stress`` and of ``test``.
+v10 (1.5.0, 899d7988) adds a finding from the crashes after saves, and a failure that needs a pause at a crash.
 ``whole/`` has what the same commands wrote when they made all their runs, and the digests of runs under the release's
 schedule.
 """
@@ -16,12 +17,12 @@ from pathlib import Path
 import pytest
 import yaml
 from stored_copies import STORED
-from test_stored_v5 import folder_of, runs
+from test_stored_v5 import entries, folder_of, runs
 
 from raftkit.worlds.sandbox import Level, isolation_here
 
 Command = Callable[..., str]
-SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6}
+SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6, "v10": 7}
 PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
 GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
 PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
@@ -29,6 +30,9 @@ HARSH = "failed/TestManyElections2A-1"
 APP, FINDING = ".raftkit/runs/2*-25596/TestPersist12C-1", "hunt/TestManyElections2A-5+harsh"
 STRESS_FINDING = "fields/TestReElection2A-1+checked+vote_cleared"
 TEST_FINDING = ".raftkit/runs/2*/TestInitialElection2A-1+checked+vote_cleared"
+SAVES_FINDING = "saves/TestCrashAfterEachSnapshot-3867432"
+PAUSE_AT_CRASH = "failed/TestCrashUnderLoad-1000000000002"
+"""Under schedule 7, ``gotest --harsh`` holds goroutines only around crashes if the seed is as large as this one."""
 
 SHOWN = {
     ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
@@ -47,6 +51,10 @@ SHOWN = {
     ("v9", GOTEST): ["applied 12 at index 1, where 11 had been applied", "with a log that ends at index 0"],
     ("v9", STRESS_FINDING): ["S2 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
     ("v9", TEST_FINDING): ["S0 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
+    ("v10", FINDING): ["term 7 has two leaders", "S6 read currentTerm and role at line 78"],
+    ("v10", STRESS_FINDING): ["S2 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
+    ("v10", SAVES_FINDING): ["S2 left a gap", "S2 crashed after the save at persistence.go:11"],
+    ("v10", PAUSE_AT_CRASH): ["index out of range", "S1 was held for 242 ms", "Meanwhile it was killed"],
 }
 """What the release said about each failure."""
 DIGESTS = {
@@ -129,6 +137,16 @@ def test_an_interrupted_batch_goes_on(
     raftkit(command, "--resume", name, "-j", "1", code=int(is_corrected))
     assert journal.read_text().startswith(before)
     assert runs(journal) == whole
+    if release == "v10":  # its hunt has every kind of further run that schedule 7 knows
+        assert further_runs(journal) == further_runs(lab / f"whole/{name}.jsonl")
+
+
+def further_runs(journal: Path) -> dict[tuple[str, int], list[dict[str, object]]]:
+    """Return the further runs that have followed each run of a batch, without the time that they took."""
+    return {
+        (run["test"], run["seed"]): [check | {"wall_seconds": 0} for check in run.get("checks", [])]
+        for run in entries(journal)
+    }
 
 
 @pytest.mark.slow
@@ -158,11 +176,22 @@ def test_the_last_failed_tests_are_repeated(lab: Path, raftkit: Command, command
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.parametrize("release", ["v8", "v9"])
+@pytest.mark.parametrize("release", ["v8", "v9", "v10"])
 def test_a_hunt_keeps_its_finding(raftkit: Command) -> None:
     screen = raftkit("gotest", "--resume", "hunt", "-j", "1")
     assert "term 7 has two leaders" in screen
     assert "10 runs, 1 finding" in screen
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize("release", ["v10"])
+def test_the_crashes_of_a_hunt_stay_in_their_batch_and_on_the_list(lab: Path, raftkit: Command) -> None:
+    assert "10 runs, 1 finding" in raftkit("gotest", "--resume", "saves", "-j", "1")
+    for test, seed in (("TestCrashUnderLoad", 1000000000002), ("TestCrashAfterEachSnapshot", 3867432)):
+        raftkit("gotest", test, "--last-failed", "--impl", "torn", "-j", "1", "--json", "again.json", code=1)
+        repeated = json.loads((lab / "again.json").read_text())["tests"]
+        assert [(run["id"], run["seed"]) for run in repeated] == [(test, seed)]
 
 
 @pytest.mark.slow

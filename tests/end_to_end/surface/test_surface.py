@@ -33,6 +33,7 @@ def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
         "v7.yaml",
         "v8.yaml",
         "v9.yaml",
+        "v10.yaml",
     ],
 )
 def test_all_that_a_release_offered_is_still_there(file: str) -> None:

@@ -1,0 +1,1 @@
+../../../../../../v9/lab/grades/solution/students/solution/junit.xml

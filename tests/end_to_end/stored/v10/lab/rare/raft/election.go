@@ -1,0 +1,1 @@
+../../../../v8/lab/rare/raft/election.go

@@ -1,0 +1,42 @@
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl reference.py --seeds 1:
+  TestLateMessagesStorm-1: 8b0eaf6a352a627074bcfdbfefc98dd8af4bea5a8f438c89d4ed04ac88dccd78
+  TestRejoin2B-1: 6e1da31bfb71d608e703bc7194407cf8d8e324044c279d1e18d4b8313fefa578
+  TestSnapshotCrashStorm-1: 6e3e52ec0e60dd6f01ef39eb15a96bea1079063f351aaeffeee607b71480cf63
+  TestSwarm6-1: 3ff20be96ceb35aa38811379454cabce7da860d9dfdad79d07a40a05204b1b0e
+  TestUnreliableAgree2C-1: f48cd63b5d096151fee14ef9b5b95f617ca9b85cfea5a2ba7bdb82e1fc943cfb
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl go --seeds 1:
+  TestLateMessagesStorm-1: dd945a1453ef5dc1793982fdc1d038aeaa4059b75b6112abd5ce58ab00843f97
+  TestRejoin2B-1: 4c3351a88d50efc9125b9bc1bebe26cf586e4b4f53a9a3f8650fbe753421c679
+  TestSnapshotCrashStorm-1: ffce1e8537469637a5a9bf805da65fef06dec6cd187dccf22d3902b96555a153
+  TestSwarm6-1: ca0258550169f83130cd8b1860c70d22b418cfabebc07bae710446f212ea8899
+  TestUnreliableAgree2C-1: 92cff11c856be3abfd0e042a3a560a66656914dd074515c96a21f6ba678b9f17
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl files --seeds 1:
+  TestLateMessagesStorm-1: 61cf868bf3aa29eb5da521ed2e2f1e22384a76c22d87f75ff67c8c4c89034add
+  TestRejoin2B-1: 7cc53f40b594a098602b12a5ea23e37abf0c92714d67554cffc9fe5a7d718cbe
+  TestSnapshotCrashStorm-1: bea17657f04871fb512c2cbf8ffa88ee580bd88bda0a5961dca72a400ac1333a
+  TestSwarm6-1: 183c6d6a275bbd6db3192ffcbe0b1e1be843c0ec7686a88041d612dd740b4564
+  TestUnreliableAgree2C-1: 6927ab5a67ba2268442816cf2e875a00e13a5e6cc5e5dcf56ab23969c08046ee
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_grpc --seeds 1:
+  TestLateMessagesStorm-1: 87660f3c0e1d8284dc01a4e0b858ffcdd0dd06cf766520fc8f5083902ad7e8f4
+  TestPersist12C-1: 1a37a78cf450fc57a0f3061d519fe580639c785342820e9e39f84b5311fbcdab
+  TestReElection2A-1: 154bda965c3a3facfdbfac8767fec7687499838b3694885510c21cfa52889aee
+  TestRejoin2B-1: 397d65c0c42e7da838e322fb082196ae47b102dd567ed69a428c6aa85e7f844f
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_fastapi --seeds 1:
+  TestLateMessagesStorm-1: a67b4b020bc36f10dc9f2b44da00ce5b84ee2aeb06a48c7cfcf9d0084e85dcc5
+  TestPersist12C-1: 853f347b79e951e7e54e15119cfff36a4d2c5a59debc9cace215223cfb61daf3
+  TestReElection2A-1: df0e7be6289397e6015a3226bf979fa7d10b81bca3f741c212be473ff63cb935
+  TestRejoin2B-1: e3d3471d3b20d49d55ad95f373783b1b15aedac8c22d25a6d812f86044d128a8
+stress TestUnreliableOneKey3A --impl reference.py --seeds 1:
+  TestUnreliableOneKey3A-1: e1c0c861b4b92265f8c1d74d963e2ab03308513e345b39ff4c6f8394947c077c
+chaos --harsh --impl reference.py --seeds 1:
+  TestChaos-1: 7ef6a4da2e3a85012444a7bf8444709547d21c67c1f5a7b1dbab49d4d8e96e87
+gotest TestReElection2A TestPersist12C --impl go --seed 1:
+  TestPersist12C-1: 729af28519db73bd6da97e96ef635f7f0ec72ae37a1b6ffb1839990da0222c8c
+  TestReElection2A-1: b692e0b57e93918ed0cb682271439c1147144c7158ea8a5f8ba377c58f56a27d
+gotest TestManyElections2A --harsh --impl go --seed 1:
+  TestManyElections2A-1: fa9e6cfd2ac48718167254286d0df2b3502303e87f431a1aa497424c1cb509d0
+stress TestCrashAfterEachSave TestCrashAfterEachSnapshot --impl go --seeds 1:
+  TestCrashAfterEachSave-1: afa86b4dd3d8fa653a58d9d624fb9aa9498b623b482c0746ab6ef474823e23f8
+  TestCrashAfterEachSnapshot-1: 70c444df932c0f3da9123d9a984b32146f7bac01c98dc21b153cfd880ecaa76d
+gotest TestPersist12C --harsh --impl go --seed 1000000000001:
+  TestPersist12C-1000000000001: 6836b19ccb2900cc873f640914b87a90d67fff2cacccbe27b097aaad2c0228d4
