@@ -168,9 +168,10 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     from raftkit.report.failure.failure_layout import failure_text
     from raftkit.report.reported_result import ReportedResult, repeat_command
     from raftkit.report.screen.lab_output import ending, heading
+    from raftkit.runner.deciding_run import run_and_explain
     from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
+    from raftkit.runner.purpose import ForDebugger
     from raftkit.runner.request import RunRequest
-    from raftkit.runner.run_test import run_test
     from raftkit.runs.options import mode_options
     from raftkit.suite import find_tests, suites_dir
     from raftkit.support.paths import impls_dir
@@ -184,12 +185,18 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     failed = 0
     for seed in seeds:
         for test in find_tests(names, suites_dir=suites_dir()):
+            debugger = TimeDebugger(Breakpoints())
             request = RunRequest(
-                suite=test.suite, test=test.id, implementation=spec, seed=seed, limits=limits, mode=mode
+                suite=test.suite,
+                test=test.id,
+                implementation=spec,
+                seed=seed,
+                limits=limits,
+                mode=mode,
+                purpose=ForDebugger(debugger),
             )
             print_text(heading(test.part, test.title))
-            debugger = TimeDebugger(Breakpoints())
-            if (result := debugger.run(partial(run_test, request, debugger=debugger))) is None:
+            if (result := debugger.run(partial(run_and_explain, request))) is None:
                 raise KeyboardInterrupt
             print_text(ending(result))
             if result.failure is not None:

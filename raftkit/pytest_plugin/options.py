@@ -166,6 +166,7 @@ class Settings:
 
     def request(self, suite: str, test: str, seed: int, trace_file: str) -> RunRequest:
         """Return what a runner child needs to run a test."""
+        from raftkit.runner.purpose import ForVerdict
         from raftkit.runner.request import RunRequest  # a run of pytest without suites needs none
 
         return RunRequest(
@@ -175,7 +176,7 @@ class Settings:
             seed=seed,
             limits=self.limits,
             trace_file=trace_file,
-            live_logs=self.live_logs,
+            purpose=ForVerdict(live_logs=self.live_logs),
             mode=self.mode,
             asks_go_test=True,
         )

@@ -1,10 +1,17 @@
 """Runs one test with one seed, and returns its result.
 
-This folder is the run itself; begin with ``run_test``. ``child`` is the process in which it happens, and ``side_runs``
-has the short runs beside it. Importing this package is cheap: only the child loads the kernel and the suites.
+A ``request.py`` names the run, with its ``purpose.py`` and its ``conditions.py``. ``child`` is the process that takes
+it. There, ``deciding_run.py`` calls ``run_test.py`` until a try counts. The folders follow the way of that run:
 
-``tested_source.py`` says which files count as the tested source. It asks ``python_imports.py`` and
-``raftkit/worlds/go/_source.py``.
+- ``setup`` finds the test, and builds the world and the cluster.
+- ``instruments`` take part while the steps run.
+- ``judging`` decides the verdict.
+- ``explaining`` hands a failure to the explainer, and ``side_runs`` has the further runs that answer its questions.
+- ``repeating`` has what must be stored to make the run again.
+
+``gotest`` does the same for a Go lab's own tests, and ``claims`` for ``grade --audit``.
+
+Importing this package is cheap: only the child loads the kernel and the suites.
 """
 
 from raftkit.runner.request import LogEvent, RunRequest

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 ADAPTER = """
 import asyncio
@@ -38,7 +38,7 @@ def run(folder: Path, steps: str, prefix: str = "", ending: str = "cancel") -> R
     suite, adapter = folder / "mine.yaml", folder / "raft.py"
     suite.write_text(f"part: mine\ntests:\n  TestIt:\n    servers: 1\n    steps: [{steps}]\n")
     adapter.write_text(ADAPTER.format(prefix=prefix, ending=ending))
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(suite),
             test="TestIt",

@@ -12,7 +12,7 @@ from raftkit.errors import SuiteError
 from raftkit.model import USUAL_MODE, Limits, OracleSet, Result, RunMode, Verdict
 from raftkit.report.log_view.events_to_lines import events_to_lines
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import TransferAsked, read_trace
@@ -50,7 +50,7 @@ def run(
     implementation: str, test: str, trace: Path | str = "", *, suite: Path = SUITE, mode: RunMode = USUAL_MODE
 ) -> Result:
     spec = locate(str(impls_dir() / implementation)).spec
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(suite),
             test=test,

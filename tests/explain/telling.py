@@ -14,7 +14,7 @@ from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 ROOT = Path(__file__).parents[2]
 WRONG = Path(__file__).parent / "wrong"
@@ -58,7 +58,7 @@ def told(
         limits=Limits(),
         trace_file=str(trace),
     )
-    result = run_test(request)
+    result = run_and_explain(request)
     assert result.failure is not None
     assert result.failure.explanation is not None
     shown = json.loads(msgspec.json.encode(result))

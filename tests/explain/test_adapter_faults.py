@@ -5,8 +5,8 @@ import shutil
 import pytest
 
 from raftkit.model import Limits
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.support.paths import impls_dir, suites_dir
 
 pytestmark = pytest.mark.slow
@@ -84,4 +84,4 @@ def first_test(file):
         limits=Limits(),
         trace_file=str(file.parent / "trace.jsonl"),
     )
-    return run_test(request)
+    return run_and_explain(request)

@@ -9,7 +9,7 @@ from raftkit.model import Limits, Result
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.worlds.inline import check_implementation
 
 ROOT = Path(__file__).parents[2]
@@ -27,7 +27,7 @@ def write(folder: Path, old: str = "", new: str = "") -> Path:
 
 def run(file: Path) -> Result:
     """An election."""
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(ROOT / "suites" / "2A.yaml"),
             test="TestInitialElection2A",

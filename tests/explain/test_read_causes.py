@@ -5,7 +5,7 @@ from stories import replicated
 
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import ReadBegan
@@ -42,7 +42,7 @@ def test_a_wrong_read_gets_its_cause(mutant, test, cause, tmp_path):
         mode=USUAL_MODE,
         trace_file=str(tmp_path / "trace.jsonl"),
     )
-    assert run_test(request).failure.explanation.cause == cause
+    assert run_and_explain(request).failure.explanation.cause == cause
 
 
 def test_an_open_read_of_a_follower_is_not_explained_as_a_leaders():

@@ -7,7 +7,7 @@ from telling import MUTANTS, WRONG, in_order, told
 
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 
 def test_an_answer_before_the_save(tmp_path):
@@ -59,7 +59,7 @@ def test_an_answer_before_the_save_of_a_server_that_never_came_back(tmp_path):
     assert seen.result.failure.where.step == "4"
     in_order(seen, "saved nothing before this answer", "crashed; its last save was at t=")
     assert "before it had saved index 1" in seen.console
-    sound = run_test(
+    sound = run_and_explain(
         RunRequest(
             suite=str(suite), test="TestLeftDown", implementation=str(WRONG / "reference.py"), seed=1, limits=Limits()
         )

@@ -12,8 +12,10 @@ from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Limits, Result, RunMode
 from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS, DEFAULT_STORMS
 from raftkit.runner import RunRequest
+from raftkit.runner.purpose import ForCheck, ForExplanation
 from raftkit.runner.side_runs.collector import RecordCollector
 from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.suite import find_tests
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Event
@@ -53,10 +55,12 @@ def run_with_fields(
         seed=seed,
         limits=Limits(),
         mode=RunMode(**mode),
-        fields_only=fields_only,
     )
-    collector = RecordCollector(keeps_events=True)
-    return FieldRun(*record(request, collector), collector.events, collector.start_copy)
+    collector = RecordCollector(ForCheck() if fields_only else ForExplanation(), keeps_events=True)
+    disks = SavedDisks()
+    return FieldRun(
+        *record(request, collector, disks), collector.events, disks.start_copy if fields_only else None
+    )
 
 
 def raft_of(source: str | dict[str, str], folder: Path) -> Path:

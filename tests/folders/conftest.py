@@ -11,8 +11,8 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.model import SECOND, USUAL_MODE, DiskModel, Limits, Result
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.worlds import CreateServer
 from raftkit.worlds.inline import InlineWorld
@@ -60,7 +60,7 @@ def run_skeleton(tmp_path: Path) -> Callable[..., Result]:
             assert old in text
             text = text.replace(old, new)
         (folder / "wal.py").write_text(text)
-        return run_test(
+        return run_and_explain(
             RunRequest(
                 suite=str(suites_dir() / f"{suite}.yaml"),
                 test=test,

@@ -13,7 +13,7 @@ from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
 from raftkit.oracles.shared.name_hints import likely_keys, likely_method
 from raftkit.report.checks.unchecked import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 from raftkit.trace import RpcReplied, RpcSent
 from raftkit.trace.messages import conflict_hints, field, kind_of
@@ -50,7 +50,7 @@ def source(*, votes_twice: bool = False, says_what_it_means: bool = False) -> st
 def run(folder: Path, text: str, test: str = "TestManyElections2A") -> Result:
     """Run under schedule 1, which learns nothing: later ones find out by themselves what these names mean."""
     (folder / "raft.py").write_text(text)
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(suites_dir() / f"{test[-2:]}.yaml"),
             test=test,

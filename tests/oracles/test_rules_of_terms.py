@@ -6,7 +6,7 @@ from history import History, show
 from raftkit.model import MS, Limits, Verdict
 from raftkit.oracles import LogMatching, StepsDown, TermsInReplies
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import FaultBegan, FaultEnded, RpcFailed
@@ -149,7 +149,7 @@ def test_a_leader_that_replaces_an_entry(term, expected):
 
 def test_the_mutant_gets_its_remark_in_a_test_that_it_passes():
     mutant, suite = impls_dir() / "mutants/ignores_terms_in_replies.py", suites_dir() / "2B.yaml"
-    result = run_test(
+    result = run_and_explain(
         RunRequest(suite=str(suite), test="TestRejoin2B", implementation=str(mutant), seed=1, limits=Limits())
     )
     assert (result.verdict, [each.kind for each in result.remarks]) == (Verdict.PASSED, ["ReplyTermIgnored"])

@@ -8,9 +8,9 @@ from msgspec import structs
 from raftkit.model import Limits, Quorum, RunMode, Verdict
 from raftkit.oracles.must_happen._sound_designs import PreVotes
 from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import observe, script
 from raftkit.support.paths import impls_dir
 from raftkit.trace import RpcReplied, RpcSent, Trace
@@ -109,6 +109,6 @@ def test_an_error_in_learning_names_is_told(tmp_path, raises):
     (suite := tmp_path / "own.yaml").write_text(
         "part: own\ntests:\n  TestTwo: {servers: 2, steps: [sleep: 2s]}\n"
     )
-    result = run_test(replace(REQUEST, suite=str(suite), test="TestTwo", implementation=str(raft)))
+    result = run_and_explain(replace(REQUEST, suite=str(suite), test="TestTwo", implementation=str(raft)))
     assert result.verdict is Verdict.PASSED, result.failure
     assert bool(result.not_judged) == any("ZeroDivisionError" in each for each in result.warnings) == raises

@@ -12,6 +12,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
+from raftkit.runner.purpose import ForVerdict
 from raftkit.runner.request import LogEvent, RunRequest
 
 pytestmark = pytest.mark.slow
@@ -158,7 +159,7 @@ def test_log_lines_arrive_while_the_test_runs(child: RunnerClient, tmp_path: Pat
         "    on_log(LogEvent(at_ns=5, server=2, topic='vote', text='half \\ud83d', fields={'term': '4'}))"
     )
     events: list[LogEvent] = []
-    result = child.run(request(tmp_path, body, live_logs=True), ABOUT, events.append)
+    result = child.run(request(tmp_path, body, purpose=ForVerdict(live_logs=True)), ABOUT, events.append)
 
     assert result.verdict is Verdict.PASSED
     assert events == [LogEvent(at_ns=5, server=2, topic="vote", text="half \\ud83d", fields={"term": "4"})]

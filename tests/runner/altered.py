@@ -4,7 +4,7 @@ from pathlib import Path
 
 from raftkit.model import Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 
 IMPLS = Path(__file__).parents[2] / "impls"
@@ -18,7 +18,7 @@ def run(
     suite: Path | None = None,
 ) -> Result:
     """Run the implementation in a folder."""
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(suite or suites_dir() / f"{test[-2:]}.yaml"),
             test=test,

@@ -9,7 +9,8 @@ import pytest
 
 from raftkit.model import SECOND, Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.conditions import Conditions
+from raftkit.runner.deciding_run import run_and_explain
 
 IDLE = """
     class Raft:
@@ -64,10 +65,10 @@ def run(tmp_path: Path) -> Run:
             implementation=str(implementation),
             seed=seed,
             limits=Limits(test_ns=limit_s * SECOND),
-            most_events=most_events,
+            conditions=Conditions(most_events=most_events),
             trace_file=str(tmp_path / "trace.jsonl"),
             mode=RunMode(**mode),
         )
-        return run_test(request)
+        return run_and_explain(request)
 
     return run_it

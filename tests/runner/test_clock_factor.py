@@ -10,7 +10,7 @@ import pytest
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runs.options import run_options
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.faster_clocks import FasterClocks
@@ -38,7 +38,7 @@ def reference(folder: Path, changes: dict[str, str]) -> Path:
 def run(file: Path, name: str, mode: RunMode = USUAL_MODE) -> Result:
     (test,) = find_tests([name], suites_dir=suites_dir())
     trace = "" if file.is_relative_to(IMPLS) else str(file.parent / "trace.jsonl")
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=test.suite,
             test=name,

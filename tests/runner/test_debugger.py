@@ -1,6 +1,7 @@
 """The debugger that stops time: where it stops, what is seen there, and that nothing changes by looking."""
 
 import io
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -8,8 +9,9 @@ import pytest
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, Condition, TimeDebugger
-from raftkit.runner.run_test import run_test
+from raftkit.runner.purpose import ForDebugger
 
 ROOT = Path(__file__).parents[2]
 TEST = "TestBasicAgree2B"
@@ -29,7 +31,9 @@ def debug(
         limits=Limits(),
         mode=RunMode(apart=apart),
     )
-    return run_test(request, debugger=debugger), shown.getvalue()
+    if debugger is not None:
+        request = replace(request, purpose=ForDebugger(debugger))
+    return run_and_explain(request), shown.getvalue()
 
 
 @pytest.fixture(scope="module")

@@ -6,8 +6,12 @@ import pytest
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_once, run_test
+from raftkit.runner.conditions import PauseChoice
+from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.purpose import ForCheck, ForDelve
+from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.collector import RecordCollector
+from raftkit.runner.side_runs.instrumented_run import record
 
 RAFT = """
 import threading
@@ -29,9 +33,9 @@ def tries(monkeypatch):
 
     def noted(request, *more):
         made.append(request)
-        return run_once(request, *more)
+        return run_test(request, *more)
 
-    monkeypatch.setattr("raftkit.runner.run_test.run_once", noted)
+    monkeypatch.setattr("raftkit.runner.deciding_run.run_test", noted)
     return made
 
 
@@ -45,21 +49,21 @@ def excused(tmp_path, tries):
         request = RunRequest(
             suite=str(suite), test="TestSlow", implementation=str(raft), seed=seed, limits=Limits()
         )
-        run_test(request)
-        if tries[-1].is_never_slow:
+        run_and_explain(request)
+        if tries[-1].conditions.pauses is PauseChoice.NONE:
             tries.clear()
             return request
     pytest.fail("slowness has excused no seed")
 
 
 def test_the_build_for_a_debugger_makes_only_the_run_that_counts(excused, tries):
-    assert run_test(replace(excused, probed_program="probed")).verdict is Verdict.PASSED
-    assert [each.is_never_slow for each in tries if each.probed_program] == [True]
+    assert run_and_explain(replace(excused, purpose=ForDelve("probed"))).verdict is Verdict.PASSED
+    assert [run.conditions.pauses for run in tries if run.purpose == ForDelve("probed")] == [PauseChoice.NONE]
 
 
 def test_a_recording_that_is_cut_short_keeps_its_slow_places(excused, tries):
-    short = replace(excused, most_events=12)
-    run_test(short, collector=RecordCollector())
-    assert [each.is_never_slow for each in tries] == [False]
-    run_test(short)
-    assert tries[-1].is_never_slow
+    short = excused.under(most_events=12)
+    record(short, RecordCollector(ForCheck()))
+    assert [run.conditions.pauses for run in tries] == [PauseChoice.AS_DRAWN]
+    run_and_explain(short)
+    assert tries[-1].conditions.pauses is PauseChoice.NONE

@@ -15,7 +15,7 @@ from raftkit.model import Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.setup import go_build
 from raftkit.runner.setup.lookups import once_for_each_lab, remembering
 from raftkit.suite import suites_dir
@@ -112,7 +112,7 @@ def test_a_program_that_has_left_the_cache_is_built_again(lab: Path, monkeypatch
 def test_the_second_test_of_a_runner_opens_no_file_of_the_lab() -> None:
     first, opened = election_on(LAB), []
     with remembering(first.implementation):
-        before = run_test(first)
+        before = run_and_explain(first)
     is_listening = True  # Python cannot remove a hook
 
     def note(event: str, arguments: tuple[object, ...]) -> None:
@@ -121,7 +121,7 @@ def test_the_second_test_of_a_runner_opens_no_file_of_the_lab() -> None:
 
     sys.addaudithook(note)
     with remembering(first.implementation):
-        again = run_test(replace(first))
+        again = run_and_explain(replace(first))
     is_listening = False
     assert (again.verdict, again.trace_digest) == (Verdict.PASSED, before.trace_digest)
     assert opened

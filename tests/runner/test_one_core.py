@@ -12,7 +12,8 @@ import pytest
 
 from raftkit.model import Clock, Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.purpose import ForVerdict
 from raftkit.suite import suites_dir
 from raftkit.support.processes import one_core
 from raftkit.support.processes.one_core import join_core, leave_core, on_all_cores, sharing_a_core
@@ -89,8 +90,8 @@ def test_only_servers_in_other_processes_make_a_run_take_a_core(isolate: bool, c
         seed=1,
         limits=Limits(),
         mode=mode,
-        live_logs=True,
+        purpose=ForVerdict(live_logs=True),
     )
     seen = set()
-    result = run_test(request, on_log=lambda _: seen.add(len(os.sched_getaffinity(0))))
+    result = run_and_explain(request, on_log=lambda _: seen.add(len(os.sched_getaffinity(0))))
     assert (result.verdict, seen, os.sched_getaffinity(0)) == (Verdict.PASSED, cores, ALL)

@@ -16,7 +16,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
 from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Ready
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.setup.isolation import shared_watchdog
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
@@ -197,7 +197,7 @@ def test_the_clients_of_churn_are_bounded_since_schedule_3(schedule, least, most
         mode=RunMode(schedule=schedule),
     )
 
-    assert least <= run_test(request).commits <= most
+    assert least <= run_and_explain(request).commits <= most
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.support.paths import impls_dir
 
 PRETENDS = """
@@ -88,4 +88,4 @@ def test_a_removed_server_need_not_serve_a_read(tmp_path):
     request = RunRequest(
         suite=str(suite), test="TestRemoved", implementation=implementation, seed=1, limits=Limits()
     )
-    assert run_test(request).verdict is Verdict.PASSED
+    assert run_and_explain(request).verdict is Verdict.PASSED

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model import Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 
 
@@ -27,7 +27,7 @@ def run(
         mode=RunMode(schedule=schedule),
         trace_file="" if trace is None else str(trace),
     )
-    return run_test(request)
+    return run_and_explain(request)
 
 
 def test_a_voter_that_forgets_its_vote_is_convicted():

@@ -7,8 +7,8 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.model import Limits, Result, RunMode, Verdict
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.runner.setup.secret_seeds import LEAST_SECRET_SEED, seed_for_servers, without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
@@ -49,7 +49,7 @@ def test_no_request_to_the_zygote_has_the_seed_and_isolation_keeps_the_run(
         return spawn(order, files)
 
     def run(*, isolate: bool) -> Result:
-        return run_test(
+        return run_and_explain(
             RunRequest(
                 suite=str(suites_dir() / "2C.yaml"),
                 test="TestPersist12C",

@@ -6,8 +6,8 @@ import pytest
 
 from raftkit.errors import SuiteError
 from raftkit.model import MS, USUAL_MODE, Limits, Result, Verdict
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import Event, RpcDelivered, RpcDuplicated, RpcFailed, RpcSent, read_trace
@@ -27,7 +27,7 @@ def run(folder: Path, fields: str, implementation: str = SERVICE) -> tuple[Resul
         mode=USUAL_MODE,
         trace_file=str(trace),
     )
-    return run_test(request), list(read_trace(str(trace)))
+    return run_and_explain(request), list(read_trace(str(trace)))
 
 
 def test_a_late_request_arrives_after_its_call_has_failed(tmp_path: Path) -> None:
@@ -116,5 +116,5 @@ def test_the_reference_passes_the_whole_part_with_nothing_unjudged() -> None:
         request = RunRequest(
             suite=suite.path, test=test.id, implementation=SERVICE, seed=1, limits=Limits(), mode=USUAL_MODE
         )
-        result = run_test(request)
+        result = run_and_explain(request)
         assert (result.verdict, result.not_judged, result.warnings) == (Verdict.PASSED, (), ()), test.id

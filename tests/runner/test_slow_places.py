@@ -16,7 +16,7 @@ from raftkit.model import SECOND, CodeBasis, Limits, RunMode, Verdict
 from raftkit.model.slow_places import SLOWNESS
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runs.batch.record.result_order import ResultOrder
 from raftkit.suite import load_suite, suites_dir
 from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
@@ -77,7 +77,7 @@ def runs(tmp_path):
                 trace_file=str(trace),
                 mode=RunMode(**mode),
             )
-            yield run_test(request), list(read_trace(trace))
+            yield run_and_explain(request), list(read_trace(trace))
 
     return make
 
@@ -279,7 +279,7 @@ def examined_failure(implementation, folder, test="TestCrashStorm", seed=1):
         trace_file=str(folder / "trace.jsonl"),
     )
     with closing(RunnerClient()) as child:
-        result = child.examine(request, run_test(request), 120)
+        result = child.examine(request, run_and_explain(request), 120)
     return result.failure, list(read_trace(folder / "trace.jsonl"))
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 ROOT = Path(__file__).parents[2]
 
@@ -28,4 +28,4 @@ def test_who_forgets_a_snapshot_that_came_meanwhile_fails(implementation: str, v
         limits=Limits(),
         mode=USUAL_MODE,
     )
-    assert run_test(request).verdict is verdict
+    assert run_and_explain(request).verdict is verdict

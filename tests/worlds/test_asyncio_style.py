@@ -10,7 +10,7 @@ import pytest
 
 from raftkit.model import SECOND, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.worlds import (
     Answer,
     ApplyMessage,
@@ -403,7 +403,7 @@ def run(tmp_path: Path) -> Callable[..., Result]:
         suite.write_text(head + textwrap.indent(steps, " " * 6))
         implementation.write_text(source)
         limits = Limits(test_ns=limit_s * SECOND)
-        return run_test(
+        return run_and_explain(
             RunRequest(
                 suite=str(suite), test="TestMini", implementation=str(implementation), seed=1, limits=limits
             )

@@ -8,7 +8,7 @@ import pytest
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.worlds import Snapshot, TakeApply
 
 SECOND_NS = 1_000_000_000
@@ -188,6 +188,6 @@ def test_a_test_that_it_brings_down_ends_as_deadlocked(tmp_path: Path) -> None:
         seed=1,
         limits=Limits(),
     )
-    result = run_test(request)
+    result = run_and_explain(request)
     assert result.verdict is Verdict.DEADLOCKED
     assert "'get_state()' waits for a Lock held by task 'get_state()'" in result.failure.details

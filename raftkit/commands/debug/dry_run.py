@@ -22,6 +22,7 @@ from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing.layout import RunLayout, title_of
 from raftkit.runner.gotest.tracing.taps import read_taps
 from raftkit.runner.gotest.tracing.tracer import COMPARED_BYTES, outline
+from raftkit.runner.purpose import ForDelve
 from raftkit.runner.setup.find_test import find_test
 from raftkit.runs.gotest.replay import read_saved_output
 from raftkit.runs.past.replay import ReplayPlan, first_difference
@@ -72,7 +73,7 @@ def dry_run_of_suite(replay: ReplayPlan, plan: ProbePlan, stored: Path, scratch:
     request = replace(
         replay.request,
         limits=_limits(replay),
-        probed_program=str(program),
+        purpose=ForDelve(str(program)),
         trace_file=str(scratch / TRACE_FILE),
     )
     with closing(RunnerClient()) as child:

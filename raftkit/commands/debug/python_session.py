@@ -9,9 +9,10 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import say
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
 from raftkit.runner.instruments.line_visits import LineStop, Visit
-from raftkit.runner.run_test import run_test
+from raftkit.runner.purpose import ForDebugger
 from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
 from raftkit.runs.past.replay_text import replay_lines
 from raftkit.support.paths import TRACE_FILE
@@ -27,7 +28,7 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
         breakpoints = _reported_stop(replay, searches_for(replay.kept, stored / TRACE_FILE, options))
     request = replace(replay.request, trace_file=str(replay_file(stored)))
     debugger = TimeDebugger(breakpoints)
-    result = debugger.run(lambda: run_test(request, debugger=debugger))
+    result = debugger.run(lambda: run_and_explain(replace(request, purpose=ForDebugger(debugger))))
     if result is None:
         return Exit.INTERRUPTED
     if not debugger.has_stopped:
@@ -36,7 +37,7 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
         show_notes(
             "the debugger leaves out the checks after a test's end, so this verdict is from a run without it"
         )
-        result = run_test(request)
+        result = run_and_explain(request)
     done = compared(replace(replay, request=request), result, stored / TRACE_FILE)
     say(replay_lines(done, is_brief=False))
     return Exit.PASSED if done.is_repeated else Exit.FAILED
@@ -58,9 +59,9 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch]) -> Breakpoint
         return Breakpoints(at_ns=before.at_ns, server=before.server)
     line = LineStop(searches[0].file, searches[0].line) if searches[0].file else None
     counter = TimeDebugger(Breakpoints(line=line), is_dry_run=True)
-    result = counter.run(lambda: run_test(replay.request, debugger=counter))
+    result = counter.run(lambda: run_and_explain(replace(replay.request, purpose=ForDebugger(counter))))
     if result is not None and _lacks_last_checks(result, replay):
-        result = run_test(replay.request)
+        result = run_and_explain(replay.request)
     is_same = result is not None and result.trace_digest == replay.kept.trace_digest
     if not is_same:
         show_notes(

@@ -73,14 +73,13 @@ class ShrinkTarget:
 
     def request_for(self, seed: int, most_events: int = 0) -> RunRequest:
         """Return the request for a run of the failing implementation."""
-        return replace(self.request, seed=seed, most_events=most_events)
+        return replace(self.request, seed=seed).under(most_events=most_events)
 
     def sound_request_for(self, seed: int) -> RunRequest:
         """Return the request for a run of the sound implementation, which is trusted and needs no isolation."""
         mode = replace(self.request.mode, isolate=False)
-        return replace(
-            self.request, implementation=self.sound, seed=seed, mode=mode, most_events=self.sound_events
-        )
+        request = replace(self.request, implementation=self.sound, seed=seed, mode=mode)
+        return request.under(most_events=self.sound_events)
 
     def failure_key(self, result: Result) -> FailureKey | None:
         """Return the failure key of a run of the failing implementation."""

@@ -1,13 +1,12 @@
 """Makes continuations of a failed run in runner children, several at a time, and counts those that fail."""
 
-from dataclasses import replace
 from math import ceil
 
 from raftkit.commands.when_decided.search import NEXT_LOOK, SAMPLE
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.request import Continuation
+from raftkit.runner.purpose import Continuation
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.runs.past.replay import ReplayPlan
 
@@ -29,7 +28,7 @@ class Continuations:
     """
 
     def __init__(self, plan: ReplayPlan, jobs: int, most_events: int = 0) -> None:
-        self._request = replace(plan.request, most_events=ceil(most_events / SAMPLE))
+        self._request = plan.request.under(most_events=ceil(most_events / SAMPLE))
         self._about = plan.about
         self._most_events = most_events
         self._pool = LocalPool(min(jobs, NEXT_LOOK), RunnerClient)
@@ -66,11 +65,11 @@ class Continuations:
         return failed
 
     def _run(self, child: RunnerClient, continuation: Continuation | None) -> Result:
-        return child.run(replace(self._request, continuation=continuation), self._about)
+        return child.run(self._request.varied(continuation), self._about)
 
     def _was_cut_off(self, result: Result) -> bool:
         """A run that loops or hangs takes seconds, whatever its number of events."""
-        is_long = result.events > self._request.most_events
+        is_long = result.events > self._request.conditions.most_events
         return is_long or result.verdict is Verdict.BUSY or not result.trace_digest
 
     def close(self) -> None:

@@ -32,9 +32,7 @@ class _WholeRunProcess(SandboxProcess):
 def claim_run(request: RunRequest) -> Result:
     """Return the claim that a run passes, or else the verdict *error*, which says nothing about the implementation."""
     test = find_test(request)
-    lessons = Lessons(
-        request, snapshots=test.takes_snapshots, schedule=test.schedule_in(request.mode.schedule)
-    )
+    lessons = Lessons.for_test(request, test)
     while isinstance(answer := _ask(request, test, lessons), LessonMissing) and lessons.missing:
         lessons.learn(lessons.missing[0])
     unclaimed = Result(id=test.id, part=test.part, title=test.title, verdict=Verdict.ERROR, seed=request.seed)

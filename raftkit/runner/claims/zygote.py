@@ -8,8 +8,9 @@ import msgspec
 from raftkit.model import Verdict
 from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed
 from raftkit.runner.instruments import progress
-from raftkit.runner.instruments.server_output import ServerOutput
-from raftkit.runner.run_test import run_once
+from raftkit.runner.instruments.choose import choose_instruments
+from raftkit.runner.run_test import run_test
+from raftkit.runner.setup.slow_runs import ExcusedBySlowness
 from raftkit.runner.side_runs.learn_fields import NotLearned, script
 from raftkit.support.processes.frames import ChildPipe
 from raftkit.worlds.sandbox import Payload, SpawnRequest, child, forbid_processes, zygote
@@ -25,15 +26,13 @@ def serve(order: SpawnRequest, link: ChildPipe) -> None:
 
 
 def _run(assignment: ClaimOrder) -> Answer:
+    instruments = choose_instruments(assignment.request, assignment.test, assignment.lessons)
     try:
-        result = run_once(
-            assignment.request,
-            assignment.test,
-            assignment.lessons,
-            ServerOutput(None, assignment.test.servers),
-        )
+        result = run_test(assignment.request, assignment.test, instruments).result
     except NotLearned:
         return LessonMissing()
+    except ExcusedBySlowness:
+        return NotPassed()
     if result.verdict is not Verdict.PASSED:
         return NotPassed()
     return Passed(result.trace_digest, result.lab_ns, result.not_judged)

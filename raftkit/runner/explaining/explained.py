@@ -9,6 +9,7 @@ from raftkit.course.forks import fork_of
 from raftkit.explain.go_words import result_in_go
 from raftkit.model import MISSING_PARTS, NOT_OFFERED, Result, Verdict
 from raftkit.runner.instruments import progress
+from raftkit.runner.purpose import records_service
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.go_lab import go_package
 from raftkit.runner.setup.lookups import once_for_each_lab
@@ -49,7 +50,7 @@ def explained(
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         if events is None:
             events = list(read_trace(result.trace_file)) if result.trace_file else []
-        if failure and recording is not None and request.records_service:
+        if failure and recording is not None and records_service(request.purpose):
             from raftkit.explain.instrumented.service import with_service_fields
             from raftkit.trace.run_history import RunHistory
 

@@ -1,1 +1,4 @@
-"""During a run: all that watches or steers it, such as a debugger, without being a step of its test."""
+"""During a run: all that watches or steers it without being a step of its test.
+
+``instrument.py`` has the interface, and ``choose.py`` says which run gets which instruments.
+"""

@@ -7,23 +7,26 @@ this process change: servers in another process (Go, programs, isolation) would 
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from raftkit.runner.request import Continuation
+from raftkit.runner.instruments.instrument import Instrument
+from raftkit.runner.purpose import Continuation
 from raftkit.simulator import changeable_chance
 from raftkit.trace import Event, Trace
 
 
-@contextmanager
-def continued(continuation: Continuation | None, trace: Trace) -> Iterator[None]:
-    """Change the random numbers of the run that is made meanwhile, when its trace reaches the line."""
-    if continuation is None:
-        yield
-        return
-    with changeable_chance() as chance:
+class ContinuationInstrument(Instrument):
+    """Changes the random numbers of a run when its trace reaches the continuation's line."""
 
-        def count(event: Event) -> None:
-            if trace.lines == continuation.line:
-                trace.unsubscribe(count)
-                chance.change(continuation.number)
+    def __init__(self, continuation: Continuation) -> None:
+        self._continuation = continuation
 
-        trace.subscribe(count)
-        yield
+    @contextmanager
+    def around_run(self, trace: Trace) -> Iterator[None]:
+        with changeable_chance() as chance:
+
+            def count(event: Event) -> None:
+                if trace.lines == self._continuation.line:
+                    trace.unsubscribe(count)
+                    chance.change(self._continuation.number)
+
+            trace.subscribe(count)
+            yield

@@ -1,9 +1,14 @@
 """What the servers of a test log and print: counted for the result, and forwarded for ``-v``."""
 
 from collections.abc import Callable
+from dataclasses import replace
 
+from raftkit.cluster.raft_group import RaftGroup
+from raftkit.model import Result
+from raftkit.oracles import Record
+from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.request import LogEvent
-from raftkit.trace import Event, Logged, Trace
+from raftkit.trace import Event, Logged
 
 PRINTED = "PRNT"
 """The topic of lines that an implementation prints, in the trace."""
@@ -11,23 +16,29 @@ PRINTED = "PRNT"
 OnLog = Callable[[LogEvent], None]
 
 
-class ServerOutput:
+class ServerOutput(Instrument):
     """Passes each line to ``on_log`` once, even if the test begins again and repeats its lines."""
 
     def __init__(self, on_log: OnLog | None, servers: int) -> None:
         self._servers = servers
         self._on_log = on_log
-        self._forwarded = self._lines = self.printed_lines = 0
+        self._forwarded = 0
+        self._lines = 0
+        self._printed_lines = 0
 
-    def listen(self, trace: Trace) -> None:
-        """Begin to count the lines of a new try."""
-        self._lines = self.printed_lines = 0
-        trace.subscribe(self._on_logged, Logged)
+    def listen(self, group: RaftGroup, record: Record) -> None:
+        # Each try counts from the beginning.
+        self._lines = 0
+        self._printed_lines = 0
+        group.cluster.trace.subscribe(self._on_logged, Logged)
+
+    def add_to(self, result: Result) -> Result:
+        return replace(result, printed_lines=self._printed_lines)
 
     def _on_logged(self, event: Event) -> None:
         assert isinstance(event, Logged)
         self._lines += 1
-        self.printed_lines += event.topic == PRINTED
+        self._printed_lines += event.topic == PRINTED
         if self._on_log is not None and self._lines > self._forwarded:
             self._forwarded = self._lines
             fields = {key: str(value) for key, value in event.fields.items()}

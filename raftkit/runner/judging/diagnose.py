@@ -39,6 +39,7 @@ from raftkit.runner.judging.failures import (
 )
 from raftkit.runner.judging.idle_threads import with_idle_threads
 from raftkit.runner.judging.oracle_runner import OracleRunner
+from raftkit.runner.purpose import ForDebugger
 from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
 from raftkit.suite import StepMark, Test
 from raftkit.support.machine_faults import fault_of
@@ -62,12 +63,7 @@ class Diagnosis:
     """
 
     def __init__(
-        self,
-        request: RunRequest,
-        test: Test,
-        group: RaftGroup,
-        oracle_runner: OracleRunner,
-        is_debugged: bool,
+        self, request: RunRequest, test: Test, group: RaftGroup, oracle_runner: OracleRunner
     ) -> None:
         self._request = request
         self._test = test
@@ -75,7 +71,7 @@ class Diagnosis:
         self._cluster = group.cluster
         self._world = group.cluster.world
         self._oracle_runner = oracle_runner
-        self._is_debugged = is_debugged
+        self._is_debugged = isinstance(request.purpose, ForDebugger)
         self._deadlock = deadlock_with_service if test.clerks else deadlock
         self._only_safety = test.judged_by == "safety"
         self.step = StepMark(path="", line=test.line, text="", entering=True)

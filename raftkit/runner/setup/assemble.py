@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions, SnapshotSizes
@@ -11,6 +10,7 @@ from raftkit.contract import DataModel
 from raftkit.errors import RunFailed
 from raftkit.model import schedules
 from raftkit.runner.instruments import progress
+from raftkit.runner.purpose import FewerCrashes, RepairedFiles
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.go_lab import edition_for
 from raftkit.runner.setup.make_world import make_world
@@ -19,23 +19,17 @@ from raftkit.simulator import random_stream
 from raftkit.suite import Test
 from raftkit.trace import Trace
 
-if TYPE_CHECKING:
-    from raftkit.runner.instruments.debugger import TimeDebugger
-    from raftkit.runner.side_runs.collector import RecordCollector
+OnSimulation = Callable[[Simulation, Trace], None]
+"""Gets a simulation before a cluster uses it, and may wrap its world."""
 
 
 def assemble_test(
-    request: RunRequest,
-    test: Test,
-    seed: str,
-    trace: Trace,
-    debugger: "TimeDebugger | None",
-    collector: "RecordCollector | None" = None,
+    request: RunRequest, test: Test, seed: str, trace: Trace, on_simulation: OnSimulation
 ) -> RaftGroup:
     """Return the group for a test, with the network and the services that the test asks for."""
-    simulation = Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
-    if collector is not None:
-        collector.attach(simulation, trace, request)
+    simulation = Simulation(make_world(request, test, seed), seed, deviations=test.deviations)
+    on_simulation(simulation, trace)
+    change = request.change
     schedule = test.schedule_in(request.mode.schedule)
     edition = edition_for(request.location, request.mode)
     has_snapshots = edition.has_snapshots and (test.takes_snapshots or test.max_raft_state > 0)
@@ -45,11 +39,11 @@ def assemble_test(
         steady=test.network == "steady",
         rough=schedules.ROUGH_NETWORK.is_in(schedule) and test.may_be_rough,
         tells_reach=request.location.is_app and schedules.APP_CONNECTIONS.is_in(schedule),
-        network_salt=request.network_salt,
+        network_salt=request.conditions.network_salt,
         timeouts=test.timeouts,
         voters=test.voters,
         disk=request.mode.disk,
-        repair=request.repair,
+        repair=change.repair if isinstance(change, RepairedFiles) else None,
         checks_snapshots=has_snapshots and schedules.GO_SNAPSHOT_FIELDS.is_in(schedule),
         calls_killed=may_be_slow(request, test),
         is_app=request.location.is_app,
@@ -71,7 +65,10 @@ def assemble_test(
         slow=test.service == "slow",
         loose_applies=edition.allows_loose_applies,
     )
-    return _group(simulation, seed, trace, test, cluster_options, service_options)
+    group = _group(simulation, seed, trace, test, cluster_options, service_options)
+    if isinstance(change, FewerCrashes):
+        group.cluster.points.only_sites = change.sites
+    return group
 
 
 def assemble_side_run(
@@ -79,16 +76,21 @@ def assemble_side_run(
     test: Test,
     seed: str,
     trace: Trace,
-    collector: "RecordCollector | None" = None,
+    on_simulation: OnSimulation | None = None,
     *,
     needs_log: bool = True,
 ) -> RaftGroup:
-    """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
-    # It must end as it did beside the first run, so it has no debugger's probes, and a recorder only of its own.
-    plain = replace(request, probed_program="", is_instrumented=collector is not None)
-    simulation = Simulation(make_world(plain, test, seed, None), seed)
-    if collector is not None:
-        collector.attach(simulation, trace, plain)
+    """Return the group for a side run: the test's servers on a reliable network, with ordinary services.
+
+    Args:
+        on_simulation: That of a collector, if the side run is to be recorded like the request's own run.
+    """
+    if on_simulation is None:
+        # It must end as it did beside the first run, so it gets no debugger, probes or recorder.
+        request = request.varied(request.change)
+    simulation = Simulation(make_world(request, test, seed), seed)
+    if on_simulation is not None:
+        on_simulation(simulation, trace)
     options = ClusterOptions(
         servers=test.servers,
         voters=test.voters,

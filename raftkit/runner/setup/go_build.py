@@ -9,6 +9,7 @@ from pathlib import Path
 from raftkit.contract import Location
 from raftkit.course.go.unsent_fields import unsent_fields
 from raftkit.model import Clock, RunMode, schedules
+from raftkit.runner.purpose import ForDelve, ForRecording, records_service
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.go_lab import declared_names, edition_for
 from raftkit.runner.setup.isolation import hidden_with_runs, shared_watchdog
@@ -45,10 +46,14 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
     """
     location, clock, isolate = request.location, request.mode.clock, request.mode.isolate
     race = request.mode.race
-    is_instrumented = request.is_instrumented and clock is Clock.VIRTUAL
+    purpose = request.purpose
+    is_instrumented = isinstance(purpose, ForRecording) and clock is Clock.VIRTUAL
     program, sources = (
         build_instrumented(
-            location, isolate=isolate, records_service=request.records_service, schedule=request.mode.schedule
+            location,
+            isolate=isolate,
+            records_service=records_service(purpose),
+            schedule=request.mode.schedule,
         )
         if is_instrumented
         else (_world_program(location, request.mode), [])
@@ -65,8 +70,8 @@ def go_worlds(request: RunRequest, processes: int, schedule: int) -> Callable[[s
     package = (location.service.code if location.service else location).path.parent
     # Also hidden without isolation, which must not change a run.
     files = read_lab_files(package, location.roots[0], schedule, hidden_with_runs(request))
-    if request.probed_program:
-        program = Path(request.probed_program)
+    if isinstance(purpose, ForDelve):
+        program = Path(purpose.program)
         start = partial(RecordedGoProcess, race=race, processes=processes)
         forget_recorded_processes(program)
         save_lab_files(program, files)

@@ -28,7 +28,7 @@ def shared_watchdog(limits: Limits) -> Callable[..., Watchdog]:
 
 def hidden_from(request: RunRequest) -> tuple[str, ...]:
     """What an implementation must not see: suites, traces, and other implementations."""
-    trace_file = request.trace_file or request.first_trace_file
+    trace_file = request.hidden_trace_file
     traces = str(Path(trace_file).resolve().parent) if trace_file else ""
     paths = request.suite, traces, str(suites_dir()), str(impls_dir())
     return tuple(without_seed(path, request.seed) for path in paths)  # the isolated process reads this list

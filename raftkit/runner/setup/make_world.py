@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, cast
 from raftkit.contract import locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock, schedules
+from raftkit.runner.purpose import ForDebugger
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.go_lab import edition_for
 from raftkit.runner.setup.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watchdog
@@ -31,9 +32,11 @@ _MakeWorld = Callable[[str], SingleServerWorld]
 """Takes a seed."""
 
 
-def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugger | None") -> World:
+def make_world(request: RunRequest, test: Test, seed: str) -> World:
     """Where the servers live: here, in locked processes, in Go's or in programs; in one world or each in its own."""
-    mode, language = request.mode, request.location.language
+    mode = request.mode
+    language = request.location.language
+    debugger = request.purpose.debugger if isinstance(request.purpose, ForDebugger) else None
     refuse_mode(request.location, mode, debugged=debugger is not None)
     schedule = test.schedule_in(mode.schedule)
     is_apart = mode.apart or Ability.SHARED_PROCESS not in language.can
@@ -77,15 +80,6 @@ def check(implementation: str, isolate: bool) -> str:
 
         return check_go(location, isolate)
     return location.spec  # a program must run to show it
-
-
-def go_warnings(request: RunRequest) -> tuple[str, ...]:
-    """Return what a user should know about how a Go lab was built; nothing for another language."""
-    if not request.location.is_go:
-        return ()
-    from raftkit.runner.setup.go_build import build_warnings
-
-    return build_warnings(request.location, request.mode)
 
 
 def debugged_servers(world: World) -> "DebuggedServers":

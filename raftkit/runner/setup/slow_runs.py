@@ -17,6 +17,8 @@ from raftkit.cluster.clerks import PATIENCE_NS
 from raftkit.contract.languages import Ability
 from raftkit.model import Clock, Failure, Verdict, schedules
 from raftkit.model.failure_kinds import Trait, has_trait, is_unsafe
+from raftkit.model.slow_places import LastPause
+from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.secret_seeds import seed_for_servers
 from raftkit.suite import Test
@@ -43,10 +45,20 @@ def may_be_slow(request: RunRequest, test: Test) -> bool:
 
 def seed_of_places(request: RunRequest, test: Test) -> int | None:
     """Return the number from which the world draws its slow places; None if this run has none."""
-    if request.is_never_slow or not may_be_slow(request, test):
+    if request.conditions.pauses is PauseChoice.NONE or not may_be_slow(request, test):
         return None
     random = Random(seed_for_servers(f"{request.seed}/{test.id}/slow places", schedules.SLOW_PLACES.since))
     return random.getrandbits(62) if random.random() < SHARE else None
+
+
+def begin_slow_places(request: RunRequest, test: Test, slowness: Slowness) -> None:
+    """Let the world pause threads from now on, if this run has slow places."""
+    seed = seed_of_places(request, test)
+    if seed is None:
+        return
+    pauses = request.conditions.pauses
+    last_pause = pauses if isinstance(pauses, LastPause) else None
+    slowness.begin(seed, last_pause, servers=test.servers, line=test.line)
 
 
 def is_excused(

@@ -8,21 +8,24 @@ from raftkit.field_rules.check import check_fields
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.instruments import progress
+from raftkit.runner.purpose import ForCheck
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.instrumented_run import record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
+from raftkit.runner.side_runs.saved_disks import SavedDisks
 
 
 def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
     """Return the wrong steps of a run. They have no lines yet, since no statements are recorded."""
+    disks = SavedDisks()
     try:
-        recording, collector = record_passed(
-            replace(request, fields_only=True, first_trace_file=passed.trace_file), passed
+        recording, events = record_passed(
+            request, passed, ForCheck(first_trace_file=passed.trace_file), disks
         )
     except InvalidRecording:
         return FieldsChecked(blind_spot="the recording of the fields cannot be read")
     with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
-        check = check_fields(recording, collector.events, collector.start_copy)
+        check = check_fields(recording, events, disks.start_copy)
     return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out, len(check.rules))
 
 

@@ -10,9 +10,11 @@ from msgspec import structs
 from raftkit import trace as events
 from raftkit.cluster import Simulation
 from raftkit.errors import RunFailed
-from raftkit.field_rules.copies import StartCopy
-from raftkit.runner.request import RunRequest
+from raftkit.runner.instruments.instrument import Instrument
+from raftkit.runner.judging.judgement import Judgement
+from raftkit.runner.purpose import ForCheck, ForRecording, records_service
 from raftkit.runner.side_runs.recording_parts import RecordedPart, RecordingParts
+from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.trace import Event, Trace
 from raftkit.trace.collected import collect_events
 from raftkit.trace.without_prints import DigestWithoutPrints
@@ -24,18 +26,18 @@ _Key = tuple[Any, ...]
 _decode = msgspec.msgpack.Decoder().decode
 
 
-class RecordCollector:
+class RecordCollector(Instrument):
     """Collects the recording of a run. A run that begins again, after a lesson, begins a new one."""
 
-    def __init__(self, *, keeps_events: bool = False) -> None:
+    def __init__(self, purpose: ForRecording, *, keeps_events: bool = False) -> None:
+        self.purpose = purpose
         self._keeps_events = keeps_events
         self.events: list[Event] = []
         self.parts = RecordingParts()
         self.digest = DigestWithoutPrints()
-        self.start_copy: StartCopy | None = None
         self._world: _InstrumentedWorld | None = None
 
-    def attach(self, simulation: Simulation, trace: Trace, request: RunRequest) -> None:
+    def on_simulation(self, simulation: Simulation, trace: Trace) -> None:
         """Stand between a new simulation and its world."""
         self.parts = RecordingParts()
         self.digest = DigestWithoutPrints()
@@ -44,21 +46,23 @@ class RecordCollector:
             collect_events(trace, self.events)
         else:  # the caller reads them from the first run's trace, so it must know that they are the same
             trace.on_lines = self.digest.add
-        self._world = _InstrumentedWorld(simulation.world, trace, self.parts, request)
+        self._world = _InstrumentedWorld(simulation.world, trace, self.parts, self.purpose)
         simulation.world = self._world
         simulation.on_output(RecordedPart, self._world.take)
 
-    def finish(self) -> None:
+    def review(self, run: SimulatedRun, judgement: Judgement) -> Judgement:
         """Ask for the locks that are held, before the world is closed."""
         assert self._world is not None
         self._world.collect_locks()
+        return judgement
 
 
 class _InstrumentedWorld:
     """A world that writes lines of the trace into its messages, and finds the line of each output."""
 
-    def __init__(self, inner: World, trace: Trace, parts: RecordingParts, request: RunRequest) -> None:
-        self._records_service, self._fields_only = request.records_service, request.fields_only
+    def __init__(self, inner: World, trace: Trace, parts: RecordingParts, purpose: ForRecording) -> None:
+        self._records_service = records_service(purpose)
+        self._fields_only = isinstance(purpose, ForCheck)
         self._inner = inner
         self._trace = trace
         self._parts = parts

@@ -9,6 +9,7 @@ from msgspec import structs
 from raftkit.model import WRONG_STEP, Result
 from raftkit.runner.explaining.examining_limits import is_above_raft, without_line
 from raftkit.runner.explaining.explained import explained
+from raftkit.runner.purpose import ForExplanation
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.collector import RecordCollector
 from raftkit.runner.side_runs.instrumented_run import record, record_passed
@@ -24,27 +25,28 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
     its prints, its own result is returned, which says how it ended.
     """
     assert result.failure is not None
-    request = replace(request, records_service=is_above_raft(result.failure))
-    collector = RecordCollector()
+    purpose = ForExplanation(
+        first_trace_file=result.trace_file, records_service=is_above_raft(result.failure)
+    )
+    request = replace(request, purpose=purpose, trace_file="")
+    collector = RecordCollector(purpose)
     try:
         if result.failure.kind == WRONG_STEP:
-            return _examine_step(replace(request, first_trace_file=result.trace_file), result)
-        again, recording = record(
-            replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False), collector
-        )
+            return _examine_step(request, purpose, result)
+        again, recording = record(request, collector)
     except InvalidRecording:
         return without_line(result, "left a recording that cannot be read")
     is_same_run = again.trace_digest == result.trace_digest or collector.digest.matches(result.trace_file)
     return explained(result, request, recording=recording) if is_same_run else again
 
 
-def _examine_step(request: RunRequest, result: Result) -> Result:
+def _examine_step(request: RunRequest, purpose: ForExplanation, result: Result) -> Result:
     """Record the run until soon after its wrong step. If that does not show it, record as much as the check did."""
-    for most_events in (*_lengths_after_step(result), request.most_events):
-        recording, collector = record_passed(replace(request, most_events=most_events), result)
-        if collector.events[-1].at_ns < result.lab_ns:
+    for most_events in (*_lengths_after_step(result), request.conditions.most_events):
+        recording, events = record_passed(request.under(most_events=most_events), result, purpose)
+        if events[-1].at_ns < result.lab_ns:
             recording = structs.replace(recording, is_complete=False)
-        examined = explained(result, request, recording=recording, events=collector.events)
+        examined = explained(result, request, recording=recording, events=events)
         if examined.failure and examined.failure.code:
             break
     return examined

@@ -13,6 +13,7 @@ from raftkit.errors import ContractError, SuiteError
 from raftkit.explain.needed_pause import site_text
 from raftkit.model import Failure, Result, seconds
 from raftkit.model.evidence import SaveCrash
+from raftkit.runner.purpose import FewerCrashes
 from raftkit.runner.request import RunRequest
 
 SEEDS, NEEDED_SEEDS = 3, 2
@@ -28,7 +29,7 @@ class CrashTrials:
     """The repeats of one failed run. None is made twice."""
 
     def __init__(self, request: RunRequest, failed: Result, run: Run) -> None:
-        self._request = replace(request, trace_file="", first_trace_file=failed.trace_file, live_logs=False)
+        self._request = replace(request, trace_file=failed.trace_file)
         self._run = run
         self._kinds: dict[tuple[int, Sites], str] = {(request.seed, None): _kind(failed)}
 
@@ -49,7 +50,9 @@ class CrashTrials:
 
     def _kind_with(self, seed: int, sites: Sites) -> str:
         if (seed, sites) not in self._kinds:
-            self._kinds[seed, sites] = _kind(self._run(replace(self._request, seed=seed, crash_sites=sites)))
+            change = None if sites is None else FewerCrashes(sites)
+            result = self._run(replace(self._request, seed=seed).varied(change))
+            self._kinds[seed, sites] = _kind(result)
         return self._kinds[seed, sites]
 
 

@@ -19,10 +19,8 @@ def with_pause(request: RunRequest, result: Result, run: Callable[[RunRequest], 
     failure = result.failure
     if failure is None or failure.explanation is None or failure.pause or failure.is_watch_deferred:
         return result
-    again = replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False)
+    again = replace(request, trace_file=result.trace_file).varied()
     with suppress(ContractError, SuiteError, TraceError):  # a file has changed since the run
         if result.trace_file and result.trace_digest:
-            return with_needed_pause(
-                result, lambda last: run(replace(again, last_pause=last)).failure, MOST_EVENTS
-            )
+            return with_needed_pause(result, lambda last: run(again.under(pauses=last)).failure, MOST_EVENTS)
     return result

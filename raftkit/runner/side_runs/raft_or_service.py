@@ -17,6 +17,7 @@ from raftkit.explain.story import follows_service
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.judging.first_blame import breaks_raft
+from raftkit.runner.purpose import OnReference
 from raftkit.runner.request import RunRequest
 from raftkit.support.explaining_limits import (
     EXPLAINING_LIMITS,
@@ -80,10 +81,7 @@ class _Comparison:
         self, request: RunRequest, failure: Failure, run: Callable[[RunRequest], Result], seconds: float
     ) -> None:
         limits = replace(request.limits, cpu_seconds=min(request.limits.cpu_seconds, 3 * seconds))
-        hidden = request.trace_file
-        self._request = replace(
-            request, limits=limits, trace_file="", first_trace_file=hidden, live_logs=False
-        )
+        self._request = replace(request, limits=limits)
         self._failure = failure
         self._run = run
         self._events_left = seconds * EVENTS_A_SECOND
@@ -135,7 +133,8 @@ class _Comparison:
         if seed not in known:
             if self._events_left <= 0:
                 raise _BudgetSpent
-            result = self._run(replace(self._request, seed=seed, on_reference=known is self._on_reference))
+            change = OnReference() if known is self._on_reference else None
+            result = self._run(replace(self._request, seed=seed).varied(change))
             self._events_left = self._events_left - result.events if result.trace_digest else 0
             if result.failure is not None and result.failure.kind == "CpuLimit" != self._failure.kind:
                 raise _BudgetSpent

@@ -7,6 +7,7 @@ from raftkit.cluster.folders import Folders
 from raftkit.model import SECOND, Clock, Code, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
 from raftkit.model.repair import Repair
+from raftkit.runner.purpose import RepairedFiles
 from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.assemble import assemble_side_run, run_unjudged
@@ -54,16 +55,12 @@ class RunVariations:
 
     def with_repair(self, repair: Repair) -> Result:
         """Return the result with other contents of the servers' files."""
-        first = self.request.trace_file
-        return self.run(
-            replace(self.request, trace_file="", first_trace_file=first, live_logs=False, repair=repair)
-        )
+        return self.run(self.request.varied(RepairedFiles(repair)))
 
     def with_clock_factor(self, factor: int) -> Result:
         """Return the result with faster clocks."""
-        return self.run(
-            replace(self.request, mode=replace(self.request.mode, clock_factor=factor), trace_file="")
-        )
+        mode = replace(self.request.mode, clock_factor=factor)
+        return self.run(replace(self.request, mode=mode).varied())
 
     def first_timeouts(self) -> list[int]:
         """Return how long servers that hear nothing wait before they stand for election."""

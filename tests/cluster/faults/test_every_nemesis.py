@@ -11,7 +11,7 @@ import pytest
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import load_suite
 from raftkit.trace import (
     Event,
@@ -105,7 +105,7 @@ EFFECTS: dict[str, dict[str, tuple[Callable[[Event], bool], int]]] = {
 def events_of(test: str, folder: Path, seed: int) -> list[Event]:
     """Run it on the reference, which passes."""
     trace = folder / "trace.jsonl"
-    result = run_test(
+    result = run_and_explain(
         RunRequest(
             suite=str(SUITE),
             test=test,

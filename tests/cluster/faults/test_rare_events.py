@@ -5,7 +5,7 @@ import pytest
 from raftkit.errors import SuiteError
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import load_suite
 from raftkit.support.paths import impls_dir
 from raftkit.trace import FaultBegan, Persisted, RpcSent, ServerCrashed, read_trace
@@ -32,7 +32,7 @@ def run(tmp_path, fault):
         mode=USUAL_MODE,
         trace_file=str(trace),
     )
-    assert run_test(request).verdict is Verdict.PASSED
+    assert run_and_explain(request).verdict is Verdict.PASSED
     return list(read_trace(trace))
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from raftkit.model import SECOND, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.trace import FaultBegan, FaultEnded, read_trace
 
 REFERENCE = Path(__file__).parents[3] / "impls" / "reference"
@@ -32,7 +32,7 @@ def run(tmp_path: Path) -> Run:
             limits=Limits(),
             trace_file=str(tmp_path / "trace.jsonl"),
         )
-        return run_test(request)
+        return run_and_explain(request)
 
     return run_it
 

@@ -17,8 +17,8 @@ from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Limits, RunMode
 from raftkit.model.exit_codes import Exit
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.runner.setup.left_out import impossible_faults, refuse_faults
 from raftkit.suite import load_suite
 from raftkit.support.paths import impls_dir
@@ -45,7 +45,7 @@ def events_of(story: Story, bounds: Bounds, folder: Path) -> list[Event]:
     """Make a run of the reference; return its trace."""
     suite, trace = folder / "x.yaml", folder / "x.jsonl"
     suite.write_text(suite_text(story.tree(bounds)))
-    result = run_test(replace(REQUEST, suite=str(suite), trace_file=str(trace)))
+    result = run_and_explain(replace(REQUEST, suite=str(suite), trace_file=str(trace)))
     assert result.verdict.is_fine, result.reason
     return list(read_trace(trace))
 

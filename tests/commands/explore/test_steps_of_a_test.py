@@ -14,8 +14,8 @@ from raftkit.contract import locate
 from raftkit.explain.server_names import short_headline
 from raftkit.model import USUAL_MODE, Limits, Result, Verdict
 from raftkit.model.exit_codes import Exit
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.suite._step import STEPS
 from raftkit.suite.steps import FaultStep
@@ -48,7 +48,7 @@ def write(step: str, *, servers: int = 2, fields: str = "title: mine") -> None:
 def result_of(suite: str | Path, test: str, implementation: str) -> Result:
     """Run a test as ``raftkit test`` does with seed 1; leave its trace."""
     spec = locate(implementation, impls=impls_dir()).spec
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(suite), test=test, implementation=spec, seed=1, limits=Limits(), mode=USUAL_MODE,
             trace_file="x.jsonl",

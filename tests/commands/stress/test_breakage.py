@@ -7,8 +7,8 @@ import pytest
 
 from raftkit.model import SECOND, Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.runner import RunRequest
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
-from raftkit.runner.run_test import run_test
 
 ROOT = Path(__file__).parents[3]
 
@@ -146,7 +146,7 @@ def test_wrong_implementations_fall_into_one_group(file, test, kind, place):
         request = RunRequest(
             suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"), test=test, implementation=str(path), seed=seed, limits=Limits()
         )  # fmt: skip
-        found = failure_signature(run_test(request), str(path))
+        found = failure_signature(run_and_explain(request), str(path))
         assert found is not None
         keys.add(found.key)
     assert len(keys) == 1

@@ -11,9 +11,9 @@ from raftkit.commands.when_decided.search import SAMPLE
 from raftkit.errors import RaftkitError
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
+from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.purpose import Continuation, ForVariation
 from raftkit.runner.repeating.recipe import SavedFailure
-from raftkit.runner.request import Continuation
-from raftkit.runner.run_test import run_test
 from raftkit.runs.past.replay import ReplayPlan
 from raftkit.simulator import Pauses, changeable_chance, random_stream
 from raftkit.trace import Logged, read_trace
@@ -53,8 +53,10 @@ def test_it_keeps_the_lines_before_and_follows_from_its_number(tmp_path: Path, m
     trace = tmp_path / "trace.jsonl"
 
     def lines(continuation: Continuation | None) -> list[bytes]:
-        changed = replace(REQUEST, mode=replace(USUAL_MODE, **mode), continuation=continuation)  # type: ignore[arg-type]
-        run_test(replace(changed, trace_file=str(trace)))
+        changed = replace(
+            REQUEST, mode=replace(USUAL_MODE, **mode), purpose=ForVariation(change=continuation)
+        )  # type: ignore[arg-type]
+        run_and_explain(replace(changed, trace_file=str(trace)))
         return trace.read_bytes().splitlines()
 
     usual = lines(None)
@@ -76,7 +78,7 @@ def test_an_implementation_gets_other_numbers_unless_it_chose_their_seed(tmp_pat
     trace = tmp_path / "trace.jsonl"
 
     def drawn(continuation: Continuation | None) -> tuple[int, list[str]]:
-        run_test(replace(request, trace_file=str(trace), continuation=continuation))
+        run_and_explain(replace(request, trace_file=str(trace), purpose=ForVariation(change=continuation)))
         events = enumerate(read_trace(trace), 1)
         return next((at, e.text.split()) for at, e in events if isinstance(e, Logged) and e.topic == "PRNT")
 
@@ -111,7 +113,7 @@ def test_a_continuation_that_never_ends_is_ended_and_has_failed(tmp_path: Path) 
 @pytest.mark.slow
 def test_a_search_gives_up_as_soon_as_its_events_will_not_do() -> None:
     """They are enough for the sample from the start, and too few for a search among lines."""
-    usual = run_test(REQUEST)
+    usual = run_and_explain(REQUEST)
     with closing(
         Continuations(plan(REQUEST), 1, usual.events * (SAMPLE + FEWEST_RUNS) // 2)
     ) as continuations:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 ROOT = Path(__file__).parents[3]
 STORED = Path(__file__).with_name("counts.json")
@@ -37,7 +37,7 @@ def count(test: str) -> Counts:
         seed=1,
         limits=Limits(),
     )
-    run_test(request)
+    run_and_explain(request)
     calls = 0
 
     def on_call(frame: FrameType, event: str, argument: object) -> None:
@@ -49,7 +49,7 @@ def count(test: str) -> Counts:
     before = sys.getprofile()
     sys.setprofile(on_call)
     try:
-        result = run_test(request)
+        result = run_and_explain(request)
     finally:
         sys.setprofile(before)
         gc.enable()

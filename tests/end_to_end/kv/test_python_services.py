@@ -9,8 +9,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Layer, Limits, Result, RunMode, Verdict
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 
@@ -50,7 +50,7 @@ def all_tests() -> dict[str, Test]:
 
 def run(path: Path, test: str, seed: int = 1, mode: RunMode = USUAL_MODE) -> Result:
     spec, suite = locate(str(path), service=True).spec, str(all_tests()[test].suite)
-    return run_test(
+    return run_and_explain(
         RunRequest(suite=suite, test=test, implementation=spec, seed=seed, limits=Limits(), mode=mode)
     )
 

@@ -10,7 +10,7 @@ from raftkit.contract import edition_of, locate
 from raftkit.errors import ContractError
 from raftkit.model import NO_SAVING, NO_SNAPSHOTS, USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.setup.go_build import check_go
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.go import find_toolchain
@@ -40,7 +40,7 @@ def new(folder: Path, language: str, *changes: tuple[str, str]) -> Path:
 
 def result_of(file: Path, name: str, mode: RunMode = USUAL_MODE) -> Result:
     (test,) = find_tests([name], suites_dir=suites_dir())
-    return run_test(
+    return run_and_explain(
         RunRequest(suite=test.suite, test=name, implementation=str(file), seed=1, limits=Limits(), mode=mode)
     )
 

@@ -9,8 +9,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 from raftkit.model import USUAL_MODE, Limits, Verdict
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 
 ROOT = Path(__file__).parents[3]
 PARTS = {
@@ -97,9 +97,9 @@ def test_each_step_of_the_service_makes_its_test_pass(tmp_path: Path) -> None:
             limits=Limits(),
             mode=USUAL_MODE,
         )
-        assert run_test(request).verdict.is_failure
+        assert run_and_explain(request).verdict.is_failure
         file.write_text(follow(file.read_text(), Path(__file__).parent / "kv" / f"{step}.txt", "#"))
-        assert run_test(request).verdict is Verdict.PASSED
+        assert run_and_explain(request).verdict is Verdict.PASSED
 
 
 def test_a_service_is_added_to_a_raft_and_never_overwritten(

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 
 pytestmark = pytest.mark.slow
@@ -37,5 +37,5 @@ def test_a_sound_design_is_never_failed(design: Path) -> None:
             limits=Limits(),
             mode=USUAL_MODE,
         )
-        result = run_test(request)
+        result = run_and_explain(request)
         assert result.verdict is Verdict.PASSED, f"{test}: {result.reason}"

@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.model import Limits, OracleSet, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.support.paths import impls_dir, suites_dir
 
 RULE_5 = "min(args.leader_commit, prev + len(entries))"
@@ -24,7 +24,7 @@ def run(file, commit, **mode):
         limits=Limits(),
         mode=RunMode(**mode),
     )
-    return run_test(request)
+    return run_and_explain(request)
 
 
 @pytest.mark.slow

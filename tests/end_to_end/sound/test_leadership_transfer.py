@@ -8,7 +8,7 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 
 pytestmark = pytest.mark.slow
@@ -38,7 +38,7 @@ def run(suite, test, implementation, **mode):
         limits=Limits(),
         mode=replace(USUAL_MODE, **mode),
     )
-    return run_test(request)
+    return run_and_explain(request)
 
 
 @pytest.fixture

@@ -8,8 +8,8 @@ import pytest
 from raftkit.commands.grade.gradebook import RunGrade
 from raftkit.model import NO_SNAPSHOTS, USUAL_MODE, Limits, Result, Verdict
 from raftkit.runner import RunRequest
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir
 
 ROOT = Path(__file__).parents[3]
@@ -20,7 +20,7 @@ REFERENCE = ROOT / "impls/reference/raft.py"
 
 def run(file: Path, name: str, seed: int = 1) -> Result:
     (test,) = find_tests([name], suites_dir=suites_dir())
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=test.suite, test=name, implementation=str(file), seed=seed, limits=Limits(), mode=USUAL_MODE
         )
@@ -57,7 +57,7 @@ def test_followers_that_fetch_are_not_said_to_get_no_entries(tmp_path: Path) -> 
         limits=Limits(),
         trace_file=str(tmp_path / "trace.jsonl"),
     )
-    failure = run_test(request).failure
+    failure = run_and_explain(request).failure
     assert failure.kind == "AgreementFailed"
     assert failure.explanation.cause != "no_entries"
 

@@ -10,7 +10,7 @@ import pytest
 
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs import learn_fields
 from raftkit.suite import load_suite, suites_dir
 
@@ -40,7 +40,7 @@ UNREADABLE = {
 
 
 def run(variant: Path, suite: Path, test: str) -> Result:
-    return run_test(
+    return run_and_explain(
         RunRequest(suite=str(suite), test=test, implementation=str(variant), seed=1, limits=Limits())
     )
 

@@ -12,7 +12,7 @@ from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Configuration, Limits, Verdict
 from raftkit.oracles import Configurations, Record
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import (
@@ -34,7 +34,7 @@ COMPLETE = impls_dir() / "complete"
 
 def run(implementation, test, seed=1, trace="", mode=USUAL_MODE):
     spec = locate(str(implementation), service=test.clerks > 0).spec
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(Path(test.suite).resolve()),
             test=test.id,

@@ -9,7 +9,7 @@ from viewers import read_perfetto, read_shiviz
 
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.trace import (
     Event,
     Logged,
@@ -41,7 +41,7 @@ def trace(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         return DATA / "two_leaders.jsonl"
     if request.param == "odd":
         return write_trace(path, odd_events())
-    run_test(
+    run_and_explain(
         RunRequest(
             suite=str(ROOT / "suites/2C.yaml"),
             test="TestUnreliableChurn2C",

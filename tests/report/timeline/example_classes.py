@@ -12,9 +12,9 @@ from raftkit.commands.grade.submissions.delivery import Delivery
 from raftkit.commands.grade.submissions.submission import Person, Submission, UnpackedSubmission
 from raftkit.commands.grade.to_decide import ClassFacts, list_questions
 from raftkit.model import Code, Failure, Limits, Result, SourceLine, Verdict
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 
 FORGETFUL = str(Path(__file__).parents[3] / "impls/mutants/forgets_its_log.py")
@@ -32,7 +32,7 @@ def real_failure(folder: Path) -> Result:
         suite=str(suites_dir() / "2C.yaml"), test="TestPersist12C", seed=1, limits=Limits(), implementation=FORGETFUL,
         trace_file=str(folder / "trace.jsonl"),
     )  # fmt: skip
-    return run_test(request)
+    return run_and_explain(request)
 
 
 def passed(name: str, part: str, points: float, sees: Visibility = Visibility.ALL) -> TestGrade:

@@ -11,8 +11,8 @@ from raftkit.model.evidence import Evidence
 from raftkit.report.files.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import RpcDelivered, read_trace
 from raftkit.trace.messages import SERVICE_PREFIX
@@ -36,7 +36,7 @@ def test_the_calls_that_cannot_be_ordered_are_in_view(tmp_path: Path, open_page)
         mode=USUAL_MODE,
         trace_file=str(tmp_path / "trace.jsonl"),
     )
-    result = run_test(request)
+    result = run_and_explain(request)
     assert result.failure is not None
     report = tmp_path / "report.html"
     write_report(tmp_path / "trace.jsonl", json_test(ReportedResult(result=result, repeat="")), report)
@@ -64,7 +64,7 @@ def test_a_late_request_is_drawn_to_its_server_and_not_as_lost(tmp_path: Path, o
         mode=USUAL_MODE,
         trace_file=str(trace),
     )
-    write_report(trace, json_test(ReportedResult(result=run_test(request), repeat="")), report)
+    write_report(trace, json_test(ReportedResult(result=run_and_explain(request), repeat="")), report)
     late = {each.at_ns for each in read_trace(trace) if type(each) is RpcDelivered and each.copy}
     arrows = open_page(report).evaluate("() => timeline.model.messages.arrows")
     assert late

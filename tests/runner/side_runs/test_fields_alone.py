@@ -10,7 +10,8 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Ran
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.purpose import ForCheck, ForExplanation
 from raftkit.runner.side_runs.instrumented_run import record_passed
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import read_trace
@@ -56,14 +57,12 @@ def test_the_rules_see_the_same_beginning_of_the_same_run(tmp_path, implementati
         mode=replace(USUAL_MODE, isolate=isolate),
         trace_file=str(tmp_path / "trace.jsonl"),
     )
-    passed = run_test(request)
-    request = replace(request, most_events=EVENTS)
-    recording, collector = record_passed(replace(request, fields_only=True), passed)
-    events = collector.events
+    passed = run_and_explain(request)
+    request = request.under(most_events=EVENTS)
+    recording, events = record_passed(request, passed, ForCheck())
 
     assert events[:-1] == list(read_trace(passed.trace_file))[:-1][: EVENTS + 1]
     assert Ran not in map(type, recording.records)
     seen = as_rules_see(recording, events)
     assert all(seen.values())
-    whole, collector = record_passed(request, passed)
-    assert seen == as_rules_see(whole, collector.events)
+    assert seen == as_rules_see(*record_passed(request, passed, ForExplanation()))

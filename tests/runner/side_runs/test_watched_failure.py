@@ -223,9 +223,9 @@ import sys
 import raftkit.pytest_plugin._worker, raftkit.runner.child.main
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 request = RunRequest(suite=sys.argv[1], test="{TEST}", implementation=sys.argv[2], seed=1, limits=Limits())
-print(run_test(request).verdict.value, *sys.modules)
+print(run_and_explain(request).verdict.value, *sys.modules)
 """
 
 

@@ -10,7 +10,7 @@ from raftkit import trace
 from raftkit.field_rules.recording.records import Emitted, Received, Turn
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.support.paths import impls_dir, suites_dir
 
@@ -64,7 +64,7 @@ def test_the_trace_is_the_same_and_each_record_has_its_event(
         limits=Limits(),
         mode=replace(USUAL_MODE, **mode),
     )
-    plain = run_test(replace(request, trace_file=str(tmp_path / "trace.jsonl")))
+    plain = run_and_explain(replace(request, trace_file=str(tmp_path / "trace.jsonl")))
     watched, recording = record(request)
     assert (watched.trace_digest, watched.failure) == (plain.trace_digest, None)
 

@@ -9,7 +9,7 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runs.chaos import (
     NEMESES,
     SERVICES,
@@ -113,7 +113,7 @@ def test_each_nemesis_bites_and_a_sound_implementation_comes_through(nemesis: st
     request = RunRequest(
         suite=str(suite), test="TestChaos", implementation=str(REFERENCE), seed=7, limits=Limits()
     )
-    result = run_test(request)
+    result = run_and_explain(request)
     assert result.verdict is Verdict.PASSED, result.reason
     assert re.fullmatch(rf"\w+ on {result.servers} servers; {nemesis}", result.title)
 
@@ -165,7 +165,7 @@ def test_the_reference_passes_harsh_scenarios(tmp_path, seed):
         limits=Limits(),
         mode=USUAL_MODE,
     )
-    assert run_test(request).verdict is Verdict.PASSED
+    assert run_and_explain(request).verdict is Verdict.PASSED
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 ROOT = Path(__file__).parents[3]
 REFERENCE = ROOT / "impls" / "reference" / "raft.py"
@@ -35,7 +35,7 @@ def trace_of(tmp_path: Path) -> Callable[..., Path]:
 
     def run(implementation: Path, test: str = "TestBackup2B", seed: int = 1) -> Path:
         trace = tmp_path / f"{len(list(tmp_path.iterdir()))}.jsonl"
-        run_test(
+        run_and_explain(
             RunRequest(
                 suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"),
                 test=test,

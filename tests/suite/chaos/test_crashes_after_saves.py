@@ -15,8 +15,9 @@ from raftkit.model.evidence import Evidence, SaveCrash
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import never_cancel
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.run_test import run_test
+from raftkit.runner.purpose import FewerCrashes
 from raftkit.runner.setup.left_out import tests_for as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
 from raftkit.runs.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
@@ -59,11 +60,11 @@ def test_a_mistake_shows_only_with_the_crashes(tmp_path, code, site):
     (tmp_path / "reference.py").write_text((impls_dir() / "reference/raft.py").read_text())
     (tmp_path / "mine.py").write_text(f"from reference import Raft as Base\n\nclass Raft(Base):{code}")
     request = replace(REQUEST, implementation=str(tmp_path / "mine.py"))
-    result = run_test(replace(request, trace_file=str(tmp_path / "trace.jsonl")))
+    result = run_and_explain(replace(request, trace_file=str(tmp_path / "trace.jsonl")))
     assert not any(type(event) is RpcDuplicated for event in read_trace(result.trace_file))
     assert result.verdict is Verdict.CRASHED
     assert result.failure.evidence.crashes[-1].site.startswith(site)
-    assert not run_test(replace(request, crash_sites=())).verdict.is_failure
+    assert not run_and_explain(request.varied(FewerCrashes(()))).verdict.is_failure
 
 
 @pytest.mark.parametrize(

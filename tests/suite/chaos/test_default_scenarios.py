@@ -8,7 +8,7 @@ import pytest
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import find_tests, suites_dir
 
 IMPLS = Path(__file__).parents[3] / "impls"
@@ -18,7 +18,7 @@ PRE_VOTE = IMPLS / "sound/stands_only_if_it_can_win.py"
 
 
 def run(test: str, implementation: Path, folder: Path, seed: int = 1, mode: RunMode = USUAL_MODE) -> Result:
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(Path(TESTS[test].suite).absolute()),
             test=test,
@@ -137,7 +137,7 @@ def test_a_timer_that_a_deposed_leader_restarts_is_convicted() -> None:
     request = RunRequest(
         suite=test.suite, test=test.id, implementation=str(mutant), seed=1, limits=Limits(), mode=USUAL_MODE
     )
-    failure = run_test(request).failure
+    failure = run_and_explain(request).failure
     assert failure is not None
     assert failure.kind == "MajorityStandsStill"
 

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import Test, find_tests, suites_dir
 
 pytestmark = pytest.mark.slow
@@ -58,7 +58,7 @@ CONVICTED = [
 
 def run(test: Test, implementation: str, seed: int = 1) -> Result:
     """One run, of an implementation by its path below ``impls``."""
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=str(Path(test.suite).absolute()),
             test=test.id,

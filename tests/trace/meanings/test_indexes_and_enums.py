@@ -15,7 +15,7 @@ from raftkit.report.failure.short_failure import short_report
 from raftkit.report.files.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 
@@ -116,7 +116,7 @@ def request(file: Path, test: str, mode: RunMode = USUAL_MODE) -> RunRequest:
 
 
 def run(file: Path, test: str, mode: RunMode = USUAL_MODE) -> Result:
-    return run_test(request(file, test, mode))
+    return run_and_explain(request(file, test, mode))
 
 
 def with_two_snapshot_indexes(folder: Path, more: str = "") -> Path:

@@ -9,7 +9,7 @@ from renamed import SHAPES, Shape, write
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.claims.client import claim_run
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 from raftkit.trace.messages import REQUEST_FIELDS, MessageKind
@@ -30,7 +30,7 @@ Raft._postpone_election = wait_in_turns
 
 def run(file: Path, test: str, mode: RunMode = USUAL_MODE) -> Result:
     suite = str(suites_dir() / f"{test[-2:]}.yaml")
-    return run_test(
+    return run_and_explain(
         RunRequest(suite=suite, test=test, implementation=str(file), seed=1, limits=Limits(), mode=mode)
     )
 

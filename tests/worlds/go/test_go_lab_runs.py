@@ -14,7 +14,7 @@ from raftkit.cluster.network import Network
 from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 
@@ -157,7 +157,7 @@ def test_the_check_after_restarts_does_not_run_a_test_twice(monkeypatch: pytest.
     request = RunRequest(
         suite=suite, test="TestPersist12C", implementation=str(LAB), seed=1, limits=LIMITS, mode=USUAL_MODE
     )
-    assert (run_test(request).verdict, bool(handed_in), learned) == (Verdict.PASSED, True, [])
+    assert (run_and_explain(request).verdict, bool(handed_in), learned) == (Verdict.PASSED, True, [])
 
 
 @pytest.mark.parametrize(

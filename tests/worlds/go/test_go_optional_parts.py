@@ -10,7 +10,7 @@ from variants import RAFT, ROOT, copy_lab, needs_go
 
 from raftkit.model import USUAL_MODE, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.worlds.go import find_toolchain
 
 pytestmark = [pytest.mark.slow, needs_go]
@@ -25,7 +25,7 @@ func (rf *Raft) GetMembers() ([]int, []int, []int) { return []int{9}, nil, nil }
 
 def run(implementation: Path, test: str) -> Result:
     suite = str(ROOT / "suites" / ("members.yaml" if test.endswith("Members") else "reads.yaml"))
-    return run_test(
+    return run_and_explain(
         RunRequest(
             suite=suite,
             test=test,

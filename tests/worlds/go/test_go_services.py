@@ -16,6 +16,7 @@ from raftkit.model import USUAL_MODE, Basis, Clock, Layer, Limits, Result, Verdi
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.purpose import ForVariation, OnReference
 from raftkit.worlds.go import Replacements
 from raftkit.worlds.go._service import put_service
 from raftkit.worlds.sandbox import isolation_here
@@ -151,7 +152,7 @@ class TestRuns:
         self, child: RunnerClient, tmp_path: Path
     ) -> None:
         request = request_for(changed(LAB, HABITS, tmp_path), SNAPSHOTS)
-        for each in (request, replace(request, on_reference=True)):
+        for each in (request, replace(request, purpose=ForVariation(change=OnReference()))):
             assert run(child, each).failure is None
 
     @pytest.mark.parametrize(

@@ -28,7 +28,7 @@ from raftkit.field_rules.recording.records import (
 from raftkit.model import USUAL_MODE, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.trace import read_trace
 
@@ -88,7 +88,7 @@ def make_request(lab: Path, test: str, folder: Path, mode: RunMode = USUAL_MODE)
 def watch(lab: Path, test: str, folder: Path, mode: RunMode = USUAL_MODE) -> Watched:
     """Run a test without and with watching, and require the same trace."""
     request = make_request(lab, test, folder, mode)
-    first = run_test(request)
+    first = run_and_explain(request)
     result, recording = record(request)
     assert (result.verdict, result.trace_digest) == (first.verdict, first.trace_digest)
     return Watched(result, recording, Path(request.trace_file))
@@ -294,7 +294,7 @@ def test_the_trace_does_not_depend_on_when_garbage_is_collected(
     digests = set()
     for megabytes in (0, 100):
         monkeypatch.setenv("BALLAST", "x" * megabytes)
-        digests.add(run_test(make_request(lab, "TestBackup2B", tmp_path)).trace_digest)
+        digests.add(run_and_explain(make_request(lab, "TestBackup2B", tmp_path)).trace_digest)
     assert len(digests) == 1
 
 
@@ -304,7 +304,7 @@ def test_a_lab_whose_copy_does_not_compile_keeps_its_failure(tmp_path: Path, chi
     lab = make_variant(variant, tmp_path)
     (lab / "src" / "raft" / "names.go").write_text("package raft\n\nvar raftkit = 1\n")
     request = make_request(lab, variant.test, tmp_path)
-    result = run_test(request)
+    result = run_and_explain(request)
     assert result.verdict is Verdict.CRASHED
     with pytest.raises(ContractError, match="does not compile"):
         record(request)

@@ -14,7 +14,7 @@ import pytest
 from raftkit.contract.adapter import Adapter
 from raftkit.model import USUAL_MODE, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 
 ROOT = Path(__file__).parents[3]
 LIBRARY = Path(__file__).parent / "library"
@@ -37,7 +37,7 @@ def test_an_adapter_runs_with_interrupted_threads(option: str) -> None:
     """Its own threads send messages without any frame of the implementation."""
     mode = replace(USUAL_MODE, **{option: True})
     suite = str(ROOT / "suites/2B.yaml")
-    result = run_test(
+    result = run_and_explain(
         RunRequest(
             suite=suite,
             test="TestFailAgree2B",
@@ -67,7 +67,7 @@ def test_declared_replies_may_come_later(run_lab: Callable[..., Result], adapter
 @pytest.mark.slow
 def test_a_server_that_goes_down_after_a_disk_fault_is_restarted() -> None:
     """The exception of its task is reported a second after the failed save, when the fault is over."""
-    result = run_test(
+    result = run_and_explain(
         RunRequest(
             suite=str(ROOT / "suites/chaos/snapshots.yaml"),
             test="TestSnapshotNotSavedChaos",

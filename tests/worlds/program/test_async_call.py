@@ -5,8 +5,8 @@ import re
 import pytest
 
 from raftkit.model import Limits, Verdict
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import run_test
 from raftkit.support.paths import docs_dir, impls_dir, suites_dir
 
 
@@ -31,7 +31,7 @@ def test_a_task_awaits_the_reply_to_its_call(tmp_path):
         limits=Limits(),
         trace_file=str(tmp_path / "trace.jsonl"),
     )
-    assert run_test(request).verdict is Verdict.PASSED
+    assert run_and_explain(request).verdict is Verdict.PASSED
 
 
 def test_the_examples_for_adapters_lie_in_installed_folders():

@@ -27,7 +27,7 @@ from raftkit.field_rules.recording.records import (
 )
 from raftkit.model import Limits, Result
 from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
+from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.instrumented_run import record
 
 SUITE = "part: mini\ntitle: mini\ntests:\n  TestMini:\n    title: mini\n    servers: 2\n    steps:\n      - {step}\n"
@@ -100,7 +100,7 @@ def watch(tmp_path: Path) -> Watch:
             limits=Limits(),
         )
         result, recording = record(request)
-        assert result.trace_digest == run_test(request).trace_digest, result.reason
+        assert result.trace_digest == run_and_explain(request).trace_digest, result.reason
         return Watched(result, recording)
 
     return watch_it

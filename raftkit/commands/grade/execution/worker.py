@@ -26,6 +26,7 @@ from raftkit.model import MACHINE_FAULT, SCHEDULE, Failure, Result, RunMode, Ver
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.judging.machine_check import as_error
+from raftkit.runner.purpose import ForClaim, ForVerdict
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.batch.plan.spec import PlannedTest
@@ -217,7 +218,7 @@ class GradingWorker:
             limits=task.limits,
             trace_file=str(folder / TRACE_FILE),
             mode=task.mode,
-            is_claim=is_claim,
+            purpose=ForClaim() if is_claim else ForVerdict(),
         )
         result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
         return self._child.examine(request, result) if task.is_instrumented else result

@@ -36,10 +36,10 @@ class LabNames:
         """Return the safety rule that the learning run has broken, if there was such a run."""
         if self._lessons is None or not self._lessons.error:
             return None
-        from raftkit.runner.run_test import run_test  # it imports all worlds
+        from raftkit.runner.deciding_run import run_and_explain  # it imports all worlds
 
         with self._lock:
-            side = self._lessons.find_failure(run_test)
+            side = self._lessons.find_failure(run_and_explain)
         return side if side and side.failure.kind in _WRONG_WITH_ANY_TESTER else None
 
     def translator(self) -> NameTranslator:

@@ -11,6 +11,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.conditions import Conditions
 from raftkit.runner.explaining.examining_limits import can_be_checked, why_not_checked
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.recipe import SUITE_COPY
@@ -104,7 +105,7 @@ def _request_for(task: BatchTask) -> RunRequest:
         limits=task.limits,
         trace_file=os.path.join(task.folder, TRACE_FILE),
         mode=task.mode,
-        network_salt=task.salt,
+        conditions=Conditions(network_salt=task.salt),
         asks_go_test=True,
     )
 

@@ -1,0 +1,152 @@
+"""Runs a test until a try counts, and explains its failure. This is what a runner child does for a request.
+
+Mostly the first try counts. A try is dropped for one of two reasons:
+
+1. A message has field names that raftkit does not know. A side run learns what they mean, and the test begins again.
+2. The try had slow places, and failed in a way that slowness can excuse. The test begins again without them.
+"""
+
+import os
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from raftkit.contract import has_own_service
+from raftkit.model import Result
+from raftkit.runner.conditions import PauseChoice
+from raftkit.runner.explaining.explained import explained
+from raftkit.runner.instruments.choose import choose_instruments
+from raftkit.runner.instruments.instrument import Instrument
+from raftkit.runner.instruments.server_output import OnLog, ServerOutput
+from raftkit.runner.judging.first_blame import with_first_blame
+from raftkit.runner.purpose import Continuation, ForDebugger, ForDebugging, ForRecording
+from raftkit.runner.request import RunRequest
+from raftkit.runner.run_test import EndedRun, run_test
+from raftkit.runner.setup.find_test import find_test
+from raftkit.runner.setup.slow_runs import ExcusedBySlowness, seed_of_places
+from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned, as_learning_run, is_learning
+from raftkit.runner.side_runs.variations import RunVariations
+from raftkit.suite import Test
+from raftkit.support.paths import states_file
+
+OnFailure = Callable[[Result], None]
+
+
+def run_and_explain(
+    asked: RunRequest,
+    *,
+    on_log: OnLog | None = None,
+    on_failure: OnFailure | None = None,
+    instruments: Sequence[Instrument] = (),
+) -> Result:
+    """Return the result of a request. A failure has the cause that its trace shows.
+
+    Args:
+        on_log: Gets each line that a server logs, as it happens.
+        on_failure: Gets a failed result as soon as its verdict is known, before it is explained.
+        instruments: These take part in each try, besides those that the request needs.
+
+    Raises:
+        ContractError: The implementation cannot be plugged in.
+    """
+    test = find_test(asked)
+    if is_learning(asked):
+        asked, test = as_learning_run(asked, test)
+    # The user may have named a service for a test of its Raft, or a Raft for a test of a service.
+    request = asked.fitted(has_clerks=test.clerks > 0)
+    lessons = Lessons.for_test(request, test)
+    _remove_old_states(request)
+
+    request, ended = _try_until_one_counts(request, test, lessons, on_log, instruments)
+    result = _with_cause(request, test, ended, on_failure)
+    result = _with_side_runs(result, request, lessons)
+    return _with_stand_in_warning(result, asked, request)
+
+
+def _try_until_one_counts(
+    request: RunRequest, test: Test, lessons: Lessons, on_log: OnLog | None, given: Sequence[Instrument]
+) -> tuple[RunRequest, EndedRun]:
+    """Return the try that counts, with the request that repeats it at once."""
+    if isinstance(request.purpose, ForDebugger):
+        # A second try would stop at each breakpoint again.
+        for learning_test in lessons.tests:
+            lessons.learn(learning_test)
+    if _must_meet_deciding_run(request, test) and not run_and_explain(request.varied()).slow_ns:
+        request = request.under(pauses=PauseChoice.NONE)
+
+    output = ServerOutput(on_log, test.servers)
+    while True:
+        try:
+            return request, run_test(
+                request, test, choose_instruments(request, test, lessons, output, *given)
+            )
+        except NotLearned as unknown:
+            _remove_trace(request)
+            lessons.learn(unknown.test)
+        except ExcusedBySlowness:
+            _remove_trace(request)
+            request = request.under(pauses=PauseChoice.NONE)
+            output = ServerOutput(on_log, test.servers)  # this is another run, so all its lines are new
+
+
+def _must_meet_deciding_run(request: RunRequest, test: Test) -> bool:
+    """Whether it has to be known beforehand if the run that gives the verdict has slow places.
+
+    A debugger must stop in that run and in no other, and a continuation must branch off from it.
+    """
+    follows_it = isinstance(request.purpose, ForDebugging) or isinstance(request.change, Continuation)
+    return follows_it and seed_of_places(request, test) is not None
+
+
+def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: OnFailure | None) -> Result:
+    """Return the result of a run. If it has failed, report that first, and then explain it from its trace."""
+    result = ended.result
+    if ended.trace_trouble:  # part of a trace would mislead the explainer
+        return _with_warning(result, f"the trace of {test.id} is not complete: {ended.trace_trouble}")
+    result = with_first_blame(result, request)
+    if on_failure is not None and result.verdict.is_failure:
+        on_failure(result)
+    if isinstance(request.purpose, ForDebugging):
+        return explained(result, request)  # further runs would disturb the session
+    return explained(result, request, RunVariations(request, test, ended.folders, run_and_explain))
+
+
+def _with_side_runs(result: Result, request: RunRequest, lessons: Lessons) -> Result:
+    """Add what went wrong in the side runs that have learned the names in messages."""
+    if result.not_judged and lessons.error:
+        result = _with_warning(result, lessons.error)
+    if isinstance(request.purpose, ForDebugger | ForRecording):
+        return result  # the run that it repeats has reported any failure there
+    return replace(result, side_failure=lessons.find_failure(run_and_explain))
+
+
+def _with_stand_in_warning(result: Result, asked: RunRequest, fitted: RunRequest) -> Result:
+    """Warn if the user's code lacks the half that the test is about, so that raftkit's own has run."""
+    if fitted.implementation == asked.implementation:
+        return result
+    service = asked.location.service
+    if service is None and not has_own_service(fitted.location):
+        warning = "no key/value service was found beside this Raft, so raftkit's own service runs on it"
+        return _with_warning(result, warning)
+    if service is not None and service.on_reference:
+        warning = "this key/value service has no Raft of its own, so tests of Raft run on the reference"
+        return _with_warning(result, warning)
+    return result
+
+
+def _with_warning(result: Result, warning: str) -> Result:
+    return replace(result, warnings=(*result.warnings, warning))
+
+
+def _remove_old_states(request: RunRequest) -> None:
+    """Remove the servers' states that belong to the trace which this run replaces."""
+    if request.trace_file:
+        with suppress(OSError, ValueError):
+            states_file(request.trace_file).unlink()
+
+
+def _remove_trace(request: RunRequest) -> None:
+    """Let the next try have a new file: the parent may still add lines of the first try to this one."""
+    if os.path.isfile(request.trace_file):
+        with suppress(OSError):
+            os.unlink(request.trace_file)

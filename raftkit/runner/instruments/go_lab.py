@@ -1,0 +1,47 @@
+"""What a Go lab adds to a run: the things that only its source and its build show."""
+
+from dataclasses import replace
+
+from raftkit.cluster.raft_group import RaftGroup
+from raftkit.model import Remark, Result
+from raftkit.oracles import Record
+from raftkit.runner.instruments.instrument import Instrument
+from raftkit.runner.judging.judgement import Judgement
+from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.go_lab import go_remarks, unless_unusable
+from raftkit.runner.simulated_run import SimulatedRun
+
+
+class GoLabInstrument(Instrument):
+    """Remarks on what ``go test`` would refuse, and excuses a failure if the lab has another interface."""
+
+    def __init__(self, request: RunRequest) -> None:
+        self._request = request
+        self._warnings: tuple[str, ...] = ()
+        self._remarks: tuple[Remark, ...] = ()
+
+    def listen(self, group: RaftGroup, record: Record) -> None:
+        # By now the lab has been built, so the compiler has had the first word.
+        from raftkit.runner.setup.go_build import build_warnings  # a Raft in Python needs nothing of Go
+
+        request = self._request
+        self._warnings = build_warnings(request.location, request.mode)
+        if request.asks_go_test:
+            self._remarks = go_remarks(request.location, request.mode)
+
+    def on_begin(self, run: SimulatedRun) -> None:
+        for remark in self._remarks:
+            run.oracle_runner.step_remarks.add(remark)
+
+    def review(self, run: SimulatedRun, judgement: Judgement) -> Judgement:
+        verdict, failure = judgement
+        if failure is None:
+            return judgement
+        request = self._request
+        lacking_fields = run.cluster.lacking_fields
+        return Judgement(
+            *unless_unusable(request.location, request.mode, run.test, verdict, failure, lacking_fields)
+        )
+
+    def add_to(self, result: Result) -> Result:
+        return replace(result, warnings=(*result.warnings, *self._warnings))

@@ -1,0 +1,33 @@
+"""What the fields of an implementation's messages mean. ``side_runs/learn_fields.py`` finds that out."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from raftkit.cluster.raft_group import RaftGroup
+from raftkit.oracles import Record
+from raftkit.runner.instruments.instrument import Instrument
+from raftkit.runner.request import RunRequest
+from raftkit.runner.setup.set_up import is_judged_in_full
+from raftkit.runner.side_runs.learn_fields import Lessons, begin_learning, names_of
+from raftkit.runner.simulated_run import SimulatedRun
+from raftkit.suite import Test
+
+
+class MessageNames(Instrument):
+    """Lets the network translate unknown names. If they have not been learned yet, ``NotLearned`` ends the try."""
+
+    def __init__(self, request: RunRequest, test: Test, lessons: Lessons) -> None:
+        self._request = request
+        self._lessons = lessons if is_judged_in_full(request, test) else None
+
+    def listen(self, group: RaftGroup, record: Record) -> None:
+        group.cluster.network.names = names_of(self._request, self._lessons)
+
+
+class LearningInstrument(Instrument):
+    """Makes a test of the learning script the very same run as the side run, so that a failure there repeats."""
+
+    @contextmanager
+    def around_boot(self, run: SimulatedRun) -> Iterator[None]:
+        begin_learning(run.group)
+        yield

@@ -1,0 +1,85 @@
+"""The last phase of a run: ends its trace, and gathers its result."""
+
+from dataclasses import replace
+
+from raftkit.cluster import Cluster
+from raftkit.model import Failure, Remark, Result, Verdict
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.runner.judging.failures import traced_reason
+from raftkit.runner.judging.judgement import Judgement
+from raftkit.runner.setup.isolation import isolation_warnings
+from raftkit.runner.simulated_run import SimulatedRun
+from raftkit.trace import TestEnded
+
+_BREAKPOINT_IGNORED = "breakpoint() was ignored: use `raftkit test -s` to stop there"
+_ORDER_ASSUMED = Remark(
+    kind="OrderAssumed",
+    summary="late and repeated messages were not tested",
+    expected="an adapter says whether its real transport keeps the order",
+    observed="this one does not say, so it drops such messages",
+    advice="to test them, add `transport_keeps_order = False` to its class; "
+    "write True if your transport never reorders or repeats a message",
+    at_ns=0,
+)
+
+
+def result_of_run(run: SimulatedRun, judgement: Judgement) -> Result:
+    """Write the last line of the trace, and return the result."""
+    cluster = run.cluster
+    verdict, failure = judgement
+    reason = ""
+    reason_in_trace = ""
+    if failure is not None:
+        failure = _with_evidence(failure, cluster)
+        reason = f"{failure.kind}: {failure.summary}"
+        reason_in_trace = traced_reason(failure)
+    cluster.trace.emit(TestEnded(cluster.now_ns, verdict.value, reason_in_trace))
+
+    remarks = tuple(run.oracle_runner.remarks)
+    if cluster.assumes_order and verdict is Verdict.PASSED:
+        remarks += (_ORDER_ASSUMED,)
+    language = run.request.location.language.name
+    return Result(
+        id=run.test.id,
+        part=run.test.part,
+        title=run.test.title,
+        verdict=verdict,
+        seed=run.request.seed,
+        reason=reason,
+        lab_ns=cluster.now_ns,
+        servers=run.test.servers,
+        rpcs=cluster.rpcs(),
+        bytes=cluster.bytes_sent(),
+        commits=run.group.logs.highest_applied,
+        events=cluster.trace.lines,
+        trace_digest=cluster.trace.digest,
+        trace_file=run.request.trace_file,
+        failure=failure,
+        warnings=_warnings(run),
+        not_judged=tuple(replace(skipped, language=language) for skipped in run.oracle_runner.not_judged),
+        remarks=remarks,
+        clock=run.request.mode.clock,
+        slow_ns=cluster.slowness.lasted_ns,
+        drawn=run.test.drawn,
+    )
+
+
+def _with_evidence(failure: Failure, cluster: Cluster) -> Failure:
+    """Add the facts that the explainer needs, and that the trace does not have."""
+    if has_trait(failure.kind, Trait.IN_MESSAGES):
+        failure = replace(failure, learned=cluster.network.names.learned_meanings)
+    if site := cluster.slowness.last_site:
+        failure = replace(failure, evidence=replace(failure.any_evidence, pause_site=site))
+    if crashes := tuple(cluster.points.crashes):
+        failure = replace(failure, evidence=replace(failure.any_evidence, crashes=crashes))
+    return failure
+
+
+def _warnings(run: SimulatedRun) -> tuple[str, ...]:
+    cluster = run.cluster
+    warnings = [*cluster.warnings, *cluster.folders.warnings, *run.oracle_runner.warnings]
+    if run.request.mode.isolate:
+        warnings += isolation_warnings()
+    if cluster.met_breakpoint:
+        warnings.append(_BREAKPOINT_IGNORED)
+    return tuple(warnings)
