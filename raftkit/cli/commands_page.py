@@ -46,9 +46,13 @@ def _section(name: str, command: Any) -> str:
     heading = " ".join([f"raftkit {name}", *map(usage, taken)])
     text = "\n".join(line.strip() for line in (command.help or "").splitlines()).strip()
     listed = [each for group in grouped(command, options(command)).values() for each in group]
-    rows = "".join(f"| `{_cell(name_of(each))}` | {_cell(meaning(each))} |\n" for each in [*taken, *listed])
+    rows = "".join(map(_row, [*taken, *listed]))
     head = "\n| | |\n| --- | --- |\n" if rows else ""
     return f"\n## `{heading}`\n\n{text}\n{head}{rows}{_BELOW.get(name, '')}"
+
+
+def _row(parameter: Any) -> str:
+    return f"| `{_cell(name_of(parameter, in_full=True))}` | {_cell(meaning(parameter))} |\n"
 
 
 def _cell(text: str) -> str:

@@ -7,7 +7,15 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.naming import answer_as_asked
-from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option, required, whole_number
+from raftkit.cli.options import (
+    OUTPUT_NAMES,
+    ImplOption,
+    JobsOption,
+    parse_jobs,
+    parse_option,
+    required,
+    whole_number,
+)
 from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
 from raftkit.support.paths import advice_on_code, is_code
 
@@ -78,7 +86,7 @@ def explore(
     ] = False,
     output: Annotated[
         Path,
-        typer.Option("--output", "-o", metavar="FILE", help="The file for the first run that fails."),
+        typer.Option(*OUTPUT_NAMES, metavar="FILE", help="The file for the first run that fails."),
     ] = Path("explored.yaml"),
 ) -> int:
     """Try all runs of a small cluster within bounds, until one run fails. Python only.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
-from raftkit.cli.options import duration_ns, parse_option
+from raftkit.cli.options import OUTPUT_NAMES, duration_ns, parse_option
 from raftkit.cli.tracing import traced_source
 from raftkit.support.workflow_commands import escape_commands
 
@@ -37,7 +37,7 @@ def export(
     output: Annotated[
         Path | None,
         typer.Option(
-            "--output", "-o", metavar="FILE", help="The file for the result. Default: standard output."
+            *OUTPUT_NAMES, metavar="FILE", help="The file for the result. Default: standard output."
         ),
     ] = None,
     start: Annotated[

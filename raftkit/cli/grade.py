@@ -33,7 +33,9 @@ def grade(
             help="The rubric: a YAML file that says which tests run, and how many points they give.",
         ),
     ],
-    out: Annotated[Path, typer.Option("--out", "-o", metavar="DIR", help="Folder for the results.")],
+    out: Annotated[
+        Path, typer.Option("--out", "--output", "-o", metavar="DIR", help="Folder for the results.")
+    ],
     jobs: JobsOption = "",
     dask: DaskOption = "",
     share: Annotated[

@@ -31,7 +31,7 @@ OPTION_GROUPS = {
     "Cluster and faults": "--servers --workload --service --nemesis --without --parts --harsh --commands --faults "
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
-    "When to stop": "--fail-fast --watch --until-fail --for --loop",
+    "When to stop": "--until-fail --watch --for --loop",
     "What to check": "--oracles --preempt --race --disk --fail-on-remarks --check-determinism",
     "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
     "--calm --schedule -s",
@@ -42,6 +42,8 @@ OPTION_GROUPS = {
 """Each heading, with its options by their longest names."""
 OTHER_HEADINGS = {("logs", "--columns"): "Output", ("gotest", "--harsh"): "What to check"}
 """Where an option means something else in one command."""
+SYNONYMS = ("--fail-fast", "--until-fail", "--output", "--out")
+"""Long names of which an option has two. Both together would make the help's first column too wide."""
 MOST_UNGROUPED = 9
 """A list of so many options, with ``--help``, is short enough without headings."""
 
@@ -123,6 +125,8 @@ def grouped(command: Any, listed: list[Any]) -> dict[str, list[Any]]:
         long_name = max(option.opts, key=len)
         usual = next((each for each, names in OPTION_GROUPS.items() if long_name in names.split()), "Options")
         groups[OTHER_HEADINGS.get((command.name, long_name), usual)].append(option)
+    # A command gets its options from several groups, so their order there says nothing. The help begins with --impl.
+    groups["What to run"].sort(key=lambda option: option.name != "impl")
     return groups
 
 
@@ -132,13 +136,18 @@ def usage(argument: Any) -> str:
     return f"{text}..." if argument.nargs == -1 else text
 
 
-def name(parameter: Any) -> str:
-    """``-j, --jobs N``, or an argument's name."""
+def name(parameter: Any, *, in_full: bool = False) -> str:
+    """``-j, --jobs N``, or an argument's name. Of two synonyms, it has only the first, unless ``in_full``."""
     if parameter.param_type_name == "argument":
         return str(parameter.metavar)
-    names = ", ".join(sorted(parameter.opts, key=len))
+    shown = [spelling for spelling in parameter.opts if in_full or not _is_rare(spelling, parameter)]
+    names = ", ".join(sorted(shown, key=len))
     names = " / ".join([names, *parameter.secondary_opts])
     return names if parameter.is_flag else f"{names} {parameter.metavar or parameter.name.upper()}"
+
+
+def _is_rare(spelling: str, option: Any) -> bool:
+    return spelling in SYNONYMS and spelling != option.opts[0]
 
 
 def meaning(parameter: Any) -> str:

@@ -10,8 +10,8 @@ from typing import Annotated, TypeVar
 import typer
 
 from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
-from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, DiskModel, Limits, OracleSet
-from raftkit.runs.options import RUN_OPTIONS
+from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, DiskModel, Limits, OracleSet
+from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.files import take_standard_output
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
 
@@ -87,6 +87,9 @@ def topics(text: str) -> frozenset[str]:
 
 
 MOST_JOBS = 1024
+JOBS_NAMES = ("--jobs", "-j", "-p")
+OUTPUT_NAMES = ("--output", "--out", "-o")
+"""An option has the same names in every command. Of two long names, ``--help`` shows the first."""
 
 ImplOption = Annotated[str | None, typer.Option(metavar="SPEC", help=RUN_OPTIONS["--impl"])]
 ApartOption = Annotated[bool, typer.Option("--apart", help=RUN_OPTIONS["--apart"])]
@@ -94,7 +97,6 @@ OraclesOption = Annotated[OracleSet, typer.Option(metavar="WHICH", help=RUN_OPTI
 RaceOption = Annotated[bool, typer.Option("--race", help=RUN_OPTIONS["--race"])]
 PreemptOption = Annotated[bool, typer.Option("--preempt", help=RUN_OPTIONS["--preempt"])]
 RemarksOption = Annotated[bool, typer.Option("--fail-on-remarks", help=RUN_OPTIONS["--fail-on-remarks"])]
-ClockOption = Annotated[Clock, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--clock"])]
 DiskOption = Annotated[DiskModel, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--disk"])]
 ClockFactorOption = Annotated[
     int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])
@@ -112,9 +114,7 @@ ScheduleOption = Annotated[
 JobsOption = Annotated[
     str,
     typer.Option(
-        "--jobs",
-        "-j",
-        "-p",
+        *JOBS_NAMES,
         metavar="N",
         help="How many tests to run at the same time. Default: one for each core.",
     ),
@@ -150,8 +150,7 @@ SeedsOption = Annotated[
 OutputOption = Annotated[
     Path | None,
     typer.Option(
-        "--output",
-        "-o",
+        *OUTPUT_NAMES,
         metavar="DIR",
         help="Folder for the results. Default: a new folder in .raftkit/runs.",
     ),
@@ -197,12 +196,16 @@ MemoryLimitOption = Annotated[str, typer.Option(metavar="SIZE", help=RUN_OPTIONS
 
 
 def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit: str = "") -> Limits:
-    """Understand what a test may use."""
+    """Understand what a test may use. An empty text stands for the default."""
+
+    def read(option: str, parse: Callable[[str], _T], text: str) -> _T:
+        return required(option, parse, text or USUAL_LIMITS[option])
+
     return Limits(
-        test_ns=nanoseconds(parse_option("--test-limit", parse_duration, test_limit) or 120),
-        total_ns=nanoseconds(parse_option("--total-limit", parse_duration, total_limit) or 600),
-        cpu_seconds=parse_option("--cpu-limit", parse_duration, cpu_limit) or 120,
-        memory_bytes=parse_option("--memory-limit", parse_size, memory_limit) or 1 << 30,
+        test_ns=nanoseconds(read("--test-limit", parse_duration, test_limit)),
+        total_ns=nanoseconds(read("--total-limit", parse_duration, total_limit)),
+        cpu_seconds=read("--cpu-limit", parse_duration, cpu_limit),
+        memory_bytes=read("--memory-limit", parse_size, memory_limit),
     )
 
 

@@ -19,7 +19,7 @@ from raftkit.cli.debug import (
     open_debugger,
 )
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.options import parse_jobs, parse_option
+from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
 from raftkit.cli.tracing import trace_if_needed
 from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_text
@@ -44,8 +44,7 @@ def replay(
     jobs: Annotated[
         str,
         typer.Option(
-            "--jobs",
-            "-j",
+            *JOBS_NAMES,
             metavar="N",
             help="With --when-decided: how many tests to run at the same time. Default: one for each "
             "core, but at most 4.",

@@ -7,7 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run, answer_as_asked
-from raftkit.cli.options import JobsOption, parse_jobs, parse_option
+from raftkit.cli.options import OUTPUT_NAMES, JobsOption, parse_jobs, parse_option
 from raftkit.support.option_values import parse_duration, parse_seed
 
 USUAL_SECONDS = 60.0
@@ -51,8 +51,7 @@ def shrink(
     output: Annotated[
         Path | None,
         typer.Option(
-            "--output",
-            "-o",
+            *OUTPUT_NAMES,
             metavar="FILE",
             help="The file for the smaller test. Default: <test>-<seed>.yaml.",
         ),

@@ -5,14 +5,19 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
-from raftkit.cli.many_runs import ManySuiteRuns, SequentialOption, with_many_runs
+from raftkit.cli.many_runs import ManyRuns, SequentialOption
 from raftkit.cli.naming import answer_as_asked, or_default
+from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import GoRunOption, KeywordOption, TotalLimitOption
+from raftkit.cli.run_options import CommonOptions, SuiteOptions
+from raftkit.runs.options import USUAL_LIMITS
 
 
-@with_many_runs
+@with_option_groups()
 def stress(
-    many: ManySuiteRuns,
+    common: CommonOptions,
+    many: ManyRuns,
+    suite: SuiteOptions,
     names: Annotated[
         list[str] | None,
         typer.Argument(
@@ -25,7 +30,7 @@ def stress(
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
     sequential: SequentialOption = False,
-    total_limit: TotalLimitOption = "600s",
+    total_limit: TotalLimitOption = USUAL_LIMITS["--total-limit"],
 ) -> int:
     """Find flaky tests: run tests with many seeds on all cores, and show how often each one fails.
 
@@ -35,7 +40,11 @@ def stress(
     from raftkit.commands.stress.command import StressCommand
     from raftkit.runs.batch.session import run_batch
 
-    answer_as_asked(many.impl, *names or (), keyword, go_run)
-    names = names or ([] if many.resume else or_default([], many.impl))
-    options = many.read(names, many.impl, many.mode, keyword, go_run, sequential, total_limit)
+    names = names or []
+    answer_as_asked(suite.impl, *names, keyword, go_run)
+    if not many.resume:
+        names = or_default(names, suite.impl)
+    options = many.read(
+        common, names, suite.impl, suite.mode(common), keyword, go_run, sequential, total_limit
+    )
     return run_batch(StressCommand(options), options)

@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -9,30 +10,14 @@ import typer
 
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.naming import answer_as_asked, or_default
+from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import (
-    ApartOption,
-    ClockFactorOption,
-    ClockOption,
-    CpuLimitOption,
-    DiskOption,
     GoRunOption,
-    ImplOption,
-    IsolateOption,
-    JsonOption,
-    JunitOption,
     KeywordOption,
     LastFailedOption,
-    MemoryLimitOption,
-    OraclesOption,
-    PreemptOption,
-    RaceOption,
-    RemarksOption,
-    ScheduleOption,
-    TestLimitOption,
     TotalLimitOption,
     WatchOption,
     filter_options,
-    is_typed,
     parse_jobs,
     parse_option,
     parse_runs,
@@ -40,22 +25,10 @@ from raftkit.cli.options import (
     refuse_beside_last_failed,
     required,
 )
+from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions
 from raftkit.course.name_filter import NO_LAB_DEMANDS
-from raftkit.model import (
-    AIMED_TEST,
-    KV,
-    KV_STORM,
-    SCHEDULE,
-    SWARM_TEST,
-    Clock,
-    DiskModel,
-    Limits,
-    OracleSet,
-    Profile,
-    RunMode,
-)
-from raftkit.runs.options import RUN_OPTIONS
-from raftkit.support.files import check_writable, remove_reports
+from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
+from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import (
     draw_seed,
     nanoseconds,
@@ -66,12 +39,21 @@ from raftkit.support.option_values import (
 )
 
 if TYPE_CHECKING:
-    from raftkit.pytest_plugin.session import Options
     from raftkit.report.defects import Defect
 
 
+@with_option_groups(
+    seed=RUN_OPTIONS["--seed"],
+    seeds=RUN_OPTIONS["--seeds"],
+    runs="Run every test N times, each time with the next seed. For hundreds of runs, use raftkit stress.",
+    jobs="How many tests to run at the same time. Default: one for each core, or fewer if the tests are short.",
+    quiet="Print only failures, remarks, and one line at the end.",
+    verbose="Also print what the implementation logs. Only one test runs at a time.",
+)
 def run_tests(
-    context: typer.Context,
+    common: CommonOptions,
+    suite: SuiteOptions,
+    clocks: ClockOptions,
     names: Annotated[
         list[str] | None,
         typer.Argument(
@@ -83,32 +65,8 @@ def run_tests(
             "key/value service, the default is kv.",
         ),
     ] = None,
-    impl: ImplOption = None,
-    seed: Annotated[str | None, typer.Option(metavar="N", help=RUN_OPTIONS["--seed"])] = None,
-    seeds: Annotated[str | None, typer.Option(metavar="LIST", help=RUN_OPTIONS["--seeds"])] = None,
-    runs: Annotated[
-        str,
-        typer.Option(
-            "--runs",
-            "-n",
-            metavar="N",
-            help="Run every test N times, each time with the next seed. For hundreds of runs, use raftkit stress.",
-        ),
-    ] = "",
     last_failed: LastFailedOption = False,
-    jobs: Annotated[
-        str,
-        typer.Option(
-            "--jobs",
-            "-j",
-            metavar="N",
-            help="How many tests to run at the same time. Default: one for each core, or fewer if the tests are short.",
-        ),
-    ] = "",
-    test_limit: TestLimitOption = "120s",
-    total_limit: TotalLimitOption = "600s",
-    cpu_limit: CpuLimitOption = "120s",
-    memory_limit: MemoryLimitOption = "1GiB",
+    total_limit: TotalLimitOption = USUAL_LIMITS["--total-limit"],
     trace: Annotated[
         Path | None,
         typer.Option(
@@ -116,8 +74,6 @@ def run_tests(
             help="Write the trace of every test to DIR. By default, only failures have a trace.",
         ),
     ] = None,
-    json: JsonOption = None,
-    junit: JunitOption = None,
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
     profile: Annotated[
@@ -131,7 +87,6 @@ def run_tests(
             "TestReliableChurn2C.",
         ),
     ] = Profile.LAB,
-    fail_fast: Annotated[bool, typer.Option("--fail-fast", "-x", help="Stop at the first failure.")] = False,
     watch: WatchOption = False,
     no_storm: Annotated[
         bool,
@@ -141,16 +96,6 @@ def run_tests(
             "no NAMES, or only kv.",
         ),
     ] = False,
-    isolate: IsolateOption = False,
-    apart: ApartOption = False,
-    oracles: OraclesOption = OracleSet.ALL,
-    preempt: PreemptOption = False,
-    race: RaceOption = False,
-    clock_factor: ClockFactorOption = 1,
-    disk: DiskOption = DiskModel.KILL,
-    fail_on_remarks: RemarksOption = False,
-    clock: ClockOption = Clock.VIRTUAL,
-    schedule: ScheduleOption = SCHEDULE,
     check_determinism: Annotated[
         bool, typer.Option("--check-determinism", help=RUN_OPTIONS["--check-determinism"])
     ] = False,
@@ -161,127 +106,123 @@ def run_tests(
             help="Python only. Open pdb at each breakpoint() in your code. Virtual time stops while pdb is open.",
         ),
     ] = False,
-    quiet: Annotated[
-        bool, typer.Option("--quiet", "-q", help="Print only failures, remarks, and one line at the end.")
-    ] = False,
-    verbose: Annotated[
-        bool,
-        typer.Option(
-            "--verbose", "-v", help="Also print what the implementation logs. Only one test runs at a time."
-        ),
-    ] = False,
 ) -> int:
     """Run tests on an implementation of Raft.
 
     Time is virtual, so the lab's tests take seconds instead of minutes. The same seed repeats a run exactly.
     Each failure is saved in .raftkit/runs/last, with a command that repeats the failure.
     """
-    from raftkit.pytest_plugin.session import Options, run_session
+    from raftkit.pytest_plugin.session import run_session
+    from raftkit.pytest_plugin.session_options import Options
 
-    remove_reports(json, junit)
-    names = [
-        part
-        for name in names or []
-        for part in (name.split(",") if name.replace(",", "").isalnum() else [name])
-    ]
-    chosen = _choose_seeds(seed, seeds, runs)
+    seeds = _choose_seeds(common)
     if last_failed:
         refuse_beside_last_failed(
-            {"--seed": seed, "--seeds": seeds, "-n": runs, "--watch": watch, "-s": stop}
+            {"--seed": common.seed, "--seeds": common.seeds, "-n": common.runs, "--watch": watch, "-s": stop}
         )
-    if quiet and verbose:
-        raise typer.BadParameter("use only one of --quiet and --verbose", param_hint="--quiet")
-    limits = Limits(
-        test_ns=nanoseconds(required("--test-limit", parse_duration, test_limit)),
-        total_ns=nanoseconds(required("--total-limit", parse_duration, total_limit)),
-        cpu_seconds=required("--cpu-limit", parse_duration, cpu_limit),
-        memory_bytes=required("--memory-limit", parse_size, memory_limit),
-    )
-    mode = RunMode(
-        isolate=isolate,
-        apart=apart,
-        oracles=oracles,
-        checks_rules=oracles is OracleSet.ALL and is_typed(context, "oracles"),
-        preempt=preempt,
-        race=race,
-        clock_factor=clock_factor,
-        disk=disk,
-        clock=clock,
-        schedule=schedule,
-        fail_on_remarks=fail_on_remarks,
-    )
-    if check_determinism and clock is Clock.REAL:
+    limits = _read_limits(common, total_limit)
+    mode = replace(suite.mode(common), clock=clocks.chosen(common.context))
+    if check_determinism and mode.clock is Clock.REAL:
         raise typer.BadParameter(
             "this option does not work with --clock real: two runs in real time always differ",
             param_hint="--check-determinism",
         )
-    if stop and isolate:
+    if stop and mode.isolate:
         raise typer.BadParameter(
             "this option does not work with -s: pdb cannot stop isolated code", param_hint="--isolate"
         )
     if stop and watch:
         raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
-    answer_as_asked(impl, *names, keyword, go_run)
-    names = names if last_failed else or_default(names, impl)
-    is_whole_service = [name.lower() for name in names] == [KV]
-    if stop:
+
+    names = _split_lists(names or [])
+    answer_as_asked(suite.impl, *names, keyword, go_run)
+    if not last_failed:
+        names = or_default(names, suite.impl)
+    if stop:  # pdb needs the terminal, so the tests run in this process, and without pytest
         from raftkit.cli.debug import debug_session
 
-        return debug_session(names, impl, chosen, limits, mode)
-    if no_storm and is_whole_service:
-        no_storms = f"not {KV_STORM} and not {SWARM_TEST} and not {AIMED_TEST}"
-        keyword = f"({keyword}) and {no_storms}" if keyword else no_storms
-    wanted, fits = keyword, read_filter(keyword, go_run)
+        return debug_session(names, suite.impl, seeds, limits, mode)
+
+    is_whole_service = [name.lower() for name in names] == [KV]
+    wants_all_tests = (is_whole_service or not names) and not (keyword or go_run or no_storm)
+    if no_storm and is_whole_service:  # a service's storms are among the tests of `kv`
+        keyword = _narrow(keyword, f"not {KV_STORM} and not {SWARM_TEST} and not {AIMED_TEST}")
+    fits = read_filter(keyword, go_run)  # first without the profile, so that a refusal quotes the user's text
+    full_keyword = keyword
     if profile is Profile.LIBRARY:
-        wanted = f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS
-        fits = read_filter(wanted, go_run)
-    for option, path in (("--json", json), ("--junit", junit)):
-        check_writable(option, path)
+        full_keyword = _narrow(keyword, NO_LAB_DEMANDS)
+        fits = read_filter(full_keyword, go_run)
     _check_folder("--trace", trace)
-    workers = 1 if verbose else parse_option("--jobs", parse_jobs, jobs or "")
+    jobs = 1 if common.verbose else parse_option("--jobs", parse_jobs, common.jobs)
+
     options = Options(
         names=names,
-        storms_last=(is_whole_service or not names) and not (keyword or go_run or no_storm),
-        implementation=impl,
-        seeds=chosen,
+        storms_last=wants_all_tests,
+        implementation=suite.impl,
+        seeds=seeds,
         limits=limits,
-        jobs=workers,
+        jobs=jobs,
         trace_dir=trace,
-        json=json,
-        junit=junit,
+        json=common.json,
+        junit=common.junit,
         fits=fits,
-        filter_options=filter_options(wanted, go_run),
-        fail_fast=fail_fast,
+        filter_options=filter_options(full_keyword, go_run),
+        fail_fast=common.fail_fast,
         check_determinism=check_determinism,
         mode=mode,
-        quiet=quiet,
-        verbose=verbose,
-        on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
-        on_defects=lambda run, defects, warn: _find_needs(run, defects, workers, warn),
+        quiet=common.quiet,
+        verbose=common.verbose,
+        on_single_failure=None if common.quiet else lambda folder: _say_when_decided(folder, jobs),
+        on_defects=lambda run, defects, warn: _find_needs(run, defects, jobs, warn),
     )
     if last_failed:
         from raftkit.pytest_plugin.last_failed import last_failed_options
 
         options = last_failed_options(options)
+        # Only now is the implementation known, and with it the edition whose names the screen uses.
         answer_as_asked(options.implementation, *names, keyword, go_run)
-    return _watch(options) if watch else run_session(options)
+    if watch:
+        from raftkit.pytest_plugin.watch import watch as watch_saves
+
+        return watch_saves(options)
+    return run_session(options)
 
 
-def _choose_seeds(seed: str | None, seeds: str | None, runs: str) -> list[int]:
-    if seeds is not None:
-        if seed is not None or runs:
-            other = "-n" if runs else "--seed"
+def _split_lists(arguments: list[str]) -> list[str]:
+    """Turn ``2A,2B`` into two names. A path may have a comma of its own, so it stays whole."""
+    names = []
+    for argument in arguments:
+        if argument.replace(",", "").isalnum():
+            names += argument.split(",")
+        else:
+            names.append(argument)
+    return names
+
+
+def _narrow(keyword: str, condition: str) -> str:
+    """Return the expression for ``-k`` that also demands a condition."""
+    return f"({keyword}) and {condition}" if keyword else condition
+
+
+def _choose_seeds(common: CommonOptions) -> list[int]:
+    if common.seeds is not None:
+        if common.seed is not None or common.runs:
+            other = "-n" if common.runs else "--seed"
             raise typer.BadParameter(f"use only one of {other} and --seeds", param_hint="--seeds")
-        return required("--seeds", parse_seeds, seeds)
-    first = draw_seed() if seed is None else required("--seed", parse_seed, seed)
-    count = parse_option("-n", parse_runs, runs) or 1
+        return required("--seeds", parse_seeds, common.seeds)
+    first = draw_seed() if common.seed is None else required("--seed", parse_seed, common.seed)
+    count = parse_option("-n", parse_runs, common.runs) or 1
     return required("-n", parse_seeds, f"{first}..{first + count - 1}")
 
 
-def _watch(options: "Options") -> int:
-    from raftkit.pytest_plugin.watch import watch
-
-    return watch(options)
+def _read_limits(common: CommonOptions, total_limit: str) -> Limits:
+    """Unlike a batch, this command refuses an empty value, such as a script's variable that was not set."""
+    return Limits(
+        test_ns=nanoseconds(required("--test-limit", parse_duration, common.test_limit)),
+        total_ns=nanoseconds(required("--total-limit", parse_duration, total_limit)),
+        cpu_seconds=required("--cpu-limit", parse_duration, common.cpu_limit),
+        memory_bytes=required("--memory-limit", parse_size, common.memory_limit),
+    )
 
 
 def _find_needs(run: Path, defects: "list[Defect]", jobs: int | None, warn: Callable[[str], None]) -> None:

@@ -7,6 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
+from raftkit.cli.options import OUTPUT_NAMES
 from raftkit.cli.tracing import traced_source
 from raftkit.errors import RaftkitError
 from raftkit.report.screen.terminal import print_text
@@ -26,8 +27,7 @@ def timeline(
     output: Annotated[
         Path | None,
         typer.Option(
-            "--output",
-            "-o",
+            *OUTPUT_NAMES,
             metavar="FILE",
             help="The file for the page. Default: report.html in the folder of the trace.",
         ),

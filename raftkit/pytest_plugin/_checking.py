@@ -11,7 +11,9 @@ from pathlib import Path
 from raftkit.field_rules.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
 from raftkit.pytest_plugin.chosen_runs import ChosenRuns
-from raftkit.pytest_plugin.options import Settings
+from raftkit.pytest_plugin.results.outcome import SessionOutcome
+from raftkit.pytest_plugin.results.run_results import RunResults
+from raftkit.pytest_plugin.settings import FieldChecks, Settings
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.explaining.examining_limits import can_be_checked
 from raftkit.runner.repeating.tested_source import Implementation
@@ -28,11 +30,41 @@ from raftkit.runs.batch.workers.suite_worker import SuiteWorker
 from raftkit.support.processes.fork import wait_for_threads
 
 
+def check_passed_runs(
+    results: RunResults, chosen: ChosenRuns, jobs: int, warn: Callable[[str], None]
+) -> None:
+    """Check the fields of a closed run's passes, and explain the findings."""
+    outcome = results.outcome
+    tested = results.records.tested
+    if any(defect.is_unwritten for defect in results.records.defects()):
+        return  # the findings would be about what the user is going to write
+    checks = PassedRunChecks(outcome.folder, results.settings, tested, chosen)
+    outcome.findings = checks.findings
+    try:
+        checks.check(results.ledger.with_suites, jobs)
+    except BaseException:
+        _note_missing_checks(outcome)
+        raise
+    changed_files = tested.changed_files
+    if changed_files:
+        outcome.findings = None
+        warn(f"the checks of the runs that passed are left out, because {changed_files[0]} has changed since")
+        _note_missing_checks(outcome)
+    else:
+        checks.explain(jobs, warn)
+
+
+def _note_missing_checks(outcome: SessionOutcome) -> None:
+    if outcome.settings.mode.fail_on_remarks:
+        outcome.troubles.append("--fail-on-remarks needs all checks, so the run has not passed")
+
+
 class PassedRunChecks:
     """The checks of one session. ``findings`` is up to date even if they are interrupted."""
 
     def __init__(self, folder: Path, asked: Settings, tested: Implementation, chosen: ChosenRuns) -> None:
-        self._asked, self._checks_each = asked, chosen.checks_each
+        self._asked = asked
+        self._checks_each = asked.field_checks is FieldChecks.ALL
         spec = BatchSpec(
             versions=(tested,),
             tests=name_tests([test for test, _ in chosen.tests]),

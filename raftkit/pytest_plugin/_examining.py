@@ -5,6 +5,7 @@ from contextlib import closing
 from dataclasses import dataclass
 
 from raftkit.model import Failure, Result, Verdict
+from raftkit.pytest_plugin.results.run_results import RunResults
 from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import open_screen
@@ -52,6 +53,37 @@ class FailedTest:
         ):  # an endless loop has its line in its stack
             return True
         return not (may_have_line(self.failure) and can_be_examined(self.request, self.result))
+
+
+def examine_run(results: RunResults, jobs: int) -> None:
+    """Look for the lines of a closed run's failures that the workers have not examined, and store them."""
+    ledger = results.ledger
+    records = results.records
+
+    def store(run: FailedTest) -> None:
+        ledger.settled[run.order] = run.result
+        results.files.leave(records.record(run.order, run.result), records.recipe(run.order, run.result))
+
+    runs = [
+        FailedTest(
+            order,
+            results.settings.request(ledger.suites[order], result.id, result.seed, result.trace_file),
+            result,
+            is_examined=not (results.settings.examines_later or result.failure.is_watch_deferred),
+        )
+        for order, result in ledger.settled.items()
+        if result.failure and result.verdict.is_failure and not result.is_over_total_limit
+    ]
+    undrawn = {ledger.folders[run.order] for run in runs if not run.is_examined}
+    try:
+        if not records.tested.changed_files:  # else a second run would be of other code
+            examine_failures(runs, jobs, store)
+    finally:
+        records.examined_instead = {run.order: ledger.folders[run.like.order] for run in runs if run.like}
+        results.reports.write_after_explaining()
+    for defect in records.defects():  # `raftkit timeline` draws the others when it is asked
+        if defect.shown.folder in undrawn:
+            results.files.draw(defect.shown)
 
 
 def examine_failures(runs: list[FailedTest], jobs: int, on_examined: Callable[[FailedTest], None]) -> None:

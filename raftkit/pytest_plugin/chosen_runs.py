@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
-
-import pytest
 
 if TYPE_CHECKING:
     from raftkit.report.checks.check_summary import ReportedFinding
@@ -16,32 +15,32 @@ if TYPE_CHECKING:
     from raftkit.report.reported_result import ReportedResult
     from raftkit.suite import Test
 
-CHOSEN = pytest.StashKey["ChosenRuns"]()
-
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ChosenRuns:
     """The tests, each with its seeds.
 
     Attributes:
-        root: The folder from which reports name suites.
-        junit: The file of ``--junit``. pytest's own report would lack what is decided after a test, or without one.
-        has_checks: Whether the fields of some runs that pass are checked; with ``checks_each``, of all.
         is_repeat: Whether each test has only the seeds with which it has failed.
     """
 
     tests: list[tuple[Test, list[int]]]
-    root: str
-    junit: Path | None
-    has_checks: bool = False
-    checks_each: bool = False
     is_repeat: bool = False
 
     @property
     def own_seeds(self) -> dict[str, list[int]]:
-        """The seeds of the tests of a repeat, which pytest's options cannot express."""
+        """The seeds of the tests of a repeat, by ``/path/suite.yaml::TestX``."""
         tests = self.tests if self.is_repeat else []
         return {f"{Path(test.suite).resolve()}::{test.id}": seeds for test, seeds in tests}
+
+    @property
+    def root(self) -> str:
+        """The folder from which reports name tests: the current one, or one above suites that lie elsewhere."""
+        here = os.getcwd()
+        folders = [Path(test.suite).resolve().parent for test, _ in self.tests]
+        if all(folder.is_relative_to(here) for folder in folders):
+            return here
+        return os.path.dirname(os.path.commonpath(folders))
 
     @property
     def by_part(self) -> Counter[str]:
@@ -67,6 +66,7 @@ class ChosenRuns:
         known = {(Path(suite), record.result.id, record.result.seed): record for suite, record in records}
         cases: dict[tuple[str, str, int], JunitCase] = {}
         repeated_seeds = {seed for seeds in self.own_seeds.values() for seed in seeds}
+        root = self.root
         for test, seeds in self.tests:
             suite = Path(test.suite).resolve()
             for seed in seeds:
@@ -76,7 +76,7 @@ class ChosenRuns:
                 if outcome and outcome.text:
                     outcome = replace(outcome, message=outcome.text)
                 cases[test.suite, test.id, seed] = JunitCase(
-                    classname=".".join(suite.relative_to(self.root).parts),
+                    classname=".".join(suite.relative_to(root).parts),
                     name=test.id if len(repeated_seeds or seeds) == 1 else f"{test.id}[{seed}]",
                     seconds=record.result.wall_seconds if record else 0,
                     outcome=outcome,

@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING
 
 from raftkit.contract import locate
 from raftkit.pytest_plugin.chosen_runs import with_tests
-from raftkit.pytest_plugin.session import Options, select_tests
+from raftkit.pytest_plugin.selection import select_tests
+from raftkit.pytest_plugin.session_options import Options
 from raftkit.report.screen.terminal import print_error
 from raftkit.runs.batch.tally.side_failures import ANY_SEED
 from raftkit.runs.open_failures import (
@@ -30,7 +31,7 @@ from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 
 if TYPE_CHECKING:
-    from raftkit.pytest_plugin._results import RunResults
+    from raftkit.pytest_plugin.results.run_results import RunResults
 
 
 def last_failed_options(options: Options) -> Options:
@@ -86,8 +87,8 @@ def remember_failed(options: Options, named: str, tests: Sequence[Test], results
     """Bring the record up to date with a run."""
     own = FailedRuns(
         named=named,
-        spec=results.tested.spec,
-        files=results.tested.files,
+        spec=results.records.tested.spec,
+        files=results.records.tested.files,
         limits=options.limits,
         mode=options.mode,
         check_determinism=options.check_determinism,
@@ -97,17 +98,17 @@ def remember_failed(options: Options, named: str, tests: Sequence[Test], results
         tests=[lasting_name(test.suite, test.id) for test in tests],
     )
     outcomes, name_of = Outcomes(own, open_entries("test")), cache(lasting_name)
-    for suite, result in results.with_suites:
+    for suite, result in results.ledger.with_suites:
         outcomes.add(
             name_of(suite, result.id),
             result.seed,
             result.verdict,
             is_over_total_limit=result.is_over_total_limit,
         )
-    if side := results.side_failure:
+    if side := results.outcome.side_failure:
         outcomes.add_side_failure(name_of(side.suite, side.test), ANY_SEED)
-    checks = results.check_summary()
-    outcomes.lacks_checks = checks.runs < results.ending.counts.passed
+    checks = results.outcome.check_summary()
+    outcomes.lacks_checks = checks.runs < results.outcome.ending.counts.passed
     for test, finding in with_tests(checks.findings, tests):
         mode = replace(options.mode, checks_rules=True)
         outcomes.add_finding(name_of(test.suite, test.id), finding.record.result.seed, mode)

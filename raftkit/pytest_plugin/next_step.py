@@ -11,7 +11,7 @@ from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.support.option_values import seeds_text
 
 if TYPE_CHECKING:
-    from raftkit.pytest_plugin.session import Options
+    from raftkit.pytest_plugin.session_options import Options
     from raftkit.suite import Test
 
 
@@ -75,7 +75,7 @@ def _service_left_out(options: Options) -> str:
 def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.contract import edition_of, locate
-    from raftkit.pytest_plugin.options import storm_seeds
+    from raftkit.pytest_plugin.settings import storm_seeds
     from raftkit.runner.setup.left_out import tests_for
     from raftkit.runs.options import run_options
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir

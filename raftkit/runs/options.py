@@ -5,6 +5,10 @@ from dataclasses import replace
 from raftkit.model import SCHEDULE, SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
 from raftkit.support.option_values import duration_text, size_text
 
+WHICH_ORACLES = (
+    "Which checks to use. With all, raftkit also checks Raft's rules at every message. With lab, it makes "
+    "only the checks that the course's tests make."
+)
 RUN_OPTIONS = {
     "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, or a "
     "name from raftkit's folder impls/. Default: the Raft in the current folder. If that folder has no "
@@ -18,8 +22,7 @@ RUN_OPTIONS = {
     "--isolate": "Run the implementation in an isolated process, for code that you do not trust.",
     "--apart": "Run each server separately, so that servers cannot share memory, such as global variables. With "
     "--isolate, each server has its own process.",
-    "--oracles": "Which checks to use. With all, raftkit also checks Raft's rules at every message. With lab, it makes "
-    "only the checks that the course's tests make. The servers' fields are checked in a sample of the "
+    "--oracles": f"{WHICH_ORACLES} The servers' fields are checked in a sample of the "
     "passing runs, or in all of them if you give --oracles all explicitly.",
     "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
@@ -37,6 +40,13 @@ RUN_OPTIONS = {
     "a lower one for a seed that you found with an older raftkit.",
     "--check-determinism": "Run every test twice with the same seed, and check that all events are the same.",
 }
+USUAL_LIMITS = {
+    "--test-limit": "120s",
+    "--total-limit": "600s",
+    "--cpu-limit": "120s",
+    "--memory-limit": "1GiB",
+}
+"""The defaults of ``Limits``, as a user writes them."""
 
 
 def run_options(limits: Limits, mode: RunMode) -> list[str]:

@@ -93,7 +93,7 @@ SHORT_WHOLE_TEST = f"""
 import sys
 import raftkit.suite
 from raftkit.cli import main
-from raftkit.pytest_plugin import _checking, session
+from raftkit.pytest_plugin import _checking, selection
 from raftkit.runs.batch.plan.second_runs import _checks
 
 def interrupt(*arguments):
@@ -103,7 +103,7 @@ def save():
     with open("raft.py", "a") as file:
         file.write("# a comment")
 
-raftkit.suite.PARTS, session.DEFAULT_STORMS, session.DEFAULT_SCENARIOS = ["{TEST}"], (), ()
+raftkit.suite.PARTS, selection.DEFAULT_STORMS, selection.DEFAULT_SCENARIOS = ["{TEST}"], (), ()
 _checks.TEST_SHARE = 1
 if sys.argv[1] == "interrupted":
     _checking.SuiteWorker.check = interrupt

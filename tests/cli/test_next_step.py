@@ -16,7 +16,7 @@ from raftkit.commands.stress.command import tested_chaos as chaos_test
 from raftkit.commands.stress.next_step import next_step as after_stress
 from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
 from raftkit.pytest_plugin.next_step import next_step as after_test
-from raftkit.pytest_plugin.session import Options
+from raftkit.pytest_plugin.session_options import Options
 from raftkit.runner.gotest import Package
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.options import BatchOptions

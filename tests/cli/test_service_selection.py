@@ -17,6 +17,8 @@ from raftkit.course.names import (
 )
 from raftkit.pytest_plugin import session
 from raftkit.pytest_plugin.next_step import next_step
+from raftkit.pytest_plugin.selection import select_tests
+from raftkit.pytest_plugin.session_options import Options
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 
@@ -31,10 +33,10 @@ def _in_an_empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iter
     choose_service_naming(SERVICE_NAMINGS[2022], is_in_service=False)
 
 
-def options_of(files: str, arguments: str, monkeypatch: pytest.MonkeyPatch) -> session.Options:
+def options_of(files: str, arguments: str, monkeypatch: pytest.MonkeyPatch) -> Options:
     for name in files.split():
         shutil.copy(impls_dir() / SOURCES[name], name)
-    asked: list[session.Options] = []
+    asked: list[Options] = []
     monkeypatch.setattr(session, "run_session", lambda options: asked.append(options) or 0)
     assert run(["test", *arguments.split()]) == 0
     return asked[0]
@@ -64,7 +66,7 @@ def test_the_tests_choose_the_half(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     options = options_of(files, arguments, monkeypatch)
-    selection = session.select_tests(options)
+    selection = select_tests(options)
     assert (selection.implementation, selection.tests[0].id, options.storms_last) == (
         named,
         first,
@@ -85,7 +87,7 @@ def test_the_tests_choose_the_half(
 def test_the_title_says_which_half_is_raftkits(
     files: str, title: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert service_title(session.select_tests(options_of(files, "kv", monkeypatch)).implementation) == title
+    assert service_title(select_tests(options_of(files, "kv", monkeypatch)).implementation) == title
 
 
 @pytest.mark.parametrize(

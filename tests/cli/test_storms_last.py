@@ -9,7 +9,7 @@ import pytest
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.pytest_plugin.next_step import next_step
-from raftkit.pytest_plugin.session import Options
+from raftkit.pytest_plugin.session_options import Options
 
 pytestmark = pytest.mark.slow
 

@@ -98,10 +98,15 @@ def test_the_python_stack_shows_the_line_where_it_hung_or_died(
     assert "fake_child.py" not in result.failure.details
 
 
+MOVING = (
+    "from raftkit.runner.instruments import progress; "
+    "moves = progress.reported_by(time.perf_counter_ns); moves.__enter__()\n"
+)
+
+
 def test_a_test_that_moves_but_burns_too_much_cpu_times_out(child: RunnerClient, tmp_path: Path) -> None:
-    moving = "from raftkit.runner import progress; moves = progress.reported_by(time.perf_counter_ns); moves.__enter__()\n"
     limits = Limits(idle_seconds=60.0, cpu_seconds=0.6)
-    result = child.run(request(tmp_path, moving + "    while True: pass", limits=limits), ABOUT)
+    result = child.run(request(tmp_path, MOVING + "    while True: pass", limits=limits), ABOUT)
 
     assert result.verdict is Verdict.TIMED_OUT
     assert "--cpu-limit" in result.reason
@@ -109,9 +114,8 @@ def test_a_test_that_moves_but_burns_too_much_cpu_times_out(child: RunnerClient,
 
 
 def test_a_test_that_moves_may_take_longer_than_the_idle_limit(child: RunnerClient, tmp_path: Path) -> None:
-    moving = "from raftkit.runner import progress; moves = progress.reported_by(time.perf_counter_ns); moves.__enter__()\n"
     limits = Limits(idle_seconds=2.0)
-    result = child.run(request(tmp_path, moving + "    time.sleep(3)", limits=limits), ABOUT)
+    result = child.run(request(tmp_path, MOVING + "    time.sleep(3)", limits=limits), ABOUT)
 
     assert result.verdict is Verdict.PASSED
 

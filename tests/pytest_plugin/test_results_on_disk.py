@@ -3,7 +3,7 @@
 import time
 from pathlib import Path
 
-from raftkit.pytest_plugin._result_files import LONG_BYTES, ResultFiles
+from raftkit.pytest_plugin.results.files import LONG_BYTES, ResultFiles
 
 
 def slowly(data: bytes) -> bytes:

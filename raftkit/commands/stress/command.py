@@ -117,7 +117,9 @@ class StressCommand(BatchCommand):
         find_needs(progress.folder, progress.find_defects().defects, jobs, progress.warn)
 
     def after_pass(self, progress: RunProgress) -> str:
-        return "" if progress.findings.first_runs else next_step(progress.spec, progress.done)
+        if progress.findings.first_runs or self._options.quiet:
+            return ""
+        return next_step(progress.spec, progress.done)
 
 
 def examine_folders(batch: Path, folders: list[str], jobs: int) -> None:

@@ -1,4 +1,4 @@
-"""The options of a batch, parsed. ``raftkit/cli/many_runs.py`` declares them."""
+"""The options of a batch, parsed. ``raftkit/cli/run_options.py`` and ``many_runs.py`` declare them."""
 
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,0 +1,140 @@
+"""The options that ``raftkit test``, ``stress``, ``chaos`` and ``gotest`` share, each declared once.
+
+``option_groups.py`` gives these groups to a command. ``many_runs.py`` has a further one, for batches.
+"""
+
+from dataclasses import dataclass, replace
+from typing import Annotated
+
+import typer
+
+from raftkit.cli.options import (
+    ApartOption,
+    ClockFactorOption,
+    CpuLimitOption,
+    DiskOption,
+    ImplOption,
+    IsolateOption,
+    JobsOption,
+    JsonOption,
+    JunitOption,
+    MemoryLimitOption,
+    OraclesOption,
+    PreemptOption,
+    RaceOption,
+    RemarksOption,
+    ScheduleOption,
+    TestLimitOption,
+    is_typed,
+)
+from raftkit.model import SCHEDULE, Clock, DiskModel, OracleSet, RunMode
+from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
+from raftkit.support.files import check_writable, remove_reports
+
+
+@dataclass(frozen=True, kw_only=True)
+class CommonOptions:
+    """The options of all four commands, as the user has typed them. Each field but the first is an option."""
+
+    context: typer.Context
+    runs: Annotated[
+        str,
+        typer.Option(
+            "--runs",
+            "-n",
+            metavar="N",
+            help="How many times to run each test, each time with the next seed. Default: 1 for gotest, 100 for "
+            "stress and chaos, and no limit with --for, -x or -l.",
+        ),
+    ] = ""
+    seed: Annotated[
+        str | None, typer.Option(metavar="N", help="The seed of each test's first run. Default: random.")
+    ] = None
+    seeds: Annotated[
+        str | None,
+        typer.Option(
+            metavar="LIST", help="Which seeds to use, such as 1000..1999 or 1,2,5. Default: random."
+        ),
+    ] = None
+    fail_fast: Annotated[
+        bool, typer.Option("--fail-fast", "--until-fail", "-x", help="Stop at the first failure.")
+    ] = False
+    jobs: JobsOption = ""
+    isolate: IsolateOption = False
+    fail_on_remarks: RemarksOption = False
+    schedule: ScheduleOption = SCHEDULE
+    test_limit: TestLimitOption = USUAL_LIMITS["--test-limit"]
+    cpu_limit: CpuLimitOption = USUAL_LIMITS["--cpu-limit"]
+    memory_limit: MemoryLimitOption = USUAL_LIMITS["--memory-limit"]
+    json: JsonOption = None
+    junit: JunitOption = None
+    quiet: Annotated[
+        bool,
+        typer.Option("--quiet", "-q", help="Print only failures, findings, remarks, and the last lines."),
+    ] = False
+    verbose: Annotated[
+        bool,
+        typer.Option(
+            "--verbose",
+            "-v",
+            help="Print every failure, not only the first of each kind. gotest also prints the output of "
+            "every test.",
+        ),
+    ] = False
+
+    def __post_init__(self) -> None:
+        # This comes first: after any refusal, nobody may take an earlier report for this command's.
+        remove_reports(self.json, self.junit)
+        if self.quiet and self.verbose:
+            raise typer.BadParameter("use only one of --quiet and --verbose", param_hint="--quiet")
+        check_writable("--json", self.json)
+        check_writable("--junit", self.junit)
+
+    def complete_mode(self, mode: RunMode) -> RunMode:
+        """Add these options to the mode that a command has made of its other options."""
+        return replace(
+            mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks, schedule=self.schedule
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class SuiteOptions:
+    """The options of the commands that run raftkit's own tests: all but ``gotest``."""
+
+    impl: ImplOption = None
+    apart: ApartOption = False
+    oracles: OraclesOption = OracleSet.ALL
+    preempt: PreemptOption = False
+    race: RaceOption = False
+    clock_factor: ClockFactorOption = 1
+    disk: DiskOption = DiskModel.KILL
+
+    def mode(self, common: CommonOptions) -> RunMode:
+        """Return the mode that these options and the common ones ask for."""
+        mode = RunMode(
+            apart=self.apart,
+            oracles=self.oracles,
+            # `all` is also the default, which checks only a sample of the runs.
+            checks_rules=self.oracles is OracleSet.ALL and is_typed(common.context, "oracles"),
+            preempt=self.preempt,
+            race=self.race,
+            clock_factor=self.clock_factor,
+            disk=self.disk,
+        )
+        return common.complete_mode(mode)
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClockOptions:
+    """The two ways to ask ``test`` and ``gotest`` for real time."""
+
+    clock: Annotated[Clock, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--clock"])] = Clock.VIRTUAL
+    real: Annotated[bool, typer.Option("--real", help="The same as --clock real.")] = False
+
+    def chosen(self, context: typer.Context) -> Clock:
+        """Return the clock that the user has asked for."""
+        if not self.real:
+            return self.clock
+        if self.clock is Clock.VIRTUAL and is_typed(context, "clock"):
+            raise typer.BadParameter("use only one of --real and --clock virtual", param_hint="--real")
+        return Clock.REAL
