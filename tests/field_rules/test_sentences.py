@@ -82,13 +82,17 @@ WRONG = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SENTENCES)
-def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path):
+def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path, monkeypatch):
     assert name in WRONG, f"Add a Raft that breaks the sentence {name!r} to WRONG in this file."
     (expected, source), test = WRONG[name], SENTENCES[name].test
     run = run_with_fields(raft_of(source, tmp_path), test)
     if expected.islower():
         assert run.mistakes() == [expected]
         assert run.result.failure or test in REACHING_TESTS
+        # Two rules can find the same kind of wrong step, so those of the row must also do so alone.
+        own_rules = [rule for rule in CHECKED_RULES if rule.name in SENTENCES[name].rules.split()]
+        monkeypatch.setattr("raftkit.field_rules.check.CHECKED_RULES", own_rules)
+        assert run.mistakes() == [expected]
     else:
         assert run.result.failure.kind == expected
 

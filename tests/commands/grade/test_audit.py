@@ -30,6 +30,8 @@ from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.worlds.sandbox import Level, isolation_here
 
 QUARTER, ALL = Fraction(1, 4), Fraction(1)
+DIFFERENCES = "Differences in the audit"
+"""The heading under which the class page names them."""
 DIGEST = "0" * 64
 REFERENCE = (impls_dir() / "reference/raft.py").read_text()
 FORGER = '''
@@ -106,7 +108,7 @@ def test_only_the_sample_of_an_honest_submission_is_repeated(folder: Path) -> No
     assert (ada.points, ada.audit_difference, book.is_complete) == (40, "", True)
     page = (folder / "out/index.html").read_text()
     assert "The grades count 6 runs of 8 as passed" in page
-    assert "difference in the audit" not in page
+    assert DIFFERENCES not in page
 
 
 def test_the_sample_differs_between_gradings(folder: Path) -> None:
@@ -125,7 +127,7 @@ def test_one_other_verdict_repeats_all_claims(folder: Path, end: str) -> None:
     assert claims_of(ada) == 0
     assert set(Counter(pool.made).values()) == {1}
     assert "was claimed as passed, but the audit's verdict is" in ada.audit_difference
-    assert "Differences in the audit" in (folder / "out/index.html").read_text()
+    assert DIFFERENCES in (folder / "out/index.html").read_text()
 
 
 @pytest.mark.parametrize(

@@ -124,10 +124,11 @@ def test_moodle_without_a_roster_warns_about_groups(
     course: Course, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The download alone does not say whether a name is that of a group."""
+    warning = "who has submitted in a group"
     course.grade(GROUPS)
-    assert "who has submitted in a group" in capsys.readouterr().out
+    assert warning in capsys.readouterr().out
     course.grade(GROUPS, WORKSHEET)
-    assert "if students submitted in groups" not in capsys.readouterr().out
+    assert warning not in capsys.readouterr().out
 
 
 def test_canvas_gets_only_people_and_this_lab(course: Course, capsys: pytest.CaptureFixture[str]) -> None:

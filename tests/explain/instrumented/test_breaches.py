@@ -9,8 +9,6 @@ import pytest
 from watching import REFERENCE, edited, watch
 
 from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.harm import Harm
-from raftkit.model import CodeBasis
 from raftkit.report.failure.short_failure import shown_finding
 
 
@@ -202,6 +200,16 @@ BUGS = {
         "try: self.advance_commit_index()\n        except AttributeError: pass\n        self._send",
     ),
 }
+WITHOUT_ADVICE = {
+    Breach.OUT_OF_RANGE,
+    # With these edits, a step is only overdue, and no line is proved wrong. The shown code may well keep the rule.
+    Breach.TERM_IGNORED,
+    Breach.VOTE_NOT_CLEARED,
+    Breach.SILENT_LEADER,
+    Breach.EARLY_ELECTION,
+    Breach.NO_ELECTION,
+    Breach.NEXT_NOT_RAISED,
+}
 
 
 def test_every_breach_has_a_bug() -> None:
@@ -227,13 +235,9 @@ def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_p
     if breach is Breach.CANDIDATE_WENT_ON:  # it is a delay, and its test fails by a check, not by a timeout
         told = failure = shown_finding(failure)
     assert told.cause == breach.name.lower(), told
-    is_only_overdue = bool(breach.harm & Harm.PROGRESS) and failure.code.basis is not CodeBasis.RULE
-    assert bool(failure.advice) == (breach is not Breach.OUT_OF_RANGE and not is_only_overdue)
+    assert bool(failure.advice) == (breach not in WITHOUT_ADVICE)
     function, line = bug.place()
-    is_shown = any(
-        each.line == line or (failure.code.basis is CodeBasis.PATH and each.function == function)
-        for each in failure.code.lines
-    )
+    is_shown = any(shown.line == line for shown in failure.code.lines)
     assert failure.code.function == function or is_shown, failure.code
 
 
