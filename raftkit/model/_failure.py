@@ -7,6 +7,8 @@ from raftkit.model._time import seconds
 from raftkit.model.evidence import NO_EVIDENCE, Evidence
 from raftkit.model.slow_places import NeededPause
 
+CHECK_NOT_STARTED = "by an error of raftkit, a checked run could not start"
+"""The beginning of the reason why a run was not checked."""
 SHOWN_UP_TO = "shown up to t="
 """Begins the note of a report whose counts and times cover only the start of its run."""
 NO_STATEMENT = "no source is shown: raftkit could not tie this to one statement"

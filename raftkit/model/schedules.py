@@ -168,3 +168,6 @@ EARLY_FINDINGS = ScheduleChange(7)
 """A finding is shown by a run in which it comes early. In ``gotest``, its trace ends soon after its wrong step."""
 
 # Schedule 8, release 1.6.0
+
+NAMED_CONDITIONS = ScheduleChange(8)
+"""The mode names the condition of a harsh run. Before, a range of seeds stood for pauses around crashes alone."""

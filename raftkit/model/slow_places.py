@@ -10,9 +10,6 @@ SLOWNESS = "slow_places"
 """The kind of their fault."""
 INCONCLUSIVE = "Inconclusive"
 """The kind of an ending of ``gotest --harsh`` that slowness can excuse. Its verdict is *not applicable*."""
-ONLY_AT_CRASHES = range(10**12, 2 * 10**12)
-"""With these seeds, ``gotest --harsh`` holds goroutines only around the tester's crashes. Among all slow places, a lab
-with another bug often hangs before its first crash."""
 LONGEST_PAUSE_NS = 2 * SECOND
 """No world holds a thread for longer."""
 

@@ -71,6 +71,16 @@ class ForClaim(_Tagged, frozen=True):
     """The run may only claim a pass, because the harness shares the isolated process; see ``claims``."""
 
 
+class ForFinding(_Tagged, frozen=True):
+    """The run repeats one that has shown a mistake, in a mode in which that mistake is the verdict.
+
+    Attributes:
+        found_ns: When the mistake was seen, so that the rest of the run need not be read; 0 if that is not known.
+    """
+
+    found_ns: int = 0
+
+
 class RepeatingPurpose(_Tagged, frozen=True, kw_only=True):
     """The base of the purposes that repeat an earlier run.
 
@@ -121,7 +131,9 @@ class ForDelve(_Tagged, frozen=True):
     program: str
 
 
-Purpose = ForVerdict | ForClaim | ForCheck | ForExplanation | ForVariation | ForDebugger | ForDelve
+Purpose = (
+    ForVerdict | ForClaim | ForFinding | ForCheck | ForExplanation | ForVariation | ForDebugger | ForDelve
+)
 ForRecording = ForCheck | ForExplanation
 """The purposes for which the world is instrumented."""
 ForDebugging = ForDebugger | ForDelve

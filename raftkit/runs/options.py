@@ -84,6 +84,7 @@ def mode_options(mode: RunMode) -> list[str]:
         "--race": mode.race,
         "--calm": mode.calm,
         "--harsh": mode.harsh,
+        f"--condition={mode.named_condition}": mode.named_condition is not None,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
         f"--disk={mode.disk.value}": mode.disk is not DiskModel.KILL,

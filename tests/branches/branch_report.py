@@ -15,7 +15,7 @@ DECIDING = {
     "runner/instruments": "app app_compaction go_lab slowness_excuse",
     "runner/judging": "diagnose killed_calls last_checks machine_check oracle_runner total_limit",
     "runner/child": "abnormal_result watchdog",
-    "runner/gotest": "complaints deciding_run harsh verdict",
+    "runner/gotest": "complaints deciding_run harsh rule_checker single_run verdict",
     "runner/side_runs": "app_saving restart_check vote_trial",
     "worlds/inline/app": "_log_check _log_copy _state",
     "report": "ending",

@@ -14,7 +14,7 @@ from raftkit.contract import has_make
 from raftkit.model import SECOND, US, Clock, Limits, Verdict, seconds
 from raftkit.report.trace_diff import describe_difference
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.build import BuiltProgram, Package, build_tests
 from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.gotest.notes import SHARED_FILE
@@ -37,6 +37,7 @@ from raftkit.worlds.go import (
     put_probes,
     put_taps,
     runtime_settings,
+    save_lab_files,
 )
 from raftkit.worlds.go.race_report import KIND as DATA_RACE
 
@@ -99,8 +100,10 @@ def dry_run_of_gotest(
 ) -> DryRun:
     """Run one of the lab's own tests, whose failure is in the folder ``stored``."""
     kept, seed = replay.kept, replay.request.seed
-    path, sites = _build_tests(replay, package, scratch)
-    program = GoTestProgram(path, Clock.VIRTUAL, _limits(replay), has_pauses=replay.request.mode.harsh)
+    built, sites = _build_tests(replay, package, scratch)
+    path = built.path
+    save_lab_files(path, built.files)
+    program = GoTestProgram(built, Clock.VIRTUAL, _limits(replay)).under(replay.request.mode.harshness(seed))
     if titles := _group_titles(stored / TRACE_FILE):
         plan.write(path, sites)
         (tapped := scratch / "tapped").mkdir()
@@ -128,12 +131,12 @@ def dry_run_of_gotest(
         root=package.root,
         sites=sites,
         plan=plan,
-        settings=program.virtual_settings(seed),
+        settings=program.virtual_settings(),
         difference=difference,
     )
 
 
-def _build_tests(replay: ReplayPlan, package: Package, scratch: Path) -> tuple[Path, list[ProbeSite]]:
+def _build_tests(replay: ReplayPlan, package: Package, scratch: Path) -> tuple[BuiltProgram, list[ProbeSite]]:
     sites: list[ProbeSite] = []
 
     def instrument(seen: Replacements, survey: Survey, files: list[Path]) -> None:

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 
 import typer
@@ -21,7 +20,7 @@ from raftkit.runner.setup.subject import name_for, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.plan.offered_parts import offered_parts, tests_of_files, tests_of_parts
 from raftkit.runs.batch.plan.options import BatchOptions
-from raftkit.runs.batch.plan.second_runs import CheckPlan, FailureToExplain, choose_explained
+from raftkit.runs.batch.plan.second_runs import FailureToExplain, choose_explained
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
 from raftkit.runs.batch.record.journal import Entry
@@ -89,7 +88,7 @@ class StressCommand(BatchCommand):
         )
 
     def worker(self, spec: BatchSpec, stack: ExitStack) -> Callable[..., TaskWorker[BatchTask]]:
-        return partial(SuiteWorker, check_plan=CheckPlan.of(spec))
+        return SuiteWorker
 
     def first_lines(self, progress: RunProgress, jobs: int) -> list[Line]:
         return first_lines(progress, jobs)

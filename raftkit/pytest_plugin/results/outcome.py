@@ -62,7 +62,7 @@ class SessionOutcome:
             fails_on_finding=self.settings.mode.fail_on_remarks and has_finding,
             side_failure=side_failure,
             excused_parts=self._excused_parts(),
-            troubles=(*self.troubles, *self.lost_reports),
+            troubles=(*self.troubles, *self.check_errors, *self.lost_reports),
             refusal=self.refusal,
             was_signalled=self.was_signalled,
             has_lost_output=is_silenced(sys.stdout),
@@ -99,6 +99,11 @@ class SessionOutcome:
         """Whether the command checks runs that pass, and has come to its end without trouble."""
         is_stopped = self.was_signalled or self.refusal or self.troubles or is_silenced(sys.stdout)
         return self.settings.field_checks is not FieldChecks.NONE and not is_stopped
+
+    @property
+    def check_errors(self) -> list[str]:
+        """Why a check that the user has asked for could not be made."""
+        return self.findings.errors if self.findings else []
 
     def check_summary(self) -> CheckSummary:
         """Return what the checked runs have shown."""

@@ -56,7 +56,12 @@ class RunResults:
     @property
     def warnings(self) -> list[str]:
         """What went wrong beside the tests, one sentence each."""
-        return [*self.files.warnings, *self.outcome.troubles, *self.outcome.lost_reports]
+        return [
+            *self.files.warnings,
+            *self.outcome.troubles,
+            *self.outcome.check_errors,
+            *self.outcome.lost_reports,
+        ]
 
     def add(self, nodeid: str, message: ResultMessage) -> None:
         """Take what a worker has put on its report."""

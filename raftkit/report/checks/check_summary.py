@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field
 
 from raftkit.model import SAVES
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.report.reported_result import ReportedResult
 
@@ -12,14 +13,19 @@ class ReportedFinding:
     """One defect, and the run that shows it. Its ``folder`` may not be written yet.
 
     ``count`` runs had it, ``among`` those that could show it: a run without fields cannot show a wrong step.
+    ``condition`` is the harsh condition of the run that shows it, if it had one.
     """
 
     record: ReportedResult
     folder: str
-    has_pauses: bool
+    condition: Harshness | None
     count: int
     is_gotest: bool = True
     among: int = 0
+
+    @property
+    def has_pauses(self) -> bool:
+        return self.condition is not None
 
     @property
     def needs_crash(self) -> bool:

@@ -223,7 +223,9 @@ class RunnerClient:
                 CheckFieldsCommand(request, passed), request, about, None
             )
         except ContractError as error:
-            return FieldsChecked(blind_spot=f"the checked run could not begin: {error.message}")
+            return FieldsChecked.not_started(error.message)
+        if isinstance(answer, Result) and answer.verdict is Verdict.ERROR:
+            return FieldsChecked.not_started(answer.reason)
         if isinstance(answer, Result):
             return FieldsChecked(blind_spot=f"the checked run did not finish: {answer.reason}")
         return answer

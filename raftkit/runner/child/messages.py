@@ -8,7 +8,7 @@ import signal
 import msgspec
 
 from raftkit.errors import Refusal
-from raftkit.model import Failure, Result
+from raftkit.model import CHECK_NOT_STARTED, Failure, Result
 from raftkit.runner.request import LogEvent, RunRequest
 
 # --- parent to child ---
@@ -119,6 +119,12 @@ class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
     wrong_steps: tuple[Failure, ...] = ()
     blind_spot: str = ""
     rules: int = 0
+    could_not_start: bool = False
+
+    @classmethod
+    def not_started(cls, why: str) -> "FieldsChecked":
+        """Return the answer for a run that has passed, and that an error of raftkit keeps from being checked."""
+        return cls(blind_spot=f"{CHECK_NOT_STARTED}: {why}", could_not_start=True)
 
 
 class InternalError(msgspec.Struct, frozen=True, tag="broken"):

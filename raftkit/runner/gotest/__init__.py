@@ -5,6 +5,7 @@ tester are replaced (``one_process.py``). In virtual time, Go's own library gets
 outside, as in the world of a Go lab. The verdict is that of Go's ``testing``. A failure gets its trace and its cause
 from a second run (``tracing/``).
 
+``single_run.py`` makes one run, and ``deciding_run.py`` says which runs a seed needs for its verdict.
 ``complaints.py`` says what a tester's error message proves. What a run's folder keeps, and its replay, are in
 ``raftkit/runs/gotest/``.
 """

@@ -22,6 +22,7 @@ from raftkit.support.machine_faults import require_programs
 from raftkit.worlds.go import (
     BuildInputs,
     GoSource,
+    LabFile,
     Replacements,
     Survey,
     build_from_one_source,
@@ -35,7 +36,6 @@ from raftkit.worlds.go import (
     read_lab_files,
     refusal,
     run_build,
-    save_lab_files,
     share_gob_engines,
     without_secrets,
 )
@@ -63,6 +63,18 @@ class Package:
         return GoSource(self.folder, self.root, self.module, with_tests=True, isolate=isolate)
 
 
+@dataclass(frozen=True, slots=True)
+class BuiltProgram:
+    """A package's tests, built.
+
+    Attributes:
+        files: The lab's folders and data files, of which each run gets a copy.
+    """
+
+    path: Path
+    files: tuple[LabFile, ...] = ()
+
+
 SHOW_CLOCK = SOURCE / "show_clock.go"
 """What is added to Go's own package testing, in virtual time."""
 _FAIL = "func (c *common) Fail() {"
@@ -81,7 +93,7 @@ def build_tests(
     reuse: bool = True,
     flags: Sequence[str] = (),
     for_debugger: bool = False,
-) -> Path:
+) -> BuiltProgram:
     """Build the tests of any lab's package into a program in ``folder``, and return the program.
 
     The schedule is built into the program, so a run needs only its seed. It has no effect in real time. With ``reuse``,
@@ -98,7 +110,7 @@ def build_tests(
         )
     require_programs(folder, "TMPDIR")
 
-    def build(inputs: BuildInputs) -> Path:
+    def build(inputs: BuildInputs) -> BuiltProgram:
         survey = replace(package.source(isolate=mode.isolate).survey(folder, inputs), schedule=mode.schedule)
         toolchain = survey.toolchain
         seen, module = survey.overlay(folder)
@@ -114,8 +126,9 @@ def build_tests(
             tests.compile_daemon(daemon)
         _copy_test_data(package, folder, isolate=mode.isolate)
         files = read_lab_files(package.folder, package.root, mode.schedule)
-        save_lab_files(tests.program, without_secrets(files, package.root) if mode.isolate else files)
-        return tests.program
+        if mode.isolate:
+            files = without_secrets(files, package.root)
+        return BuiltProgram(tests.program, tuple(files))
 
     return build_from_one_source(package.root, build)
 

@@ -7,224 +7,163 @@ mode seeks that very step.
 With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/setup/slow_runs.py``:
 
 1. It proves a bug by itself, as two leaders do.
-2. The seed fails without pauses, too. That run is also made after a pass, because pauses can hide a bug.
+2. The seed fails in a plain run, too. That run is also made after a pass, because pauses can hide a bug.
 3. An oracle objects.
 4. The trace shows that the run is stuck long after its last pause.
 """
 
-import re
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
-from functools import cached_property
-from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING
 
-from raftkit.errors import RaftkitError
-from raftkit.model import SECOND, Failure, RunMode, SideFailure, Verdict, schedules
+from raftkit.model import Failure, RunMode, Verdict, schedules
 from raftkit.model.slow_places import LONGEST_PAUSE_NS, LastPause
-from raftkit.runner.gotest.build import Package
-from raftkit.runner.gotest.go_test_output import GoTestOutput, read_output
 from raftkit.runner.gotest.harsh import excused, proves_bug
-from raftkit.runner.gotest.history_pages import find_histories, with_kept_names
-from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
-from raftkit.runner.gotest.verdict import Ending, judge
-from raftkit.support.explaining_limits import AFTER_STEP_NS
-from raftkit.worlds.go import FIELDS_OF_ALL, NO_SERVERS
-
-if TYPE_CHECKING:
-    from raftkit.runner.gotest.tracing.rule_check import RuleCheck
-    from raftkit.runner.gotest.tracing.tap_reader import TapReader
+from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.purpose import ForRuleCheck, GoTestPurpose
+from raftkit.runner.gotest.rule_checker import RuleChecker
+from raftkit.runner.gotest.single_run import GoTestRun, RunProgram
+from raftkit.runner.gotest.verdict import Ending
+from raftkit.runner.purpose import ForFinding, ForVariation
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GoTestRun:
-    """One process of a test.
+class SeedRuns:
+    """One test with one seed.
 
     Attributes:
-        ending: None for a pass.
-        histories: The pages that the tester has drawn, each with its name in a run's folder.
-        check: What the oracles say, if they were asked.
-        unpaused_ns: As in ``Result``.
-        repeat: Makes it again, with some attributes of its program changed.
+        program: The program without taps, under the conditions of the mode.
     """
 
-    ended: ProcessResult
-    output: GoTestOutput
-    ending: Ending | None
-    histories: dict[Path, str]
-    has_pauses: bool
-    has_fields: bool = False
-    check: "RuleCheck | None" = None
-    unpaused_ns: int = 0
-    repeat: Callable[..., ProcessResult] | None = None
-
-    @property
-    def failure(self) -> Failure | None:
-        """What counts against the lab, if anything."""
-        return self.ending.failure if self.ending and self.ending.verdict.is_failure else None
-
-
-Start = Callable[[GoTestProgram], GoTestRun]
-"""Runs one test with one seed in a program."""
-
-
-@dataclass(frozen=True)
-class SeedRunner:
-    """Runs the tests of one package.
-
-    Attributes:
-        built_for: The mode for which the program was built. Runs may differ from it in their pauses and checks.
-        built_in: The module's folder on the machine that has built the program, if that is another one.
-    """
-
-    package: Package
+    mode: RunMode
+    purpose: GoTestPurpose
     program: GoTestProgram
-    built_for: RunMode
-    should_stop: Callable[[], bool]
-    built_in: Path | None = None
+    run_program: RunProgram
+    checker: RuleChecker
 
-    @contextmanager
-    def starting(self, test: str, seed: int) -> Iterator[Start]:
-        """Yield what makes runs of a test. Their files last until the block ends."""
-        with ExitStack() as folders:
+    def decide(self) -> GoTestRun:
+        """Return the run that decides, with its final ending."""
+        tapped = self._run_with_taps()
+        if sought := self._with_sought_step(tapped):
+            return sought
 
-            def start(program: GoTestProgram) -> GoTestRun:
-                folder = TemporaryDirectory(
-                    prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
-                )
-                run = self._run(program, test, seed, Path(folders.enter_context(folder)))
-                return replace(run, repeat=lambda **changes: start(replace(program, **changes)).ended)
+        run = self._run_for_tester(tapped)
+        if self._is_proved(run):
+            return run
 
-            yield start
+        plain = self._run_without_harshness()
+        if plain is not None and plain.failure:
+            return plain
+        if plain is not None:
+            run = replace(run, unpaused_ns=plain.ended.lab_ns)
 
-    def decide(
-        self,
-        start: Start,
-        mode: RunMode,
-        *,
-        has_passed: bool = False,
-        checks_fields: bool = True,
-        found_ns: int | None = None,
-    ) -> GoTestRun:
-        """Return the run that decides. ``has_passed`` says that the seed is known to pass without pauses.
+        run = self._with_check(run, tapped)
+        return self._judge(run)
 
-        ``found_ns`` says when an earlier check of this run has found what is sought, so that the rest need not be read.
-        """
-        if found_ns and not mode.sought_step:
-            checks_fields = False  # an oracle or the tester has found it
-        program, tapped = replace(self.program, has_pauses=mode.harsh), None
-        if mode.checks_rules and program.tapped:
-            has_fields = checks_fields and schedules.GOTEST_CHECKS_FIELDS.is_in(mode.schedule)
-            tapped = start(with_taps(program, has_fields=has_fields))
-        if tapped and mode.sought_step:
-            if found_ns and (early := self._step_at(found_ns, mode.sought_step, tapped)):
-                return replace(tapped, ending=Ending(Verdict.FAILED, early))
-            check = self.check(tapped)
-            if step := check.find_step(mode.sought_step):
-                return replace(tapped, check=check, ending=Ending(Verdict.FAILED, step))
-        run = self._decide_without_fields(start, mode, program, tapped, has_passed)
-        if run.check and run.check.wrong_steps and not (run.failure or mode.sought_step):
-            return replace(run, ending=Ending(Verdict.FAILED, run.check.wrong_steps[0]))
+    # --- the runs ---
+
+    def _run_with_taps(self) -> GoTestRun | None:
+        """Make the run that the rules are checked on, if the mode asks for one."""
+        if not self.mode.checks_rules or self.program.tapped is None:
+            return None
+        return self.run_program(self.program.with_taps(records_fields=self._needs_fields()))
+
+    def _needs_fields(self) -> bool:
+        if not schedules.GOTEST_CHECKS_FIELDS.is_in(self.mode.schedule):
+            return False
+        match self.purpose:
+            case ForRuleCheck(reads_fields):
+                return reads_fields
+            case ForFinding(found_ns) if found_ns:
+                return bool(self.mode.sought_step)  # or else an oracle or the tester has found it
+        return True
+
+    def _run_for_tester(self, tapped: GoTestRun | None) -> GoTestRun:
+        """Return the run on which the lab's tester has its say. One with taps will do if it has passed."""
+        # The program with taps has no race detector.
+        if tapped is not None and tapped.ending is None and not self.mode.race:
+            return tapped
+        return self.run_program(self.program)
+
+    def _run_without_harshness(self) -> GoTestRun | None:
+        """Make the plain run beside a harsh one, unless the purpose says that the test has just passed."""
+        if self.program.harsh is None or isinstance(self.purpose, ForRuleCheck | ForVariation):
+            return None
+        return self.run_program(replace(self.program, harsh=None))
+
+    def _with_check(self, run: GoTestRun, tapped: GoTestRun | None) -> GoTestRun:
+        """Add what the oracles say. They are also asked for evidence about a harsh run that has failed."""
+        if tapped is None and run.failure and self.program.tapped is not None:
+            tapped = self.run_program(self.program.with_taps())
+        if tapped is None:
+            return run
+        check = self.checker.check(tapped, self.run_program, seeks_stall=run.failure is not None)
+        has_checked_nothing = not (check.has_messages or check.rules)
+        if has_checked_nothing and tapped.ending is not None and run.ending is None:
+            # The same run passes without taps, so the lab is not to blame.
+            check = check.not_started(tapped.ending.failure.summary)
+        return replace(run, check=check)
+
+    # --- judging them ---
+
+    def _with_sought_step(self, tapped: GoTestRun | None) -> GoTestRun | None:
+        """Return the run as a failure if it has the kind of wrong step that the mode seeks."""
+        kind = self.mode.sought_step
+        if tapped is None or not kind:
+            return None
+        if isinstance(self.purpose, ForFinding) and self.purpose.found_ns:
+            step = self.checker.find_step_at(self.purpose.found_ns, kind, tapped, self.run_program)
+            if step is not None:
+                return _failed(tapped, step)
+        check = self.checker.check(tapped, self.run_program)
+        step = check.find_step(kind)
+        return None if step is None else _failed(replace(tapped, check=check), step)
+
+    def _is_proved(self, run: GoTestRun) -> bool:
+        """Whether the tester has failed a run, and no harsh condition can excuse that."""
+        if run.failure is None:
+            return False
+        return not run.is_harsh or proves_bug(run.failure, run.output, self.checker.package.root)
+
+    def _judge(self, run: GoTestRun) -> GoTestRun:
+        """Give a run its final ending, now that the tester alone has not settled it."""
+        check = run.check
+        if check is not None and check.broken_rule:
+            return _failed(run, check.broken_rule)
+        if run.failure is not None:
+            run = self._unless_only_late(run, run.failure)
+        if run.failure is not None or check is None:
+            return run
+        if check.wrong_steps and not self.mode.sought_step:
+            return _failed(run, check.wrong_steps[0])
+        if check.could_not_start:
+            return replace(
+                run, ending=Ending(Verdict.ERROR, Failure(kind="HarnessFault", summary=check.blind_spot))
+            )
         return run
 
-    def _step_at(self, found_ns: int, variant: str, whole: GoTestRun) -> Failure | None:
-        """Return the wrong step at a time, if a run that ends soon after it shows it."""
-        stop_ns = found_ns + AFTER_STEP_NS[0]
-        if whole.repeat is None or stop_ns + SECOND >= whole.ended.lab_ns:
-            return None
-        step = self.check(replace(whole, ended=whole.repeat(stop_ns=stop_ns))).find_step(variant)
-        return step if step and step.any_evidence.rule_broken_ns == found_ns else None
+    def _unless_only_late(self, run: GoTestRun, failure: Failure) -> GoTestRun:
+        """Keep the failure of a harsh run if the run was stuck, and excuse it otherwise."""
+        assert run.ending is not None
+        stall = self._proved_stall(run)
+        if not stall:
+            return replace(run, ending=excused(failure))
+        proof = f"slowness cannot excuse this: {stall}"
+        observed = f"{failure.observed}; {proof}" if failure.observed else proof
+        return replace(run, ending=replace(run.ending, failure=replace(failure, observed=observed)))
 
-    def _decide_without_fields(
-        self, start: Start, mode: RunMode, program: GoTestProgram, tapped: GoTestRun | None, has_passed: bool
-    ) -> GoTestRun:
-        # The program with taps has no race detector.
-        run = tapped if tapped and not (tapped.ending or mode.race) else start(program)
-        if run.failure and (not mode.harsh or proves_bug(run.failure, run.output, self.package.root)):
-            return run
-        if mode.harsh and not has_passed:
-            if (without_pauses := start(self.program)).failure:
-                return without_pauses
-            run = replace(run, unpaused_ns=without_pauses.ended.lab_ns)
-        if run.failure and program.tapped:
-            tapped = tapped or start(with_taps(program))
-        if tapped:
-            run = replace(run, check=self.check(tapped, seeks_stall=bool(run.failure)))
-        if run.check and run.check.broken_rule:
-            return replace(run, ending=Ending(Verdict.FAILED, run.check.broken_rule))
-        if not (run.ending and run.failure):
-            return run
-        if stall := self._proved_stall(run, program, start):
-            observed = "; ".join(
-                filter(None, (run.failure.observed, f"slowness cannot excuse this: {stall}"))
-            )
-            return replace(run, ending=replace(run.ending, failure=replace(run.failure, observed=observed)))
-        return replace(run, ending=excused(run.failure))
-
-    def check(self, tapped: GoTestRun, *, seeks_stall: bool = False) -> "RuleCheck":
-        """Give a run of the program with taps to the oracles."""
-        from raftkit.runner.gotest.tracing.rule_check import check_rules  # slow to import
-
-        sources = self.program.sources if tapped.has_fields else None
-        return check_rules(
-            self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources, repeat=tapped.repeat
-        )
-
-    def find_side_failure(self) -> SideFailure | None:
-        """Return the safety rule that was broken while the names for the checks were learned."""
-        with suppress(RaftkitError, OSError):  # the user may edit the lab during a hunt
-            return self._reader.names.find_failure() if self.program.tapped else None
-        return None
-
-    @cached_property
-    def _reader(self) -> "TapReader":
-        from raftkit.runner.gotest.tracing.tap_reader import TapReader
-
-        return TapReader(self.package, self.built_for, self.program.limits)
-
-    def _proved_stall(self, run: GoTestRun, program: GoTestProgram, start: Start) -> str:
-        """If the pauses went on while the tester waited, it must also wait in vain when they end before."""
+    def _proved_stall(self, run: GoTestRun) -> str:
+        """Return what was overdue at the end of a run, if pauses cannot be the reason."""
         if run.check is None or not run.check.stall:
             return ""
         if run.check.late_pauses_ns is None:
             return run.check.stall
-        last = LastPause(
-            at_ns=0, place=0, percent=0, others_until_ns=run.check.late_pauses_ns - LONGEST_PAUSE_NS
-        )
-        again = start(with_taps(replace(program, last_pause=last)))
-        check = self.check(again, seeks_stall=bool(again.failure))
-        return run.check.stall if check.stall and check.late_pauses_ns is None else ""
-
-    def _run(self, program: GoTestProgram, test: str, seed: int, folder: Path) -> GoTestRun:
-        package = self.package
-        ended = program.run_test(test, seed, folder, self.should_stop)
-        output = read_output(ended.output, has_stacks=ended.has_stacks, has_races=self.built_for.race)
-        histories = find_histories(folder)
-        output = replace(output, lines=with_kept_names(output.lines, histories))
-        if self.built_in:  # stacks name the files there, and the judge reads those here
-            paths = f"{self.built_in}/", f"{package.root}/"
-            output = replace(output, dump=_moved(output.dump, *paths), race=_moved(output.race, *paths))
-        ending = judge(
-            test, ended, output, program.limits, package.root, package.folder, isolate=program.isolate
-        )
-        return GoTestRun(
-            ended=ended,
-            output=output,
-            ending=ending,
-            histories=histories,
-            has_pauses=program.has_pauses,
-            has_fields=program.recorded_servers == FIELDS_OF_ALL,
-        )
+        # The pauses went on while the tester waited. So it must also wait in vain when they end before that.
+        pauses_end_ns = run.check.late_pauses_ns - LONGEST_PAUSE_NS
+        last_pause = LastPause(at_ns=0, place=0, percent=0, others_until_ns=pauses_end_ns)
+        again = self.run_program(self.program.with_last_pause(last_pause).with_taps())
+        check = self.checker.check(again, self.run_program, seeks_stall=again.failure is not None)
+        is_still_stuck = check.stall and check.late_pauses_ns is None
+        return run.check.stall if is_still_stuck else ""
 
 
-def with_taps(program: GoTestProgram, *, has_fields: bool = False) -> GoTestProgram:
-    """Return the twin of a program that records what the oracles read, and perhaps the fields."""
-    assert program.tapped is not None
-    return replace(program, path=program.tapped, recorded_servers=FIELDS_OF_ALL if has_fields else NO_SERVERS)
-
-
-def _moved(stacks: str, old: str, new: str) -> str:
-    """Only at the start of a line: a lab in ``/src`` must not move ``/usr/local/go/src/sync``."""
-    return re.sub(rf"(?m)^([ \t]+){re.escape(old)}", lambda found: found[1] + new, stacks)
+def _failed(run: GoTestRun, failure: Failure) -> GoTestRun:
+    return replace(run, ending=Ending(Verdict.FAILED, failure))

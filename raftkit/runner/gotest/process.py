@@ -5,19 +5,28 @@ import os
 import signal
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
+from typing import Self
 
 from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA
 from raftkit.model import SECOND, Clock, Limits, Remark
-from raftkit.model.slow_places import ONLY_AT_CRASHES, LastPause
+from raftkit.model.harshness import Harshness
+from raftkit.model.slow_places import LastPause
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
+from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
 from raftkit.runner.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
-from raftkit.worlds.go import RECORDED_SERVERS, load_lab_files, make_working_folder, runtime_settings
+from raftkit.worlds.go import (
+    FIELDS_OF_ALL,
+    NO_SERVERS,
+    RECORDED_SERVERS,
+    make_working_folder,
+    runtime_settings,
+)
 from raftkit.worlds.messages import SourceLoaded
 from raftkit.worlds.sandbox import kill_running_thread, sample_of
 
@@ -63,49 +72,82 @@ class ProcessResult:
 
 
 @dataclass(frozen=True, slots=True)
+class HarshConditions:
+    """How a run is made hard.
+
+    Attributes:
+        last_pause: Where the pauses end, in a run that looks for the pause that mattered.
+    """
+
+    kind: Harshness
+    last_pause: LastPause | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class GoTestProgram:
-    """A package's tests, built, and the limits of each run.
+    """A package's tests, built, with the limits and the conditions of a run.
 
     Attributes:
         hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
         recorded_servers: For a program with taps, the servers whose statements it records; see ``RECORDED_SERVERS``.
         stop_ns: When to end a test, in place of its limit.
-        has_pauses: Whether its slow places hold goroutines.
-        last_pause: Where the slow places end, in a run that looks for the pause that mattered.
+        harsh: None for a plain run.
         remarks: What would keep ``go test`` from running these tests.
         tapped: The same tests with the taps that the oracles need, if they are built.
         sources: The files of Raft that this twin can record.
         why_untapped: Why there is no such twin, although one was wanted.
     """
 
-    path: Path
+    built: BuiltProgram
     clock: Clock
     limits: Limits
     isolate: bool = False
     hidden: tuple[str, ...] = ()
     recorded_servers: str | None = None
     stop_ns: int | None = None
-    has_pauses: bool = False
-    last_pause: LastPause | None = None
+    harsh: HarshConditions | None = None
     remarks: tuple[Remark, ...] = ()
-    tapped: Path | None = None
+    tapped: BuiltProgram | None = None
     sources: tuple[SourceLoaded, ...] = ()
     why_untapped: str = ""
 
-    def virtual_settings(self, seed: int) -> dict[str, str]:
-        """The environment variables of a run in virtual time."""
-        pauses = "at crashes" if seed in ONLY_AT_CRASHES else "on"
-        return runtime_settings(Clock.VIRTUAL, self.limits) | {
-            "TZ": "UTC",
-            "RAFTKIT_PAUSES": pauses if self.has_pauses else "",
-            "RAFTKIT_LAST_PAUSE": " ".join(map(str, self.last_pause or ())),
-        }
+    @property
+    def path(self) -> Path:
+        return self.built.path
+
+    @property
+    def records_fields(self) -> bool:
+        return self.recorded_servers == FIELDS_OF_ALL
+
+    def under(self, condition: Harshness | None) -> Self:
+        """Return the program for a run with this harsh condition, or with none."""
+        return replace(self, harsh=None if condition is None else HarshConditions(condition))
+
+    def with_last_pause(self, last_pause: LastPause) -> Self:
+        """Return the program for the same harsh run, up to one of its pauses."""
+        assert self.harsh is not None
+        return replace(self, harsh=replace(self.harsh, last_pause=last_pause))
+
+    def with_taps(self, *, records_fields: bool = False) -> Self:
+        """Return the twin that records what the oracles read, and perhaps the fields."""
+        assert self.tapped is not None
+        recorded_servers = FIELDS_OF_ALL if records_fields else NO_SERVERS
+        return replace(self, built=self.tapped, recorded_servers=recorded_servers)
+
+    def virtual_settings(self) -> dict[str, str]:
+        """Return the environment variables of a run in virtual time."""
+        settings = runtime_settings(Clock.VIRTUAL, self.limits)
+        settings |= {"TZ": "UTC", "RAFTKIT_PAUSES": "", "RAFTKIT_LAST_PAUSE": ""}
+        if self.harsh is not None:
+            settings["RAFTKIT_PAUSES"] = self.harsh.kind.value
+            settings["RAFTKIT_LAST_PAUSE"] = " ".join(map(str, self.harsh.last_pause or ()))
+        return settings
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
     ) -> ProcessResult:
         """Run one test; see :meth:`run`."""
-        return self.run(self.arguments_for(test), f"{seed}/{test}", folder, should_stop, seed)
+        return self.run(self.arguments_for(test), f"{seed}/{test}", folder, should_stop)
 
     def arguments_for(self, test: str) -> list[str]:
         """Return the arguments that make the program run one test."""
@@ -122,7 +164,6 @@ class GoTestProgram:
         chance: str,
         folder: Path,
         should_stop: Callable[[], bool] = never_cancel,
-        seed: int = 0,
     ) -> ProcessResult:
         """Run the program until it ends, or exceeds a limit.
 
@@ -137,7 +178,7 @@ class GoTestProgram:
         output, is_virtual = folder / "output", self.clock is Clock.VIRTUAL
         with open(folder / SHARED_FILE, "w+b", 0) as shared, open(output, "a+b") as printed:
             shared.write(bytes(TAPS_AT))  # a hole would end the process on a full disk
-            virtual = self.virtual_settings(seed)
+            virtual = self.virtual_settings()
             if self.recorded_servers is not None:
                 shared.truncate(TAPS_AT + TAP_BYTES)
                 virtual[RECORDED_SERVERS] = self.recorded_servers
@@ -199,7 +240,7 @@ class GoTestProgram:
 
     def _place(self, folder: Path) -> Path:
         """Make the folder in which a test runs. The tester of 2026 needs ``src`` in its path."""
-        place = make_working_folder(folder / "src", load_lab_files(self.path))
+        place = make_working_folder(folder / "src", self.built.files)
         if (servers := self.path.parent / DAEMONS).is_dir():
             (place.parent / DAEMONS).symlink_to(servers)
         if (data := self.path.with_name(TEST_DATA)).is_dir():

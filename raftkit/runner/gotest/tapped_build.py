@@ -10,7 +10,7 @@ from raftkit.course.editions import shared_name
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Layer, RunMode
 from raftkit.report.screen.terminal import say
-from raftkit.runner.gotest.build import Package, build_tests
+from raftkit.runner.gotest.build import BuiltProgram, Package, build_tests
 from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
 from raftkit.support.text import sanitize_line, shorten
 from raftkit.worlds.go import Replacements, Survey, put_taps, recorder_flags
@@ -20,7 +20,7 @@ from raftkit.worlds.messages import SourceLoaded
 class TappedBuild(NamedTuple):
     """The twin and the files that it can record, or else why there is none."""
 
-    path: Path | None = None
+    program: BuiltProgram | None = None
     sources: tuple[SourceLoaded, ...] = ()
     why_not: str = ""
 
@@ -49,7 +49,8 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
             built, sources = build(Layer.RAFT)
         except ContractError:  # its messages can still be checked
             built, sources = build(None)
-        return TappedBuild(built.replace(program.with_name("tapped")), sources)
+        moved = built.path.replace(program.with_name("tapped"))
+        return TappedBuild(BuiltProgram(moved, built.files), sources)
     except ContractError as error:
         why = "the lab does not compile with the code that raftkit adds to record messages"
         said = sanitize_line(shorten(" ".join(error.found.split()), 200))
@@ -61,7 +62,7 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
 
 def build_with_taps(
     package: Package, mode: RunMode, raft: Location, parent: Path, layer: Layer | None, *, reuse: bool = True
-) -> tuple[Path, tuple[SourceLoaded, ...]]:
+) -> tuple[BuiltProgram, tuple[SourceLoaded, ...]]:
     """Build a program that can record a layer, in a new folder below ``parent``. Return it, and that layer's files.
 
     Raises:

@@ -16,6 +16,7 @@ import msgspec
 from raftkit.model import Result
 from raftkit.report.defects import defect_key
 from raftkit.report.screen.terminal import open_screen
+from raftkit.runner.purpose import ForFinding
 from raftkit.runs.batch.plan.second_runs import seconds_for_finding
 from raftkit.runs.batch.record.result_writer import complete_folder, result_of
 from raftkit.runs.batch.tally.findings import FindingRun, Findings
@@ -112,7 +113,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             limits=spec.limits,
             mode=spec.mode,
             folder=str(folder),
-            found_ns=run.found_ns,
+            purpose=ForFinding(run.found_ns),
         )
         result = result_of(worker.make(task))
         if not result.verdict.is_failure:

@@ -102,6 +102,7 @@ class BatchLoop:
                     mode=spec.mode,
                     folder=folder,
                     keep=spec.keep,
+                    follow_ups=run.follow_ups,
                     sources=self._files,
                     chunk_size=len(chunk),
                 )

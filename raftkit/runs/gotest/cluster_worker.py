@@ -10,15 +10,17 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.errors import RaftkitError
+from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.select import list_tests
 from raftkit.runs.batch.dask import ClusterError
+from raftkit.runs.gotest.further_worker import FurtherRunWorker
 from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.worlds.go import find_toolchain
 
 
 def cluster_worker(
     worker: GoTestWorker, client_cwd: str, should_stop: Callable[[], bool], *, cwd: Path
-) -> GoTestWorker:
+) -> FurtherRunWorker:
     """Return the client's worker with this machine's copies of the files. ``cwd`` is the copy of ``client_cwd``.
 
     Raises:
@@ -27,8 +29,13 @@ def cluster_worker(
     package = worker.package
     copies = str(cwd).removesuffix(client_cwd)
     root = f"{copies}{package.root}"
-    program = replace(worker.program, path=Path(f"{copies}{worker.program.path}"), hidden=(root,))
-    program = replace(program, tapped=program.tapped and Path(f"{copies}{program.tapped}"))
+
+    def copy_of(built: BuiltProgram) -> BuiltProgram:
+        return replace(built, path=Path(f"{copies}{built.path}"))
+
+    program = replace(worker.program, built=copy_of(worker.program.built), hidden=(root,))
+    if program.tapped is not None:
+        program = replace(program, tapped=copy_of(program.tapped))
     try:
         find_toolchain()  # Go's parser reads the lines of a failure
         list_tests(program)
@@ -38,4 +45,5 @@ def cluster_worker(
             f"It needs Go, and the same system and kind of processor as your machine\n{error}"
         ) from None
     here = replace(package, folder=Path(f"{copies}{package.folder}"), root=Path(root))
-    return replace(worker, package=here, program=program, should_stop=should_stop, built_in=package.root)
+    worker = replace(worker, package=here, program=program, should_stop=should_stop, built_in=package.root)
+    return FurtherRunWorker(worker)

@@ -7,7 +7,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from raftkit.model import Result
+from raftkit.model import Result, RunMode
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runs.batch.plan.spec import BatchSpec
@@ -25,7 +25,7 @@ class Explainer:
     spec: BatchSpec
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
-    def explain(self, result: Result, folder: Path, should_stop: Callable[[], bool]) -> Result:
+    def explain(self, result: Result, folder: Path, mode: RunMode, should_stop: Callable[[], bool]) -> Result:
         """Return a failed result with its cause, or with a warning that says why it has none."""
         assert result.failure is not None
         result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
@@ -36,7 +36,7 @@ class Explainer:
             return replace(result, warnings=(*result.warnings, warning))
         with self._lock:  # a second tracer would build its program again
             tracer = self._tracer
-        return tracer.explain(result, folder, should_stop)
+        return tracer.explain(result, folder, should_stop, mode=mode)
 
     def prepare(self) -> None:
         """Import and build what explanations need, so that copies of this process need not each do it."""

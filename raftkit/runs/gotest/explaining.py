@@ -57,7 +57,7 @@ def explain_failures(
 
     def explain(worker: LabWorkerClient, entry: Entry) -> tuple[Entry, Result]:
         assert entry.result is not None
-        return entry, worker.explain(entry.result, (folder / entry.folder).absolute())
+        return entry, worker.explain(entry.result, (folder / entry.folder).absolute(), spec.mode)
 
     at_a_time = min(jobs, len({each.symptom for each in failures if each.is_quick}))
     if at_a_time > 1 and not processes.are_started:

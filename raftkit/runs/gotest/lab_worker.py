@@ -6,12 +6,12 @@ from functools import partial
 from pathlib import Path
 from typing import Self, TypeVar
 
-from raftkit.model import Result
+from raftkit.model import Result, RunMode
 from raftkit.runner.gotest.traceable import tracing_seconds
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.runs.batch.workers.worker_processes import ShouldStop, WorkerProcesses
 from raftkit.runs.gotest.explainer import Explainer
-from raftkit.runs.gotest.worker import GoTestWorker
+from raftkit.runs.gotest.further_worker import FurtherRunWorker
 
 T = TypeVar("T")
 
@@ -20,20 +20,21 @@ T = TypeVar("T")
 class LabWorker:
     """Does the work, in the process that has it."""
 
-    runs: GoTestWorker
+    runs: FurtherRunWorker
     explainer: Explainer
 
     def stopped_by(self, should_stop: ShouldStop) -> Self:
         """Return one like it for another thread or process."""
-        return replace(self, runs=replace(self.runs, should_stop=should_stop))
+        tests = replace(self.runs.tests, should_stop=should_stop)
+        return replace(self, runs=replace(self.runs, tests=tests))
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make one run."""
         return self.runs.make(task)
 
-    def explain(self, result: Result, folder: Path) -> Result:
+    def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
         """Return a failed result with its cause."""
-        return self.explainer.explain(result, folder, self.runs.should_stop)
+        return self.explainer.explain(result, folder, mode, self.runs.tests.should_stop)
 
     def close(self) -> None:
         """End what its runs have left."""
@@ -64,13 +65,17 @@ class LabWorkerClient:
             self._on_begin(task.test.name)
         return self._call(partial(LabWorker.make, task=task))
 
-    def explain(self, result: Result, folder: Path) -> Result:
+    def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
         """Return a failed result with its cause, or with a warning that says why it has none."""
-        return self._call(partial(LabWorker.explain, result=result, folder=folder))
+        return self._call(partial(LabWorker.explain, result=result, folder=folder, mode=mode))
 
     def explain_finding(self, task: BatchTask, result: Result, seconds: float) -> Result:
         """The same, unless it is expected to take more than so many seconds."""
-        return result if tracing_seconds(result) >= seconds else self.explain(result, Path(task.folder))
+        return (
+            result
+            if tracing_seconds(result) >= seconds
+            else self.explain(result, Path(task.folder), task.mode)
+        )
 
     def close(self) -> None:
         """End its own worker. The processes go on for others."""

@@ -10,7 +10,7 @@ from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.select import part_of
 from raftkit.runner.gotest.tapped_build import TappedBuild, build_tapped
 from raftkit.runner.repeating.recipe import Recipe
-from raftkit.runs.batch.plan.second_runs import CheckPlan
+from raftkit.runs.batch.plan.planner import has_further_runs
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.shown_build import shown_build
 from raftkit.support.text import sanitize_line
@@ -25,7 +25,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         say([(f"warning: {warning}", "yellow")])
     with shown_build(package.root, run.mode):
         program = build_tests(package, run.mode, folder.resolve())
-        tapped = build_tapped(package, run.mode, program) if _needs_oracles(run) else TappedBuild()
+        tapped = build_tapped(package, run.mode, program.path) if _needs_oracles(run) else TappedBuild()
         remarks = go_test_remarks(package.source(isolate=run.mode.isolate))
     if not schedules.GO_TEST_REMARKS.is_in(run.mode.schedule):
         remarks = tuple(remark for remark in remarks if remark.kind == "VetFinding")
@@ -36,7 +36,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         run.mode.isolate,
         (str(package.root),),
         remarks=remarks,
-        tapped=tapped.path,
+        tapped=tapped.program,
         sources=tapped.sources,
         why_untapped=tapped.why_not,
     )
@@ -45,9 +45,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
 def _needs_oracles(run: BatchSpec | Recipe) -> bool:
     mode = run.mode
     seeks_evidence = mode.harsh and mode.oracles is OracleSet.ALL and mode.clock is Clock.VIRTUAL
-    return (
-        mode.checks_rules or seeks_evidence or (isinstance(run, BatchSpec) and CheckPlan.of(run) is not None)
-    )
+    return mode.checks_rules or seeks_evidence or (isinstance(run, BatchSpec) and has_further_runs(run))
 
 
 def planned_test(test: str, package: Package) -> PlannedTest:

@@ -29,6 +29,7 @@ from raftkit.runner.repeating.recipe import Recipe, SavedFailure, load_failure, 
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.record.run_folder import write_run_folder, write_timeline
 from raftkit.runs.batch.workers.task import BatchTask
+from raftkit.runs.gotest.further_worker import FurtherRunWorker
 from raftkit.runs.gotest.preparation import build_program, planned_test
 from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.runs.options import gotest_options, one_test_limits
@@ -199,7 +200,7 @@ def _run_again(
         folder=str(scratch / AGAIN),
         keep="all",
     )
-    result = GoTestWorker(package, program, never_cancel).make(task).result
+    result = FurtherRunWorker(GoTestWorker(package, program, never_cancel)).make(task).result
     assert result is not None
     if recorded and result.failure:
         # Earlier versions knew neither of these, and traced a hang or a flood up to the test's end.

@@ -8,7 +8,7 @@ Such a finding is stored as a failure of the suite ``saves``.
 
 import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from raftkit.errors import ContractError
@@ -20,7 +20,14 @@ from raftkit.runner.explaining.failure_signature import failure_signature
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.crash_tests import crash_limits, crash_mode, planned_crash_test
+from raftkit.runs.batch.plan.crash_tests import (
+    WITH_SNAPSHOTS,
+    WITHOUT_SNAPSHOTS,
+    crash_limits,
+    crash_mode,
+    planned_crash_test,
+)
+from raftkit.runs.batch.plan.further_runs import CrashRun
 from raftkit.runs.batch.plan.second_runs import LONGEST_SECONDS
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder
@@ -37,8 +44,17 @@ class SaveCrashes:
         self._raft = ""
         self.close = self._child.close
 
-    def check(self, test: str, seed: int, limits: Limits, mode: RunMode) -> CheckedRun:
-        """Make a run, and return its finding, or why it says nothing."""
+    def check(self, run: CrashRun, limits: Limits, mode: RunMode) -> Iterator[CheckedRun]:
+        """Make a run. If one with snapshots says nothing, the saves without them are still worth a second one."""
+        if run.takes_snapshots:
+            check = self._check(WITH_SNAPSHOTS, run.seed, limits, mode)
+            yield check
+            if not check.blind_spot:
+                return
+        yield self._check(WITHOUT_SNAPSHOTS, run.seed, limits, mode)
+
+    def _check(self, test: str, seed: int, limits: Limits, mode: RunMode) -> CheckedRun:
+        """Return the finding of one run, or why it says nothing."""
         from raftkit.runner.side_runs.fewer_crashes import CrashTrials  # slow to import
 
         began, broke, reason = time.monotonic(), None, ""
@@ -90,6 +106,11 @@ class SaveCrashes:
     def _run(self, request: RunRequest) -> Result:
         test = planned_crash_test(request.test)
         return self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+
+
+def left_out(reason: str) -> CheckedRun:
+    """Return the record of a run that was due, and was not made."""
+    return CheckedRun(crash_test=WITHOUT_SNAPSHOTS, blind_spot=reason)
 
 
 def _cut_short(result: Result) -> str:

@@ -1,4 +1,4 @@
-"""How one run of a lab's own test is made, and what it leaves in its folder."""
+"""How one run of a lab's own test is made, and what it leaves in its folder. ``grade`` and ``replay`` use this, too."""
 
 import contextlib
 import shutil
@@ -8,50 +8,49 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.model import Failure, Result, RunMode, Verdict
+from raftkit.model import Failure, Remark, Result, RunMode, Verdict
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
+from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.history_pages import with_kept_names
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.gotest.purpose import GoTestPurpose
 from raftkit.runner.gotest.remarks import remarks_on
+from raftkit.runner.gotest.rule_checker import RuleChecker
+from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.runner.judging.machine_check import as_error, checked_run
-from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.crash_tests import (
-    WITH_SNAPSHOTS,
-    WITHOUT_SNAPSHOTS,
-)
-from raftkit.runs.batch.plan.second_runs import CheckPlan
+from raftkit.runs.batch.plan.further_runs import FirstRun
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder
 from raftkit.runs.batch.tally.slowest_agreement import SlowAgreement
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
-from raftkit.runs.gotest.hunt import check_seed, checks_of, kill_while_busy
-from raftkit.runs.gotest.save_crashes import SaveCrashes
 from raftkit.support.machine_faults import full_disk
 from raftkit.support.paths import OUTPUT_FILE
 
 SAVED_BYTES = 1 << 26
 """Of a longer output, a folder keeps the two ends."""
 SHOWN_BYTES = 1 << 21
+EVENTS_AN_RPC = 4
+"""It is sent, delivered, replied to and answered."""
+BYTES_AN_EVENT = 1_000
+"""Reading a request with a long log is the work of many events."""
+RPCS_A_SECOND = 200
+"""Assumed if the tester prints no numbers, as before 2018. Figure 8 on the unreliable network has about that many."""
 
 
 @dataclass(frozen=True, slots=True)
 class GoTestWorker:
-    """A :class:`~raftkit.runs.batch.workers.task.TaskWorker` that starts the test program once for each run.
+    """Starts the test program once for each run. No process outlives its run, so there is nothing to close.
 
     Attributes:
         is_verbose: Whether outcomes have what their tests printed.
         defers_causes: Whether to mark the failures that a second run can explain.
         built_in: The module's folder on the machine that has built the program, if that is another one.
-        check_plan: That of a hunt, which checks some of the seeds that pass.
-        source: What the program was built from, if the user can edit that meanwhile.
-        counts_checks: Whether a summary will say how much was checked.
     """
 
     package: Package
@@ -60,22 +59,10 @@ class GoTestWorker:
     is_verbose: bool = False
     defers_causes: bool = False
     built_in: Path | None = None
-    check_plan: CheckPlan | None = None
-    counts_checks: bool = False
-    source: Implementation | None = None
-    _crashes: list[SaveCrashes] = field(default_factory=list, init=False, compare=False)
-    _runners: dict[RunMode, SeedRunner] = field(default_factory=dict, init=False, compare=False)
-
-    def close(self) -> None:
-        """End the runner child, if a hunt has started one. No test program outlives its run."""
-        while self._crashes:
-            self._crashes.pop().close()
+    _checkers: dict[RunMode, RuleChecker] = field(default_factory=dict, init=False, compare=False)
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
-        """Make one run. Its folder is made if it failed, if all are kept, or if the tester has drawn a history."""
-        assert task.test is not None
-        if task.test.suite:
-            return self._save_crashes().make(task)
+        """Make one run. If the machine has ended it, the verdict is *error*."""
         outcomes: list[TaskOutcome[BatchTask]] = []
 
         def run() -> Result:
@@ -83,122 +70,161 @@ class GoTestWorker:
             assert outcomes[-1].result is not None
             return outcomes[-1].result
 
-        result, outcome = checked_run(run, task.limits), outcomes[-1]
+        result = checked_run(run, task.limits)  # it tries again if the process was killed from outside
         if result.verdict.is_failure and (fault := full_disk(self.program.path.parent)):
             result = as_error(result, fault)  # testers write files, too
         if result.failure is not None and result.verdict is Verdict.ERROR:
             return TaskOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
-        if self.check_plan and task.found_ns is None and result.verdict is Verdict.PASSED:
-            checks = tuple(check_seed(self._runner(task.mode), self.check_plan, result))
-            outcome = msgspec.structs.replace(outcome, checks=(*checks, *outcome.checks))
-        if side := self._runner(task.mode).find_side_failure():
-            return msgspec.structs.replace(outcome, result=replace(result, side_failure=side))
-        return outcome
+        return outcomes[-1]
 
-    def _save_crashes(self) -> SaveCrashes:
-        if not self._crashes:
-            self._crashes.append(SaveCrashes(self.package, self.should_stop))
-        return self._crashes[0]
+    @contextlib.contextmanager
+    def runs_of(
+        self, task: BatchTask, seed: int, mode: RunMode, purpose: GoTestPurpose
+    ) -> Iterator[SeedRuns]:
+        """Yield the runs of a task's test with a seed. Their files last until the block ends."""
+        assert task.test is not None
+        runner = GoTestRunner(self.package, self.should_stop, mode.race, self.built_in)
+        with runner.runs_of(task.test.id, seed) as run_program:
+            yield SeedRuns(
+                mode=mode,
+                purpose=purpose,
+                program=self.program.under(mode.harshness(seed)),
+                run_program=run_program,
+                checker=self.checker(task.mode),
+            )
 
-    def _crash_checks(self, task: BatchTask, test: str, run: GoTestRun) -> Iterator[CheckedRun]:
-        """The run that has passed shows what the lab may be asked for: restarts, and perhaps snapshots."""
-        if not self.check_plan or task.found_ns is not None or Note.RESTART not in run.ended.notes:
-            return
-        for seed in () if run.ending else self.check_plan.busy_kill_seeds(task.seed):
-            yield kill_while_busy(self._runner(task.mode), test, seed)
-        for seed in self.check_plan.crash_seeds(test, task.seed):
-            if run.ending:
-                yield _left_out("the seed that they follow has not passed")
-            elif self.source and (changed := self.source.changed_files):
-                yield _left_out(f"{changed[0]} has changed since the build")
-            else:
-                if Note.SNAPSHOT in run.ended.notes:
-                    yield (check := self._save_crashes().check(WITH_SNAPSHOTS, seed, task.limits, task.mode))
-                    if not check.blind_spot:
-                        continue
-                elif "Snapshot" in test:  # until 2020, each lab had its own name for that method
-                    yield _left_out(f"{test} has called no method Snapshot of Raft")
-                yield self._save_crashes().check(WITHOUT_SNAPSHOTS, seed, task.limits, task.mode)
-
-    def _runner(self, mode: RunMode) -> SeedRunner:
-        """It remembers what it has read of the lab, so it serves all runs."""
-        new = SeedRunner(self.package, self.program, mode, self.should_stop, self.built_in)
-        return self._runners.setdefault(mode, new)
+    def checker(self, mode: RunMode) -> RuleChecker:
+        """Return the one checker for the tasks with this mode."""
+        return self._checkers.setdefault(mode, RuleChecker(self.package, self.program, mode))
 
     def _run(self, task: BatchTask) -> TaskOutcome[BatchTask]:
+        with self.runs_of(task, task.seed, task.mode, task.purpose) as runs:
+            run = runs.decide()
+            remarks = remarks_on(run.ended, run.output, self.program.remarks)
+            # The count of checks goes by the run before a remark has failed it.
+            is_checked = task.mode.checks_rules and (run.check is not None or run.failure is None)
+            if run.ending is None and remarks and task.mode.fail_on_remarks:
+                run = replace(run, ending=_failed_by(remarks[0]))
+                remarks = ()
+            result = self._result(task, run, remarks)
+            _write_folder(task, run, result.verdict)
+            printed = _output_of(run, SHOWN_BYTES) if self.is_verbose else ""
+        return TaskOutcome(
+            task=task,
+            result=result,
+            broke=run.ending.signature(run.ended.lab_ns) if run.ending else None,
+            printed=printed,
+            checks=(extent_of_check(run, task.mode),) if is_checked else (),
+            first_run=_as_first_run(run, result),
+            slow_agreement=_slow_agreement(run),
+        )
+
+    def _result(self, task: BatchTask, run: GoTestRun, remarks: tuple[Remark, ...]) -> Result:
         assert task.test is not None
         test = task.test.id
-        runner = self._runner(task.mode)
-        with runner.starting(test, task.seed) as start:
-            run = runner.decide(start, task.mode, found_ns=task.found_ns)
-            ended, output, ending, histories = run.ended, run.output, run.ending, run.histories
-            remarks = remarks_on(ended, output, self.program.remarks)
-            if ending is None and remarks and task.mode.fail_on_remarks:
-                remark = remarks[0]
-                failure = Failure(
-                    kind=remark.kind,
-                    summary=remark.summary,
-                    expected=remark.expected,
-                    observed=remark.observed,
-                    advice=remark.advice,
-                )
-                ending, remarks = Ending(Verdict.FAILED, failure), ()
-            verdict = ending.verdict if ending else Verdict.PASSED
-            remove_run_folder(task.folder)  # of an earlier try
-            if task.keeps_trace(verdict) or histories:
-                _save(Path(task.folder), readable_output(ended.output, SAVED_BYTES), histories)
-            printed = (
-                with_kept_names(readable_output(ended.output, SHOWN_BYTES), histories)
-                if self.is_verbose
-                else ""
-            )
+        numbers = run.output.numbers
         result = Result(
             id=test,
             part=task.test.part,
-            title=output.title or test,
+            title=run.output.title or test,
             seed=task.seed,
-            verdict=verdict,
-            reason=ending.failure.summary if ending else "",
-            failure=ending.failure if ending else None,
+            verdict=Verdict.PASSED,
             remarks=remarks,
             clock=task.mode.clock,
-            lab_ns=ended.lab_ns,
-            slow_ns=max(ended.lab_ns, 1) if run.has_pauses else 0,
+            lab_ns=run.ended.lab_ns,
+            slow_ns=max(run.ended.lab_ns, 1) if run.is_harsh else 0,
             unpaused_ns=run.unpaused_ns,
             warnings=_warnings(test, run, task.mode),
-            wall_seconds=ended.wall_seconds,
-            cpu_seconds=ended.cpu_seconds,
-            servers=output.numbers.servers,
-            rpcs=output.numbers.rpcs,
-            bytes=output.numbers.bytes,
-            commits=output.numbers.commits,
+            wall_seconds=run.ended.wall_seconds,
+            cpu_seconds=run.ended.cpu_seconds,
+            servers=numbers.servers,
+            rpcs=numbers.rpcs,
+            bytes=numbers.bytes,
+            commits=numbers.commits,
         )
-        if self.defers_causes and result.failure and can_be_traced(result):
-            result = replace(result, failure=replace(result.failure, is_watch_deferred=True))
-        broke = ending.signature(ended.lab_ns) if ending else None
-        is_counted = self.counts_checks and task.mode.checks_rules and (run.check or not run.failure)
-        checks, slow = [checks_of(run, self.program)] if is_counted else [], None
-        checks += self._crash_checks(task, test, replace(run, ending=ending))
-        if verdict is Verdict.PASSED and not run.has_pauses:
-            slow = SlowAgreement.if_near(ended.notes.get(Note.AGREEMENT, [""])[-1])
-        return TaskOutcome(
-            task=task, result=result, broke=broke, printed=printed, checks=tuple(checks), slow_agreement=slow
-        )
+        if run.ending is None:
+            return result
+        failure = run.ending.failure
+        result = replace(result, verdict=run.ending.verdict, reason=failure.summary, failure=failure)
+        if self.defers_causes and can_be_traced(result):
+            return replace(result, failure=replace(failure, is_watch_deferred=True))
+        return result
 
 
-def _left_out(reason: str) -> CheckedRun:
-    return CheckedRun(crash_test=WITHOUT_SNAPSHOTS, blind_spot=reason)
+def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
+    """Return how much of a run was checked, without what was found."""
+    check = run.check
+    extent = CheckedRun(
+        has_pauses=run.is_harsh,
+        condition=mode.named_condition if run.is_harsh else None,
+        has_oracles=run.program.tapped is not None,
+        rules=0,
+        blind_spot=run.program.why_untapped,
+    )
+    if check is None:
+        return extent
+    return msgspec.structs.replace(
+        extent,
+        rules=check.rules,
+        has_messages=check.has_messages,
+        blind_spot=check.blind_spot,
+        could_not_start=check.could_not_start,
+    )
+
+
+def _failed_by(remark: Remark) -> Ending:
+    failure = Failure(
+        kind=remark.kind,
+        summary=remark.summary,
+        expected=remark.expected,
+        observed=remark.observed,
+        advice=remark.advice,
+    )
+    return Ending(Verdict.FAILED, failure)
+
+
+def estimate_events(result: Result) -> int:
+    """Return about how many events a run had. It has no trace, so this goes by the numbers that its tester printed."""
+    rpcs = result.rpcs or round(RPCS_A_SECOND * result.lab_seconds)
+    return EVENTS_AN_RPC * rpcs + result.bytes // BYTES_AN_EVENT
+
+
+def _as_first_run(run: GoTestRun, result: Result) -> FirstRun:
+    return FirstRun(
+        has_passed=result.verdict is Verdict.PASSED,
+        events=estimate_events(result),
+        has_restarts=Note.RESTART in run.ended.notes,
+        has_snapshots=Note.SNAPSHOT in run.ended.notes,
+    )
+
+
+def _slow_agreement(run: GoTestRun) -> SlowAgreement | None:
+    """Return the slowest agreement of a plain pass, if it came near its deadline."""
+    if run.ending is not None or run.is_harsh:
+        return None
+    return SlowAgreement.if_near(run.ended.notes.get(Note.AGREEMENT, [""])[-1])
 
 
 def _warnings(test: str, run: GoTestRun, mode: RunMode) -> tuple[str, ...]:
-    if run.check and run.check.blind_spot and mode.checks_rules:
-        return (f"not all rules of Raft were checked in {test}: {run.check.blind_spot}",)
+    check = run.check
+    if mode.checks_rules and check is not None and check.blind_spot and not check.could_not_start:
+        return (f"not all rules of Raft were checked in {test}: {check.blind_spot}",)
     return ()
 
 
-def _save(folder: Path, output: str, histories: dict[Path, str]) -> None:
+def _output_of(run: GoTestRun, most_bytes: int) -> str:
+    return with_kept_names(readable_output(run.ended.output, most_bytes), run.histories)
+
+
+def _write_folder(task: BatchTask, run: GoTestRun, verdict: Verdict) -> None:
+    """Make a run's folder if it has failed, if all are kept, or if the tester has drawn a history."""
+    remove_run_folder(task.folder)  # that of an earlier try
+    if not (task.keeps_trace(verdict) or run.histories):
+        return
+    folder = Path(task.folder)
+    output = _output_of(run, SAVED_BYTES)
     with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
         folder.mkdir(parents=True, exist_ok=True)
-        (folder / OUTPUT_FILE).write_text(with_kept_names(output, histories), "utf-8")
-        for page, name in histories.items():
+        (folder / OUTPUT_FILE).write_text(output, "utf-8")
+        for page, name in run.histories.items():
             shutil.copyfile(page, folder / name)

@@ -126,23 +126,10 @@ def make_working_folder(top: Path, files: Sequence[LabFile]) -> Path:
     return top / WORKING_FOLDER
 
 
-def lab_files_path(program: Path) -> Path:
-    """Return the file in which the copy travels with a program. ``probes/plan.go`` reads it under a debugger."""
-    return Path(f"{program}.files")
-
-
 def save_lab_files(program: Path, files: Sequence[LabFile]) -> None:
-    """Write each entry as its kind and name, a zero byte, its size in digits, a zero byte, and its data."""
+    """Put the copy beside a program that Go's debugger will start. ``probes/plan.go`` reads it there.
+
+    Each entry is its kind and name, a zero byte, its size in digits, a zero byte, and its data.
+    """
     entries = (b"%s\0%d\0%s" % (os.fsencode(kind + name), len(data), data) for kind, name, data in files)
-    lab_files_path(program).write_bytes(b"".join(entries))
-
-
-def load_lab_files(program: Path) -> list[LabFile]:
-    """Read what :func:`save_lab_files` has written for a program, if anything."""
-    files, path = [], lab_files_path(program)
-    rest = path.read_bytes() if path.exists() else b""
-    while rest.lstrip(b"\0"):  # the debugged program pads an empty file
-        name, size, rest = rest.split(b"\0", 2)
-        files.append(LabFile(EntryKind(chr(name[0])), os.fsdecode(name[1:]), rest[: int(size)]))
-        rest = rest[int(size) :]
-    return files
+    Path(f"{program}.files").write_bytes(b"".join(entries))

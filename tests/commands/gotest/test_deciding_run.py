@@ -6,12 +6,16 @@ from types import SimpleNamespace
 import pytest
 
 from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, RunMode, Verdict
-from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner
+from raftkit.runner.gotest.build import BuiltProgram
+from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.harsh import proves_bug
 from raftkit.runner.gotest.process import GoTestProgram
-from raftkit.runner.gotest.tracing.rule_check import RuleCheck
+from raftkit.runner.gotest.purpose import ForRuleCheck
+from raftkit.runner.gotest.rule_checker import RuleChecker
+from raftkit.runner.gotest.rule_findings import RuleCheck
+from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.worlds.go import FIELDS_OF_ALL
+from raftkit.runner.purpose import ForVerdict
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))
 RACE = Ending(Verdict.FAILED, Failure(kind="DataRace", summary="two writes"))
@@ -25,39 +29,38 @@ CHECKED, HARSH = RunMode(checks_rules=True), RunMode(harsh=True)
 ONLY_LATE = {"slow": LATE, "slow+taps": LATE, "slow+taps+ending": LATE}
 
 
-def decide(mode, endings, checks, *, has_taps=True, **how):
+def decide(mode, endings, checks, *, has_taps=True, purpose=None):
     """Return the run that decides, and the names of all runs. ``endings`` and ``checks`` go by these names."""
     made, checked = [], []
 
-    def start(program):
+    def run_program(program):
         traits = {
-            "slow": program.has_pauses,
-            "taps": program.path == program.tapped,
-            "ending": program.last_pause,
+            "slow": program.harsh,
+            "taps": program.built == program.tapped,
+            "ending": program.harsh and program.harsh.last_pause,
         }
         made.append(name := "+".join(trait for trait, has in traits.items() if has) or "plain")
-        return GoTestRun(
-            ended=SimpleNamespace(name=name, lab_ns=9 if program.has_pauses else 4),
-            output=None,
-            ending=endings.get(name),
-            histories={},
-            has_pauses=program.has_pauses,
-            has_fields=program.recorded_servers == FIELDS_OF_ALL,
-        )
+        ended = SimpleNamespace(name=name, lab_ns=9 if program.harsh else 4)
+        return GoTestRun(program=program, ended=ended, output=None, ending=endings.get(name), histories={})
 
-    class TableRunner(SeedRunner):
-        def check(self, tapped, *, seeks_stall=False):
+    class TableChecker(RuleChecker):
+        def check(self, tapped, run_program, *, seeks_stall=False):
             assert mode.sought_step or tapped not in checked, "a check is too costly to make twice"
             checked.append(tapped)
-            is_seen = {"stall": seeks_stall, "wrong_steps": tapped.has_fields}
-            found = checks.get(tapped.ended.name, {})
+            is_seen = {"stall": seeks_stall, "wrong_steps": tapped.program.records_fields}
+            found = {"has_messages": True} | checks.get(tapped.ended.name, {})
             return RuleCheck(**{name: value for name, value in found.items() if is_seen.get(name, True)})
 
-    program = GoTestProgram(
-        Path("tests"), Clock.VIRTUAL, Limits(), tapped=Path("tapped") if has_taps else None
+    tapped = BuiltProgram(Path("tapped")) if has_taps else None
+    program = GoTestProgram(BuiltProgram(Path("tests")), Clock.VIRTUAL, Limits(), tapped=tapped)
+    runs = SeedRuns(
+        mode=mode,
+        purpose=purpose or ForVerdict(),
+        program=program.under(mode.harshness(1)),
+        run_program=run_program,
+        checker=TableChecker(SimpleNamespace(root=Path()), program, mode),
     )
-    runner = TableRunner(SimpleNamespace(root=Path()), program, mode, lambda: False)
-    return runner.decide(start, mode, **how), " ".join(made)
+    return runs.decide(), " ".join(made)
 
 
 CASES = {
@@ -69,6 +72,8 @@ CASES = {
     "a wrong step": (CHECKED, {}, {"taps": STEPS}, "taps", WRONG_STEP),
     "a wrong step in an old schedule": (RunMode(checks_rules=True, schedule=5), {}, {"taps": STEPS}, "taps", None),
     "a failure that taps have caused": (CHECKED, {"taps": LATE}, {}, "taps plain", None),
+    "taps that end a run at once": (CHECKED, {"taps": LATE}, {"taps": {"has_messages": False}}, "taps plain", "HarnessFault"),
+    "a pass whose messages cannot be read": (CHECKED, {}, {"taps": {"has_messages": False}}, "taps", None),
     "a race, which taps cannot see": (RunMode(checks_rules=True, race=True), {"plain": RACE}, {}, "taps plain", "DataRace"),
     "a slow pass": (HARSH, {}, {}, "slow plain", None),
     "a failure that pauses hide": (HARSH, {"plain": LATE}, {}, "slow plain", "TestFailed"),
@@ -100,7 +105,9 @@ def test_the_time_without_pauses_is_kept_for_the_total_limit(endings):
 
 
 def test_a_hunt_without_taps_makes_only_the_slow_run():
-    run, made = decide(RunMode(harsh=True, checks_rules=True), ONLY_LATE, {}, has_taps=False, has_passed=True)
+    run, made = decide(
+        RunMode(harsh=True, checks_rules=True), ONLY_LATE, {}, has_taps=False, purpose=ForRuleCheck()
+    )
     assert (made, run.ending.verdict) == ("slow", Verdict.NOT_APPLICABLE)
 
 
@@ -108,7 +115,7 @@ def test_a_hunt_without_taps_makes_only_the_slow_run():
     ("sought", "how", "found"),
     [
         ("", {}, "first"),
-        ("", {"checks_fields": False}, None),
+        ("", {"purpose": ForRuleCheck(reads_fields=False)}, None),
         ("second", {}, "second"),
         ("second", {"has_taps": False}, None),
         ("third", {}, None),

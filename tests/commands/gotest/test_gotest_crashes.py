@@ -8,7 +8,7 @@ import pytest
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.model.slow_places import ONLY_AT_CRASHES
+from raftkit.model.harshness import SEEDS_FOR_CRASHES
 
 pytestmark = [needs_go, pytest.mark.slow]
 
@@ -138,9 +138,9 @@ def gotest(folder, *arguments):
 
 
 def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_path):
-    arguments = "-k", "BusyCrash", "--impl", lab, "--seed", ONLY_AT_CRASHES[1]
+    arguments = "-k", "BusyCrash", "--impl", lab, "--seed", SEEDS_FOR_CRASHES[1]
     assert gotest(tmp_path, *arguments)[0].returncode == 0
-    _, report = gotest(tmp_path, *arguments, "--harsh")
+    _, report = gotest(tmp_path, *arguments, "--condition", "crashes")
     failures = {test["id"]: test["failure"] for test in report["tests"] if test["verdict"] != "passed"}
     assert {test: failure["kind"] for test, failure in failures.items()} == {
         "TestBusyCrashWaits": "TestLimitExceeded",

@@ -12,17 +12,18 @@ from raftkit_command import run_raftkit
 
 from raftkit.model import WRONG_STEP, Failure, Result, Verdict
 from raftkit.model.evidence import Evidence
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import ReportedFinding
 from raftkit.report.checks.finding_text import finding_reason
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runner.gotest.deciding_run import GoTestRun
-from raftkit.runner.gotest.tracing.rule_check import RuleCheck
+from raftkit.runner.gotest.rule_findings import RuleCheck
+from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.runs.batch.plan.spec import load_spec
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.live_page import LivePage
 from raftkit.runs.batch.views.reporters import PageReporter
-from raftkit.runs.gotest.hunt import other_finding
+from raftkit.runs.gotest.further_worker import finding_beside_steps
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
 
@@ -42,7 +43,7 @@ def in_go(test):
 def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
     failure = Failure(kind=kind, summary=summary)
     result = Result(id="TestA", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
-    finding = ReportedFinding(ReportedResult(result=result, repeat=""), "", has_pauses=True, count=1)
+    finding = ReportedFinding(ReportedResult(result=result, repeat=""), "", Harshness.SLOW_PLACES, count=1)
     assert finding_reason(finding) == reason
 
 
@@ -64,10 +65,10 @@ def test_the_harm_of_a_wrong_step_is_no_second_finding(failure, steps, is_findin
         output=None,
         ending=Ending(Verdict.FAILED, failure),
         histories={},
-        has_pauses=True,
+        program=None,
         check=RuleCheck(wrong_steps=steps),
     )
-    assert bool(other_finding(run)) is is_finding
+    assert bool(finding_beside_steps(run)) is is_finding
 
 
 def changed_lab(folder, name, old, new):
@@ -231,3 +232,13 @@ def test_a_lost_wake_up_is_not_excused_although_the_pauses_go_on(tmp_path):
     done, report = gotest(folder, "TestPatient2B", "--harsh", "--seed", "1", "-n", "4")
     assert done.returncode == 1
     assert any(each["verdict"] == "failed" and each.get("slow_seconds") for each in report["tests"])
+
+
+@in_go
+def test_a_checked_run_has_the_labs_own_folders(tmp_path):
+    lab = changed_lab(tmp_path, "replication.go", "rf.isMajority(count)", "count >= 2")
+    (lab / "src/raft/logs").mkdir()
+    opens_log = 'if _, err := os.Create("logs/raft.log"); err != nil { panic(err) }'
+    (lab / "src/raft/debug.go").write_text(f'package raft\nimport "os"\nfunc init() {{ {opens_log} }}\n')
+    done, report = gotest(lab, "TestUnreliableAgree2C", "--seed", "1", "--oracles", "all")
+    assert (done.returncode, report["tests"][0]["failure"]["kind"]) == (1, "CommittedWithoutMajority")

@@ -37,7 +37,7 @@ class Lab:
 
     def build(self) -> bytes:
         package = find_package(str(self.source), impls=self.source)
-        return build_tests(package, USUAL_MODE, Path(mkdtemp(dir=self.source.parent))).read_bytes()
+        return build_tests(package, USUAL_MODE, Path(mkdtemp(dir=self.source.parent))).path.read_bytes()
 
     def save(self, name: str, line: str = "\n") -> None:
         with (self.source / name).open("a") as file:

@@ -65,7 +65,9 @@ def test_what_is_added_to_a_block_or_a_struct_of_the_teachers_compiles(tmp_path)
     copy = laid_out(tmp_path, files, {SHARDS: TEACHERS})
     assert "Count = 12" in (copy.root / SHARDS).read_text()
     assert named(copy) == ()
-    assert build_tests(Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path).exists()
+    assert build_tests(
+        Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path
+    ).path.exists()
 
 
 @pytest.mark.slow
@@ -183,7 +185,9 @@ def test_a_method_that_is_added_to_the_persister_is_kept_and_a_changed_one_is_no
     copy = laid_out(tmp_path, own, {name: teachers})
     assert ((copy.root / name).read_text(), named(copy)) == (teachers, ())
     assert copy.notes[-1] == "kept from those files: Persister.HasState, isLong"
-    assert build_tests(Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path).exists()
+    assert build_tests(
+        Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path
+    ).path.exists()
 
 
 @pytest.mark.slow

@@ -11,6 +11,7 @@ WITHOUT_EFFECT = {
         "--apart --preempt --race --calm --real --clock --clock-factor --disk --schedule --cpu-limit --memory-limit "
         "--check-determinism"
     ),
+    "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",
     "It changes only what is shown or kept.": "--quiet --verbose --page --keep --archive --trace",
     "It changes only where the runs are made.": "--dask",

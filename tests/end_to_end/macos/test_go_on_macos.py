@@ -45,7 +45,7 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
         programs.append(folder / "world")
     for lab in (LAB, ROOT / "tests" / "commands" / "gotest" / "process_lab"):
         (folder := tmp_path / lab.name).mkdir()
-        programs.append(build_tests(find_package(str(lab), impls=tmp_path), USUAL_MODE, folder))
+        programs.append(build_tests(find_package(str(lab), impls=tmp_path), USUAL_MODE, folder).path)
     for program in programs:
         assert struct.unpack_from("<II", program.read_bytes()) == (MACH_O_64, CPU_TYPES[cpu]), program
 
@@ -160,7 +160,7 @@ def test_a_lab_builds_behind_a_symbolic_link(tmp_path: Path, monkeypatch: pytest
     (tmp_path / "link").symlink_to("real")
     monkeypatch.setenv("PWD", str(tmp_path / "link" / "src"))
     package = find_package(str(tmp_path / "link"), impls=tmp_path)
-    assert build_tests(package, USUAL_MODE, tmp_path).is_file()
+    assert build_tests(package, USUAL_MODE, tmp_path).path.is_file()
 
 
 def test_go_may_lie_in_a_folder_with_a_space(tmp_path: Path) -> None:

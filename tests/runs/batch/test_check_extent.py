@@ -7,8 +7,9 @@ import msgspec
 import pytest
 
 from raftkit.field_rules.check import CHECKED_RULES
-from raftkit.model import WRONG_STEP, Failure, Limits, Verdict
+from raftkit.model import WRONG_STEP, Failure, Limits, RunMode, Verdict
 from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.seeds import Seeds
@@ -100,3 +101,20 @@ def test_the_rate_of_a_wrong_step_leaves_out_the_runs_without_fields(tmp_path):
 def test_the_order_of_the_runs_does_not_matter(tmp_path):
     orders = permutations((WHOLE, IN_PART, MESSAGES, NOTHING))
     assert len({batch_with(tmp_path, *order).findings.extent for order in orders}) == 1
+
+
+@pytest.mark.parametrize("is_asked_for", [True, False])
+def test_a_check_that_cannot_start_is_an_error_if_the_user_has_asked_for_it(tmp_path, is_asked_for):
+    spec = BatchSpec(
+        versions=(Implementation(named="lab", spec="/lab"),),
+        tests=(PlannedTest(name="T", id="T", command="", suite="", part="2A", title="", servers=3, cost=1),),
+        seeds=Seeds(count=1),
+        limits=Limits(),
+        mode=RunMode(checks_rules=is_asked_for),
+    )
+    progress = RunProgress(tmp_path, spec, jobs=1)
+    answer = FieldsChecked.not_started("no compiler")
+    check = CheckedRun(rules=0, blind_spot=answer.blind_spot, could_not_start=answer.could_not_start)
+    progress.add(Entry(test="T", seed=0, verdict=Verdict.PASSED, checks=(check,)))
+    assert progress.ending.has_passed is not is_asked_for
+    assert "error of raftkit" in progress.findings.extent.reason

@@ -5,13 +5,15 @@ import pytest
 from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.second_runs import CheckPlan, FailureToExplain, choose_checked, choose_explained
+from raftkit.runs.batch.plan.further_runs import FirstRun
+from raftkit.runs.batch.plan.planner import Planner, has_further_runs
+from raftkit.runs.batch.plan.second_runs import FailureToExplain, choose_checked, choose_explained
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.gotest.hunt import estimate_events
+from raftkit.runs.gotest.worker import estimate_events
 
 CHEAP, COSTLY = 60, 50_000
 
@@ -61,8 +63,10 @@ def batch(seeds, *, tests=1, is_gotest=True, **mode):
 
 
 def checks(seeds, events, **options):
-    plan = CheckPlan.of(batch(seeds, **options))
-    return [check for seed in range(seeds) for check in plan.checks_after(seed, events)]
+    """The further runs of the first test. Hunts have other rules since schedule 8; see test_hunt_plan.py."""
+    planner = Planner(batch(seeds, **{"schedule": 7} | options), jobs=1)
+    first = FirstRun(has_passed=True, events=events)
+    return [check for run in planner.missing() if run.test == 0 for check in run.follow_ups.after(first)]
 
 
 @pytest.mark.parametrize(
@@ -73,24 +77,24 @@ def checks(seeds, events, **options):
         (None, {}, True, True),
         (10, {"oracles": OracleSet.LAB}, False, False),
         (1, {"checks_rules": True}, False, True),
-        (10, {"checks_rules": True}, False, True),
+        (10, {"checks_rules": True}, True, True),
         (10, {"clock": Clock.REAL}, False, False),
         (10, {"schedule": 5}, True, False),
     ],
 )
 def test_ten_seeds_get_further_runs(seeds, mode, in_gotest, in_stress):
-    assert bool(CheckPlan.of(batch(seeds, **mode))) is in_gotest
-    assert bool(CheckPlan.of(batch(seeds, is_gotest=False, **mode))) is in_stress
+    assert has_further_runs(batch(seeds, **mode)) is in_gotest
+    assert has_further_runs(batch(seeds, is_gotest=False, **mode)) is in_stress
 
 
 @pytest.mark.parametrize("options", [{}, {"tests": 28}, {"harsh": True}])
 def test_a_cheap_test_gets_dozens_of_different_slow_runs(options):
-    seeds = [check.seed for check in checks(10, CHEAP, **options) if check.has_pauses]
+    seeds = [check.seed for check in checks(10, CHEAP, **options) if check.condition]
     assert len(seeds) == len(set(seeds)) >= 36
 
 
 def test_a_costly_test_gets_plain_seeds_first_and_then_one_check_of_each_kind():
-    assert [(check.seed, check.has_pauses) for check in checks(10, COSTLY)] == [(4, False), (9, True)]
+    assert [(check.seed, bool(check.condition)) for check in checks(10, COSTLY)] == [(4, False), (9, True)]
 
 
 @pytest.mark.parametrize("is_gotest", [True, False])
@@ -103,7 +107,7 @@ def test_the_checks_grow_with_the_work(is_gotest):
     ("mode", "pauses"), [({"calm": True}, False), ({"schedule": 4}, False), ({"harsh": True}, True)]
 )
 def test_the_mode_can_decide_on_slow_places(mode, pauses):
-    assert {check.has_pauses for check in checks(100, CHEAP, **mode)} == {pauses}
+    assert {bool(check.condition) for check in checks(100, CHEAP, **mode)} == {pauses}
 
 
 def passed(test, seed=1, **numbers):

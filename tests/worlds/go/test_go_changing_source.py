@@ -92,7 +92,7 @@ class Lab:
         if command == "gotest":
             program = build_tests(
                 Package(self.root / "raft", self.root, "6.824/raft"), USUAL_MODE, folder, reuse=reuse
-            )
+            ).path
         elif reuse:
             program = build(location, Clock.VIRTUAL)
         else:

@@ -7,7 +7,6 @@ import pytest
 
 from raftkit.model import SCHEDULE
 from raftkit.worlds.go import (
-    load_lab_files,
     make_working_folder,
     read_lab_files,
     save_lab_files,
@@ -57,7 +56,16 @@ def test_a_recorded_run_of_an_earlier_schedule_keeps_its_empty_folder(package):
     assert copy_of(package, schedule=6) == {}
 
 
-def test_any_files_travel_with_a_program(tmp_path):
+def as_the_debugged_program_reads(saved):
+    files = []
+    while saved:
+        name, size, saved = saved.split(b"\0", 2)
+        files.append(LabFile(EntryKind(chr(name[0])), os.fsdecode(name[1:]), saved[: int(size)]))
+        saved = saved[int(size) :]
+    return files
+
+
+def test_any_files_can_be_put_beside_a_debugged_program(tmp_path):
     for seed in range(50):
         draw = Random(seed)
         names = draw.choices(["a b", "é\n", "1", "\udcff"], k=seed % 4)
@@ -65,7 +73,7 @@ def test_any_files_travel_with_a_program(tmp_path):
             LabFile(draw.choice(list(EntryKind)), name, bytes(draw.choices(b"\x001f", k=3))) for name in names
         ]
         save_lab_files(tmp_path / "tests", files)
-        assert load_lab_files(tmp_path / "tests") == files, seed
+        assert as_the_debugged_program_reads((tmp_path / "tests.files").read_bytes()) == files, seed
 
 
 def test_only_the_testers_main_is_left_out(package):

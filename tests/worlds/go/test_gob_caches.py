@@ -88,7 +88,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     return built
 
 
-def _printed(program: Path, test: str, seed: int = 1) -> list[str]:
+def _printed(program, test: str, seed: int = 1) -> list[str]:
     """Run a test, which must pass."""
     with tempfile.TemporaryDirectory() as folder:
         ended = GoTestProgram(program, Clock.VIRTUAL, LIMITS).run_test(test, seed, Path(folder))

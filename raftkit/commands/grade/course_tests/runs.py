@@ -11,7 +11,7 @@ from raftkit.contract import go_module
 from raftkit.course.go.text import files_of_tests
 from raftkit.errors import ContractError, MachineFault
 from raftkit.model import Clock, Failure, Limits, Result, RunMode, Verdict
-from raftkit.runner.gotest.build import Package, build_tests, daemons_of
+from raftkit.runner.gotest.build import BuiltProgram, Package, build_tests, daemons_of
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing.tracer import Tracer
 from raftkit.runs.batch.workers.task import BatchTask, RunTask
@@ -94,7 +94,7 @@ class _Build:
     def __init__(self, package: Package, mode: RunMode) -> None:
         self._package, self._mode = package, mode
         self._building = threading.Lock()
-        self._made: Path | ContractError | MachineFault | None = None
+        self._made: BuiltProgram | ContractError | MachineFault | None = None
         self._tracers: dict[GoTestProgram, Tracer] = {}
         self._scratch = ScratchFolder()
         self.holders = 0
@@ -102,7 +102,7 @@ class _Build:
     def remove(self) -> None:
         self._scratch.close()
 
-    def program(self) -> Path:
+    def program(self) -> BuiltProgram:
         with self._building:
             if self._made is None:
                 try:
@@ -111,14 +111,14 @@ class _Build:
                     )
                 except (ContractError, MachineFault) as error:
                     self._made = error
-        if not isinstance(self._made, Path):
+        if not isinstance(self._made, BuiltProgram):
             raise copy(self._made)  # several threads raise it, and each adds to its traceback
         return self._made
 
     def tracer(self, limits: Limits, hidden: tuple[str, ...]) -> Tracer:
         """All failures of a lab share one program with taps. They do not need the one without, so that is not built."""
-        path = self._scratch.path.resolve() / "tests"
-        program = GoTestProgram(path, self._mode.clock, limits, self._mode.isolate, hidden)
+        unbuilt = BuiltProgram(self._scratch.path.resolve() / "tests")
+        program = GoTestProgram(unbuilt, self._mode.clock, limits, self._mode.isolate, hidden)
         tracer = Tracer(self._package, program, self._mode, shows_source=False)
         return self._tracers.setdefault(program, tracer)
 

@@ -43,9 +43,7 @@ class TappedCopies:
             return None
         order = f"copy:{mark.server}:{disk.state.hex()}:{disk.snapshot.hex()}"
         try:
-            run = self.reader.read_checked(
-                self.repeat(recorded_servers=order, stop_ns=COPY_NS, has_pauses=False)
-            )
+            run = self.reader.read_checked(self.repeat(recorded_servers=order, stop_ns=COPY_NS, harsh=None))
         except NoTrace:
             return None
         if not run.layout.groups:

@@ -7,9 +7,10 @@ from raftkit.model import SECOND, WRONG_STEP, Failure, Result
 from raftkit.model.evidence import Evidence
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.slow_places import LastPause
-from raftkit.runner.gotest.deciding_run import GoTestRun, SeedRunner, with_taps
 from raftkit.runner.gotest.harsh import proves_bug
 from raftkit.runner.gotest.notes import Note
+from raftkit.runner.gotest.rule_checker import RuleChecker
+from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner
 from raftkit.runner.gotest.traceable import early_stops
 from raftkit.runner.gotest.tracing.late_requests import MOST_REPEATS, Repeated, needed_request
 from raftkit.support.text import without_numbers
@@ -23,27 +24,28 @@ LATER_NS = 2 * SECOND
 """With other pauses, a rule may break so much later."""
 
 
-def with_pause(result: Result, runner: SeedRunner) -> Result:
-    """Return a traced failure with the pause that it needs."""
+def with_pause(result: Result, runner: GoTestRunner, checker: RuleChecker) -> Result:
+    """Return a traced failure with the pause that it needs. The checker's program has the conditions of its run."""
     first = result.failure
     assert first is not None
-    program, broken_ns = replace(runner.program, has_pauses=True), first.any_evidence.rule_broken_ns
+    program = checker.program
+    broken_ns = first.any_evidence.rule_broken_ns
     most_events, is_of_fields = MOST_EVENTS, first.kind == WRONG_STEP
     if broken_ns is not None:
         most_events = MOST_CHECKED_EVENTS
-        program = replace(with_taps(program, has_fields=is_of_fields), stop_ns=broken_ns + LATER_NS)
+        program = replace(program.with_taps(records_fields=is_of_fields), stop_ns=broken_ns + LATER_NS)
     elif stops := early_stops(
         result
     ):  # the trace of a hang ends early, but each repeat lasts until the limit
         most_events = MOST_EVENTS * stops[0] // result.lab_ns
 
     def run_with(last: LastPause) -> tuple[GoTestRun, Failure | None]:
-        with runner.starting(result.id, result.seed) as start:
-            run = start(replace(program, last_pause=last))
+        with runner.runs_of(result.id, result.seed) as run_program:
+            run = run_program(program.with_last_pause(last))
             if is_of_fields:
-                return run, runner.check(run).find_step(first.variant)
+                return run, checker.check(run, run_program).find_step(first.variant)
             if broken_ns is not None:
-                return run, runner.check(run).broken_rule
+                return run, checker.check(run, run_program).broken_rule
         counts = run.failure and (
             _is_same_complaint(first, run.failure) or proves_bug(run.failure, run.output, runner.package.root)
         )

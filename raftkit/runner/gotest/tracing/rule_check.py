@@ -1,13 +1,14 @@
 """Gives a tapped run to the oracles and the rules on fields. Nothing is written or explained, so this is cheap."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 
 from raftkit.errors import MachineFault
 from raftkit.model import Failure
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.copies import RepeatTapped, TappedCopies
 from raftkit.runner.gotest.tracing.field_check import find_wrong_steps
 from raftkit.runner.gotest.tracing.recordings import recording_of
@@ -19,32 +20,6 @@ from raftkit.support.explaining_limits import EXPLAINING_LIMITS, PastLimits, lim
 from raftkit.trace import Event
 from raftkit.trace.collected import as_stored
 from raftkit.worlds.messages import SourceLoaded
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class RuleCheck:
-    """What the trace of a run shows.
-
-    Attributes:
-        wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
-        rules: How many rules on fields have judged it.
-        has_messages: Whether the oracles could read its messages.
-        blind_spot: Why not all rules were checked; mostly empty.
-        stall: What was overdue at the end, if that was sought.
-        late_pauses_ns: When that time began, if it had pauses.
-    """
-
-    broken_rule: Failure | None = None
-    wrong_steps: tuple[Failure, ...] = ()
-    rules: int = 0
-    has_messages: bool = False
-    blind_spot: str = ""
-    stall: str = ""
-    late_pauses_ns: int | None = None
-
-    def find_step(self, variant: str) -> Failure | None:
-        """Return the wrong step of a kind."""
-        return next((step for step in self.wrong_steps if step.variant == variant), None)
 
 
 def check_rules(

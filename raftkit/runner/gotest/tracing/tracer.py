@@ -34,13 +34,14 @@ from raftkit.model import (
     seconds,
 )
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runner.gotest.build import Package
-from raftkit.runner.gotest.deciding_run import SeedRunner
+from raftkit.runner.gotest.build import BuiltProgram, Package
 from raftkit.runner.gotest.go_test_output import read_output, readable_output, without_dump
 from raftkit.runner.gotest.labs import is_service
 from raftkit.runner.gotest.nil_raft import NIL_RAFT
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
+from raftkit.runner.gotest.rule_checker import RuleChecker
+from raftkit.runner.gotest.single_run import GoTestRunner
 from raftkit.runner.gotest.tapped_build import build_with_taps
 from raftkit.runner.gotest.traceable import (
     early_stops,
@@ -140,7 +141,7 @@ class Tracer:
         self._shows_source, self._recorded = shows_source, recorded
         self._limits = limits
         self._building = threading.Lock()
-        self._tapped: dict[Layer, Path | NoTrace] = {}  # by the layer that the program records
+        self._tapped: dict[Layer, BuiltProgram | NoTrace] = {}  # by the layer that the program records
         self._sources: dict[Layer, tuple[SourceLoaded, ...]] = {}
         self._lines: dict[str, list[str]] = {}
 
@@ -150,22 +151,33 @@ class Tracer:
             self._build(Layer.SERVICE if self._reader.has_service else Layer.RAFT)
 
     def explain(
-        self, result: Result, folder: Path, should_stop: Callable[[], bool], first_outline: str = ""
+        self,
+        result: Result,
+        folder: Path,
+        should_stop: Callable[[], bool],
+        first_outline: str = "",
+        *,
+        mode: RunMode | None = None,
     ) -> Result:
         """Return a result with a trace in its folder and a cause; or as it was, with a warning that says why.
 
         Without ``first_outline``, the folder has the first run's output. For a run that has passed, an oracle's
-        objection becomes a warning.
+        objection becomes a warning. ``mode`` is that of the run, if it differs from the tracer's, as for a finding.
 
         Raises:
             RunCancelled: ``should_stop`` said so.
         """
+        # Under --harsh, it may also be the plain run of a seed that has failed.
+        condition = (mode or self._mode).harshness(result.seed) if result.slow_ns else None
+        program = self._program.under(condition)
         try:
             first_outline = first_outline or saved_outline(folder)
-            search = partial(self._explain, result, first_outline, folder / TRACE_FILE, should_stop)
+            repeat = partial(self._repeat, program, result, first_outline, should_stop)
+            search = partial(self._explain, result, folder / TRACE_FILE, repeat)
             traced = search() if self._recorded else within_limits(search, self._limits)
             if traced.slow_ns and traced.verdict.is_failure:
-                return with_pause(traced, SeedRunner(self._package, self._program, self._mode, should_stop))
+                runner = GoTestRunner(self._package, should_stop, self._mode.race)
+                return with_pause(traced, runner, RuleChecker(self._package, program, self._mode))
             return traced
         except PastLimits:
             why = f"explaining it needs more than {limits_text(self._limits)}"
@@ -189,10 +201,7 @@ class Tracer:
             warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"),
         )
 
-    def _explain(
-        self, result: Result, first_outline: str, file: Path, should_stop: Callable[[], bool]
-    ) -> Result:
-        repeat = partial(self._repeat, result, first_outline, should_stop)
+    def _explain(self, result: Result, file: Path, repeat: _Repeat) -> Result:
         if result.failure and result.failure.kind == WRONG_STEP:
             return self._explain_step(result, file, repeat)
         if is_broken_rule(result):
@@ -375,6 +384,7 @@ class Tracer:
 
     def _repeat(
         self,
+        program: GoTestProgram,
         result: Result,
         first_outline: str,
         should_stop: Callable[[], bool],
@@ -382,15 +392,13 @@ class Tracer:
         stop_ns: int | None,
     ) -> tuple[TappedRun, str]:
         """Make a tapped run; return it, and the stack of its crash. If no Raft is recorded, the service is."""
-        program = replace(
-            self._program, recorded_servers=recorded_servers, stop_ns=stop_ns, has_pauses=bool(result.slow_ns)
-        )
+        program = replace(program, recorded_servers=recorded_servers, stop_ns=stop_ns)
         if not recorded_servers:
             with suppress(NoTrace):  # a trace without the service's fields is better than none
                 return self._run(
-                    replace(program, path=self._build(Layer.SERVICE)), result, first_outline, should_stop
+                    replace(program, built=self._build(Layer.SERVICE)), result, first_outline, should_stop
                 )
-        return self._run(replace(program, path=self._build(Layer.RAFT)), result, first_outline, should_stop)
+        return self._run(replace(program, built=self._build(Layer.RAFT)), result, first_outline, should_stop)
 
     def _run(
         self, program: GoTestProgram, result: Result, first_outline: str, should_stop: Callable[[], bool]
@@ -409,7 +417,7 @@ class Tracer:
             dump = tapped.goroutines[0].stack.decode("utf-8", "replace")  # Go prints no stack at os.Exit
         return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
 
-    def _build(self, layer: Layer) -> Path:
+    def _build(self, layer: Layer) -> BuiltProgram:
         if layer is Layer.RAFT and self._program.tapped and self._program.sources:  # the checks' build
             self._sources[layer] = self._program.sources
             return self._program.tapped

@@ -1,4 +1,4 @@
-"""Puts the missing runs in order, and cuts them into chunks.
+"""Chooses all runs of a batch: the first run of each test and seed, and the further runs that follow it.
 
 All tests run with one seed before the next begins, because the total limit lets a result wait for the earlier tests
 of its seed. A Dask worker gets a whole chunk at once, so a chunk is large enough to hide the cost of sending it, and
@@ -10,6 +10,9 @@ from heapq import merge
 from itertools import chain, repeat
 from typing import NamedTuple
 
+from raftkit.runs.batch.plan.first_hunts import FirstHuntFollowUps
+from raftkit.runs.batch.plan.further_runs import FollowUps
+from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, StressFollowUps, has_checks
 from raftkit.runs.batch.plan.seeds import DoneSeeds
 from raftkit.runs.batch.plan.spec import BatchSpec
 
@@ -32,15 +35,29 @@ class PlannedRun(NamedTuple):
         version: The place of the implementation.
         test: The place of the test.
         salt: Which neighbour of the seed; 0 for the seed itself.
+        follow_ups: The further runs of this seed, if the batch has any.
     """
 
     version: int
     test: int
     seed: int
     salt: int = 0
+    follow_ups: FollowUps | None = None
 
 
 Chunk = list[PlannedRun]
+
+
+def has_further_runs(spec: BatchSpec) -> bool:
+    """Whether some seeds of a batch are followed by further runs. A batch of ``gotest`` is then called a hunt."""
+    is_comparison = len(spec.versions) > 1
+    if is_comparison or not has_checks(spec.mode, is_gotest=spec.is_gotest):
+        return False
+    if spec.mode.checks_rules and not spec.is_gotest:
+        return True  # gotest checks the first run itself, and the others need a second one for that
+    has_many_seeds = spec.seeds.size is None or spec.seeds.size >= EARLY_SEEDS
+    is_repeat = bool(spec.own_seeds)
+    return has_many_seeds and not is_repeat
 
 
 class Planner:
@@ -93,7 +110,20 @@ class Planner:
             for (version, place), done in self._done.items()
         ]
         for index, place, version in chain(*streams) if self._spec.in_turn else merge(*streams):
-            yield PlannedRun(version, place, seeds.at(index))
+            yield PlannedRun(version, place, seeds.at(index), follow_ups=self._follow_ups(place, index))
+
+    def _follow_ups(self, test: int, index: int) -> FollowUps | None:
+        """Choose the further runs for the test at one place and the seed at another."""
+        spec = self._spec
+        if not has_further_runs(spec):
+            return None
+        tests = len(spec.tests)
+        if not spec.is_gotest:
+            return StressFollowUps(place=index, tests=tests, checks_each=spec.mode.checks_rules)
+        seed = spec.seeds.at(index)
+        return FirstHuntFollowUps(
+            test=spec.tests[test].id, seed=seed, place=index, tests=tests, mode=spec.mode
+        )
 
     def chunks(self, cpu_seconds: CpuSeconds) -> Iterator[Chunk]:
         """Yield the missing runs in chunks. These grow with the seeds, because at first the costs are only guessed."""

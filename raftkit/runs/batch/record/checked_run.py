@@ -1,7 +1,8 @@
-"""A further run that was made to check a test that passed; see ``raftkit/runs/batch/plan/second_runs``."""
+"""A further run that was made to check a test that passed; see ``raftkit/runs/batch/plan/further_runs.py``."""
 
 import msgspec
 
+from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 
 
@@ -10,23 +11,28 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     Attributes:
         seed: None for that of the run that passed.
+        has_pauses: Whether it had a harsh condition.
+        condition: Which one, if its mode names that.
         has_oracles: False if only the tester has judged it, as in a lab without a Raft.
         broke: What the oracles or the tester have found, if anything.
         wrong_steps: What the rules on fields have found, once for each kind.
         rules: How many rules on fields have judged it. Journals up to release 1.4.0 do not say.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
+        could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
     """
 
     seed: int | None = None
     has_pauses: bool = False
+    condition: Harshness | None = None
     has_oracles: bool = True
     broke: FailureSignature | None = None
     wrong_steps: tuple[FailureSignature, ...] = ()
     rules: int | None = None
     has_messages: bool = False
     blind_spot: str = ""
+    could_not_start: bool = False
     crash_test: str = ""
     wall_seconds: float = 0.0
 

@@ -48,9 +48,8 @@ class FailedRunsReporter(BatchReporter):
         spec = progress.spec
         for finding in progress.list_findings():
             mode = replace(
-                spec.mode,
+                spec.mode.under(finding.condition),
                 checks_rules=progress.findings.has_oracles,
-                harsh=finding.has_pauses,
                 # In gotest, a broken rule fails the repeat by itself.
                 fail_on_remarks=spec.mode.fail_on_remarks and not spec.is_gotest,
             )

@@ -107,6 +107,6 @@ def complete_folder(folder: Path, spec: BatchSpec, entry: Entry, result: Result)
     test, version = spec.test(entry.test), spec.versions[entry.version]
     if spec.mode.harsh and not (result.slow_ns or result.is_over_total_limit):
         # It is the run without pauses that has failed.
-        spec = msgspec.structs.replace(spec, mode=replace(spec.mode, harsh=False))
+        spec = msgspec.structs.replace(spec, mode=spec.mode.under(None))
     run = recipe(version, suite_of(test, entry.seed, folder), entry.seed, spec.limits, spec.mode)
     write_run_folder(folder, result, run, repeat_run(spec, entry))

@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import SECOND, WRONG_STEP, Verdict, schedules
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
@@ -23,6 +24,7 @@ from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.record.run_folder import case_folder
 from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY, for_screen, reported_run
+from raftkit.support.text import sanitize_line
 
 LATENESS_NS = (5 * SECOND, 15 * SECOND, 45 * SECOND)
 """A mistake that comes early in its run is cheap to explain, and has a short story. Times are compared only by these
@@ -76,11 +78,14 @@ class Findings:
         """That of the run with the fewest rules, behind their number. So it is the same in any order of runs."""
         self.has_oracles = self.expects_checks = False
         self.news: list[ReportedFinding] = []
+        self._not_started = ""
 
     def add(self, entry: Entry) -> None:
         """Count the checked runs of a seed."""
         for number, check in enumerate(entry.checks):
             self._count(check)
+            if check.could_not_start:
+                self._not_started = max(self._not_started, check.blind_spot)  # the same in any order of runs
             if check.crash_test and not check.broke:
                 continue
             self.has_oracles |= check.has_oracles and not check.crash_test
@@ -118,6 +123,13 @@ class Findings:
             fewest_rules=min(filter(None, (old.fewest_rules, rules)), default=0),
             most_rules=max(old.most_rules, rules),
         )
+
+    @property
+    def errors(self) -> list[str]:
+        """The sentence that keeps a command from passing, if the user wanted every run checked and one could not be."""
+        if self._not_started and self._spec.mode.checks_rules:
+            return [sanitize_line(self._not_started)]
+        return []
 
     @property
     def runs(self) -> int:
@@ -164,7 +176,7 @@ class Findings:
                 ReportedFinding(
                     defect.shown,
                     shown.entry.folder,
-                    shown.spec.mode.harsh,
+                    shown.spec.mode.harshness(shown.entry.seed),
                     count,
                     self._spec.is_gotest,
                     among,
@@ -190,17 +202,17 @@ class Findings:
             )
             return FindingRun(spec_of_run(spec, planned_crash_test(test)), failed, place)
         step = broke.shape if broke.kind == WRONG_STEP else ""
+        condition = (check.condition or Harshness.SLOW_PLACES) if check.has_pauses else None
         mode = replace(
-            spec.mode,
+            spec.mode.under(condition),
             checks_rules=check.has_oracles,
-            harsh=check.has_pauses,
             sought_step=step,
             fail_on_remarks=False,
         )
         # The step's name has come from another process, so it must not lead out of the folder.
         names = [
             case_folder(entry.test, seed),
-            "harsh" if check.has_pauses else "checked",
+            (check.condition or "harsh") if check.has_pauses else "checked",
             re.sub(r"\W", "_", step),
         ]
         failed = Entry(

@@ -19,8 +19,8 @@ from raftkit.report.files.json_report import VERSIONS
 from raftkit.report.files.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import is_silenced
-from raftkit.runs.batch.plan.planner import Planner
-from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK, CheckPlan
+from raftkit.runs.batch.plan.planner import Planner, has_further_runs
+from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.record.journal import Entry, earlier_runs
 from raftkit.runs.batch.record.run_folder import remove_run_folder
@@ -48,7 +48,7 @@ class RunProgress:
         self.neighbours = Tally(())
         """Runs of seeds' neighbours, of all versions."""
         self.findings = Findings(folder, spec)
-        self._has_checks = len(spec.versions) == 1 and CheckPlan.of(spec) is not None
+        self._has_checks = has_further_runs(spec)
         self.excused_complaints: dict[str, str] = {}
         """By test, the first complaint that ``--harsh`` has excused."""
         self.nearest_miss: Entry | None = None
@@ -233,13 +233,14 @@ class RunProgress:
     def ending(self) -> CommandEnding:
         """How the batch stands."""
         side, named = self.side_failure, self.spec.versions[0].named
+        errors = [*self.findings.errors, *self.reports.lost]
         return CommandEnding(
             counts=Counts.of(self._verdicts, excused=len(self.tally.all.excused_seeds), missing=self.missing),
             lacks_tests=bool(self.tests_not_run or self.excused_tests),
             fails_on_finding=self.fails_on_finding,
             side_failure=reported_side_failure(side, named, self.spec.mode) if side else None,
             excused_parts=self._excused_parts.sentences(),
-            troubles=(*self.troubles, *(f"error: {text}" for text in self.reports.lost)),
+            troubles=(*self.troubles, *(f"error: {text}" for text in errors)),
             refusal=self.refusal,
             was_signalled=self.was_interrupted,
             has_lost_output=is_silenced(sys.stdout),

@@ -16,7 +16,7 @@ from raftkit.runner.explaining.examining_limits import can_be_checked, why_not_c
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.second_runs import CheckPlan
+from raftkit.runs.batch.plan.further_runs import FieldCheck, FirstRun
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder, suite_of
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
@@ -29,10 +29,7 @@ MOST_MEMORY_GROWTH_MB = 256
 class SuiteWorker:
     """A ``TaskWorker`` that makes each run once, and watches its runner child's memory."""
 
-    def __init__(
-        self, should_stop: Callable[[], bool], *, cwd: Path | None = None, check_plan: CheckPlan | None = None
-    ) -> None:
-        self._check_plan = check_plan
+    def __init__(self, should_stop: Callable[[], bool], *, cwd: Path | None = None) -> None:
         self._child = RunnerClient(should_stop, cwd=cwd)
         self._checked: set[str] = set()
         self._first_memory_mb = 0
@@ -51,11 +48,17 @@ class SuiteWorker:
             result = self._run(task, request)
         except ContractError as error:
             return TaskOutcome(task=task, refused=str(error))
-        is_chosen = self._check_plan and self._check_plan.checks_after(task.seed, result.events)
-        checks = (self.check(request, result),) if is_chosen and can_be_checked(result) else ()
+        checks = []
+        if task.follow_ups is not None:
+            first = FirstRun(has_passed=can_be_checked(result), events=result.events)
+            checks = [
+                self.check(request, result)
+                for run in task.follow_ups.after(first)
+                if isinstance(run, FieldCheck)
+            ]
         if not task.keeps_trace(result.verdict):
             remove_run_folder(task.folder)
-        return TaskOutcome(task=task, result=result, checks=checks, memory_mb=self._memory_mb())
+        return TaskOutcome(task=task, result=result, checks=tuple(checks), memory_mb=self._memory_mb())
 
     def check(self, request: RunRequest, passed: Result) -> CheckedRun:
         """Make a run again that has passed, and check its fields."""
@@ -67,6 +70,7 @@ class SuiteWorker:
             wrong_steps=tuple(map(FailureSignature.of, check.wrong_steps)),
             rules=check.rules,
             blind_spot=check.blind_spot,
+            could_not_start=check.could_not_start,
             wall_seconds=round(time.monotonic() - began, 6),
         )
 
@@ -105,6 +109,7 @@ def _request_for(task: BatchTask) -> RunRequest:
         limits=task.limits,
         trace_file=os.path.join(task.folder, TRACE_FILE),
         mode=task.mode,
+        purpose=task.purpose,
         conditions=Conditions(network_salt=task.salt),
         asks_go_test=True,
     )

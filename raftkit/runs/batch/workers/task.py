@@ -7,6 +7,8 @@ import msgspec
 from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.purpose import ForFinding, ForVerdict
+from raftkit.runs.batch.plan.further_runs import FirstRun, FollowUps
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.tally.slowest_agreement import SlowAgreement
@@ -63,12 +65,13 @@ class BatchTask(RunTask, frozen=True, kw_only=True):
     Attributes:
         version: The place of the implementation among those of the batch.
         salt: Which neighbour of the seed; 0 for the seed itself.
-        found_ns: If the run is made again for a finding, when its check has seen that. No further checks follow.
+        follow_ups: The further runs that the planner has chosen for this seed, if any.
     """
 
     version: int = 0
     salt: int = 0
-    found_ns: int | None = None
+    purpose: ForVerdict | ForFinding = ForVerdict()
+    follow_ups: FollowUps | None = None
 
     def keeps_trace(self, verdict: Verdict) -> bool:
         """Return whether the run leaves a folder, at least until its group has enough. Neighbours are only counted."""
@@ -114,7 +117,8 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
         is_lost: Whether Dask workers died repeatedly while they had only this task.
         broke: What groups a failure with others, if the worker knows more about that than the result says.
         printed: What the test has printed, if that is to be shown.
-        checks: The further runs that a hunt has made of its seed.
+        checks: What the further runs of its seed have shown.
+        first_run: What the planner needs to know of a run of a lab's own test.
     """
 
     task: TaskT
@@ -123,6 +127,7 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
     broke: FailureSignature | None = None
     printed: str = ""
     checks: tuple[CheckedRun, ...] = ()
+    first_run: FirstRun | None = None
 
 
 class TaskWorker(Protocol[TaskT]):

@@ -43,7 +43,7 @@ var crashes struct {
 
 func aimAtCrashes() {
 	crashes.dice.chance, slow.aimed = slow.seed, pauseOverKill
-	slow.isOnlyAimed = os.Getenv("RAFTKIT_PAUSES") == "at crashes"
+	slow.isOnlyAimed = os.Getenv("RAFTKIT_PAUSES") == "crashes"
 	// Any other test shows by its first Kill that it crashes servers.
 	names := regexp.MustCompile(`-test\.run=\S*(Persist|Crash|Churn|Recover|Restart)`)
 	crashes.areExpected = names.MatchString(strings.Join(os.Args, " "))

@@ -1,16 +1,17 @@
 """Chooses which runs are made again: passing ones to check them, and failures and findings to explain them.
 
 A second run is instrumented, and costs several plain ones. The commands only describe their runs, and make those that
-are chosen here.
+are chosen here. A hunt has further runs of its own, which ``planner.py`` chooses.
 
 ``docs/reference/findings.md`` states some of the numbers, and must follow a change.
 """
 
 from raftkit.runs.batch.plan.second_runs._checks import (
     EARLY_SEEDS,
+    FEW_TESTS,
     LATER_WORK,
-    CheckPlan,
-    PlannedCheck,
+    CheckShare,
+    StressFollowUps,
     choose_checked,
     has_checks,
 )
@@ -25,11 +26,12 @@ from raftkit.runs.batch.plan.second_runs._explanations import (
 __all__ = [
     "EARLY_SEEDS",
     "EXAMINING",
+    "FEW_TESTS",
     "LATER_WORK",
     "LONGEST_SECONDS",
-    "CheckPlan",
+    "CheckShare",
     "FailureToExplain",
-    "PlannedCheck",
+    "StressFollowUps",
     "choose_checked",
     "choose_explained",
     "has_checks",

@@ -5,25 +5,17 @@ notices once in hundreds. So checks get a share of the work. Work is counted in 
 own events and the place of its seed. So neither the clock, ``-j``, ``--dask`` nor ``--resume`` changes the choice.
 """
 
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from random import Random
-from typing import NamedTuple, Self
-
-import msgspec
 
 from raftkit.model import Clock, OracleSet, Result, RunMode, schedules
-from raftkit.model.slow_places import ONLY_AT_CRASHES
-from raftkit.runs.batch.plan.seeds import DRAWN_BOUND, Seeds
-from raftkit.runs.batch.plan.spec import BatchSpec
-from raftkit.support.option_values import SEED_BOUND
+from raftkit.runs.batch.plan.further_runs import FieldCheck, FirstRun
 
 EARLY_SEEDS = 10
 """A batch with fewer seeds has no checks, and each test spends its advance on so many."""
 START_EVENTS = 250
 """Starting a run is as much work as this many events."""
-SHORT_RUN_EVENTS = 1_000
-"""With slow places, a longer run has only its messages checked. Such runs must be many, since each has other places."""
 FEW_TESTS = 3
 """Whoever names fewer tests suspects them, so they share the advance of this many."""
 LATER_WORK = 0.2
@@ -61,89 +53,27 @@ class CheckShare:
 
 
 IN_STRESS = CheckShare(every=25, first=4, advance_events=500, most_in_advance=2)
-IN_HUNT = CheckShare(every=100, first=4, advance_events=6_000, most_in_advance=4)
-SLOW_IN_HUNT = CheckShare(every=30, first=9, advance_events=12_000, most_in_advance=40)
-"""The course's tests are quick without a trace: checking fields costs about twelve plain runs, and messages four."""
-BUSY_KILLS_EVERY = 50
-"""Only the tester judges such a run, so it costs one plain run."""
-CRASHES_EVERY, FIRST_CRASHES = 200, 2
-"""One run with a crash after each kind of save tries nearly all kinds, so a hunt needs few."""
 
 
-class PlannedCheck(NamedTuple):
-    """One checked run to make."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StressFollowUps:
+    """Whether a seed of ``stress`` or ``chaos`` is checked.
 
-    seed: int
-    has_pauses: bool = False
-    checks_fields: bool = True
+    Attributes:
+        place: That of the seed among all of the batch, counted from 0.
+        tests: How many tests the batch has.
+        checks_each: Whether the user wants every run checked.
+    """
 
-
-@dataclass(frozen=True, slots=True)
-class CheckPlan:
-    """Tells the workers of a batch which checked runs to make."""
-
-    seeds: Seeds
+    place: int
     tests: int
-    mode: RunMode
-    is_gotest: bool
+    checks_each: bool
 
-    @classmethod
-    def of(cls, spec: BatchSpec) -> Self | None:
-        """Return the plan of a batch, or None if it makes no further runs."""
-        if spec.mode.checks_rules:
-            is_wanted = not spec.is_gotest  # gotest then checks the run that decides
-        else:
-            has_many_seeds = spec.seeds.size is None or spec.seeds.size >= EARLY_SEEDS
-            is_wanted = has_many_seeds and not spec.own_seeds  # a repeat is no hunt
-        plan = cls(spec.seeds, len(spec.tests), spec.mode, spec.is_gotest)
-        return plan if is_wanted and has_checks(spec.mode, is_gotest=spec.is_gotest) else None
-
-    @classmethod
-    def of_hunt(cls, spec: BatchSpec) -> Self | None:
-        """The same for the workers of ``gotest``. With ``--oracles all``, a hunt still makes its runs with crashes."""
-        plan = cls.of(msgspec.structs.replace(spec, mode=replace(spec.mode, checks_rules=False)))
-        return plan and replace(plan, mode=spec.mode)
-
-    def checks_after(self, seed: int, events: int) -> list[PlannedCheck]:
-        """Return the checked runs that follow a run which has passed with so many events."""
-        mode, place = self.mode, self.seeds.index_of(seed)
-        if self.is_gotest and mode.checks_rules:
-            return []
-        share = IN_HUNT if self.is_gotest else IN_STRESS
-        is_checked = mode.checks_rules or share.count_runs(place, events, self.tests)
-        checks = [PlannedCheck(seed, has_pauses=mode.harsh)] if is_checked else []
-        may_be_slow = mode.harsh or (schedules.HUNTS.is_in(mode.schedule) and not mode.calm)
-        if self.is_gotest and may_be_slow:
-            made = sum(check.has_pauses for check in checks)
-            checks += [
-                # A seed has one set of slow places. Further runs take seeds that the hunt will not reach.
-                PlannedCheck(
-                    (seed + number * DRAWN_BOUND) % SEED_BOUND,
-                    has_pauses=True,
-                    checks_fields=events <= SHORT_RUN_EVENTS,
-                )
-                for number in range(made, SLOW_IN_HUNT.count_runs(place, events, self.tests))
-            ]
-        return checks
-
-    def busy_kill_seeds(self, seed: int) -> list[int]:
-        """Return the seeds of the runs with pauses only around crashes that follow a pass with restarts."""
-        place = self.seeds.index_of(seed)
-        is_in_advance = self.tests < FEW_TESTS and place < EARLY_SEEDS // 2
-        is_due = is_in_advance or place % BUSY_KILLS_EVERY == 1
-        may_be_slow = schedules.BUSY_KILLS.is_in(self.mode.schedule) and not self.mode.calm
-        return [ONLY_AT_CRASHES[seed % len(ONLY_AT_CRASHES)]] if is_due and may_be_slow else []
-
-    def crash_seeds(self, test: str, seed: int) -> list[int]:
-        """Return the seeds of the runs with a crash after each kind of save that follow a pass with restarts.
-
-        All tests lead to the same run there, so each draws other seeds for it.
-        """
-        place = self.seeds.index_of(seed)
-        is_in_advance = self.tests < FEW_TESTS and place == FIRST_CRASHES + 1
-        is_due = is_in_advance or place % CRASHES_EVERY == FIRST_CRASHES
-        is_known = schedules.CRASHES_AFTER_SAVES.is_in(self.mode.schedule)
-        return [Random(f"{seed}/{test}/crashes").randrange(DRAWN_BOUND)] if is_due and is_known else []
+    def after(self, first: FirstRun) -> Iterator[FieldCheck]:
+        """Yield the check, if it is due."""
+        is_due = self.checks_each or IN_STRESS.count_runs(self.place, first.events, self.tests)
+        if first.has_passed and is_due:
+            yield FieldCheck()
 
 
 def has_checks(mode: RunMode, *, is_gotest: bool = False) -> bool:

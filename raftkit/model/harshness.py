@@ -1,0 +1,15 @@
+"""The ways in which ``raftkit gotest --harsh`` makes a run hard. Each is a thing that a busy machine can do."""
+
+from enum import StrEnum
+
+SEEDS_FOR_CRASHES = range(10**12, 2 * 10**12)
+"""Schedule 7 had no name for ``Harshness.CRASHES``, and gave that condition to these seeds."""
+
+
+class Harshness(StrEnum):
+    """The values of ``--condition``. Go code in ``raftkit/runner/gotest/source/harsh`` knows them by these names."""
+
+    SLOW_PLACES = "slow-places"
+    """Goroutines are held at some places of the lab's code, and around the tester's crashes."""
+    CRASHES = "crashes"
+    """Goroutines are held only around crashes. With all slow places, another bug often stops a lab before the first."""

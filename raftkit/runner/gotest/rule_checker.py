@@ -1,0 +1,73 @@
+"""Raftkit's own checks of a lab's test. They read a run of the program with taps."""
+
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+from raftkit.errors import RaftkitError
+from raftkit.model import SECOND, Failure, RunMode, SideFailure
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
+from raftkit.runner.gotest.rule_findings import RuleCheck
+from raftkit.runner.gotest.single_run import GoTestRun, RunProgram
+from raftkit.support.explaining_limits import AFTER_STEP_NS
+
+if TYPE_CHECKING:
+    from raftkit.runner.gotest.tracing.tap_reader import TapReader
+
+
+@dataclass(frozen=True)
+class RuleChecker:
+    """It remembers what it has read of the lab's source, so one checker should serve all runs of a program.
+
+    Attributes:
+        built_for: The mode for which the program was built.
+    """
+
+    package: Package
+    program: GoTestProgram
+    built_for: RunMode
+
+    def check(self, tapped: GoTestRun, run_program: RunProgram, *, seeks_stall: bool = False) -> RuleCheck:
+        """Give a run to the oracles, and to the rules on fields if it has recorded those.
+
+        Args:
+            run_program: Starts a copy of a server from its disk, if a rule asks for one.
+            seeks_stall: Whether to look, too, for something that was overdue at the end.
+        """
+        from raftkit.runner.gotest.tracing.rule_check import check_rules  # slow to import
+
+        def repeat(**changes: Any) -> ProcessResult:
+            return run_program(replace(tapped.program, **changes)).ended
+
+        sources = self.program.sources if tapped.program.records_fields else None
+        return check_rules(
+            self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources, repeat=repeat
+        )
+
+    def find_step_at(
+        self, found_ns: int, kind: str, whole: GoTestRun, run_program: RunProgram
+    ) -> Failure | None:
+        """Return the wrong step at a known time, if a run that ends soon after it shows it. That is less to read."""
+        stop_ns = found_ns + AFTER_STEP_NS[0]
+        if stop_ns + SECOND >= whole.ended.lab_ns:
+            return None  # the whole run is hardly longer
+        beginning = run_program(replace(whole.program, stop_ns=stop_ns))
+        step = self.check(beginning, run_program).find_step(kind)
+        if step is not None and step.any_evidence.rule_broken_ns == found_ns:
+            return step
+        return None
+
+    def find_side_failure(self) -> SideFailure | None:
+        """Return the safety rule that was broken while the names in the lab's messages were learned."""
+        if self.program.tapped is not None:
+            with suppress(RaftkitError, OSError):  # the user may edit the lab during a batch
+                return self._reader.names.find_failure()
+        return None
+
+    @cached_property
+    def _reader(self) -> "TapReader":
+        from raftkit.runner.gotest.tracing.tap_reader import TapReader  # slow to import
+
+        return TapReader(self.package, self.built_for, self.program.limits)

@@ -1,0 +1,38 @@
+"""What the oracles and the rules on fields say about one run of a lab's own test."""
+
+from dataclasses import dataclass, replace
+from typing import Self
+
+from raftkit.model import CHECK_NOT_STARTED, Failure
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RuleCheck:
+    """What the trace of a run shows.
+
+    Attributes:
+        wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
+        rules: How many rules on fields have judged it.
+        has_messages: Whether the oracles could read its messages.
+        blind_spot: Why not all rules were checked; mostly empty.
+        could_not_start: Whether the program with taps has ended before its first message, unlike the one without.
+        stall: What was overdue at the end, if that was sought.
+        late_pauses_ns: When that time began, if it had pauses.
+    """
+
+    broken_rule: Failure | None = None
+    wrong_steps: tuple[Failure, ...] = ()
+    rules: int = 0
+    has_messages: bool = False
+    blind_spot: str = ""
+    could_not_start: bool = False
+    stall: str = ""
+    late_pauses_ns: int | None = None
+
+    def find_step(self, variant: str) -> Failure | None:
+        """Return the wrong step of a kind."""
+        return next((step for step in self.wrong_steps if step.variant == variant), None)
+
+    def not_started(self, why: str) -> Self:
+        """Return the check of a run that an error of raftkit has ended at once."""
+        return replace(self, could_not_start=True, blind_spot=f"{CHECK_NOT_STARTED}: {why}")

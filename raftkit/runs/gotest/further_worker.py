@@ -1,0 +1,128 @@
+"""Makes the first run of a seed, and then the further runs that its task names. What fails in those is a finding."""
+
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+import msgspec
+
+from raftkit.model import WRONG_STEP, RunMode, Verdict
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.gotest.purpose import ForRuleCheck, GoTestPurpose
+from raftkit.runner.gotest.single_run import GoTestRun
+from raftkit.runner.purpose import ForVariation
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.further_runs import CrashRun, FurtherRun, HarshRun, NoCrashRun, TappedCheck
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
+from raftkit.runs.gotest.save_crashes import SaveCrashes, left_out
+from raftkit.runs.gotest.worker import GoTestWorker, extent_of_check
+
+
+@dataclass(frozen=True)
+class FurtherRunWorker:
+    """The ``TaskWorker`` of ``raftkit gotest``. It chooses nothing: each task brings its follow-ups.
+
+    Attributes:
+        tests: Makes the runs of the lab's own tests.
+        source: The files from which the program was built, if the user can edit them meanwhile.
+    """
+
+    tests: GoTestWorker
+    source: Implementation | None = None
+
+    def close(self) -> None:
+        """End the runner child, if a run with crashes has started one."""
+        self._crashes.close()
+
+    def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
+        """Make the runs of one task."""
+        assert task.test is not None
+        if task.test.suite:  # the repeat of a run with crashes
+            return self._crashes.make(task)
+        outcome = self.tests.make(task)
+        assert outcome.result is not None
+        if outcome.result.verdict is Verdict.ERROR:
+            return outcome
+
+        checks = list(outcome.checks)
+        if task.follow_ups is not None and outcome.first_run is not None:
+            for further_run in task.follow_ups.after(outcome.first_run):
+                checks += self._make_further(task, further_run)
+        # This comes last, because any check may have had to learn the names in the lab's messages.
+        result = replace(outcome.result, side_failure=self.tests.checker(task.mode).find_side_failure())
+        return msgspec.structs.replace(outcome, result=result, checks=tuple(checks))
+
+    def _make_further(self, task: BatchTask, further_run: FurtherRun) -> Iterator[CheckedRun]:
+        match further_run:
+            case TappedCheck():
+                yield self._check(task, further_run)
+            case HarshRun():
+                yield self._harsh_run(task, further_run)
+            case CrashRun() if self.source and self.source.changed_files:
+                # These runs need a build of their own, which would no longer be of the tested source.
+                yield left_out(f"{self.source.changed_files[0]} has changed since the build")
+            case CrashRun():
+                yield from self._crashes.check(further_run, task.limits, task.mode)
+            case NoCrashRun(reason):
+                yield left_out(reason)
+
+    def _check(self, task: BatchTask, check: TappedCheck) -> CheckedRun:
+        """Make a run as ``--oracles all`` would."""
+        program = self.tests.program
+        mode = replace(task.mode.under(check.condition), checks_rules=True)
+        is_first_run_again = check.seed == task.seed and mode.harsh == task.mode.harsh
+        if is_first_run_again and program.tapped is None:
+            return CheckedRun(has_oracles=False, rules=0, blind_spot=program.why_untapped)
+        run, seconds = self._decide(task, check.seed, mode, ForRuleCheck(check.reads_fields))
+        wrong_steps = run.check.wrong_steps if run.check else ()
+        return msgspec.structs.replace(
+            extent_of_check(run, mode),
+            seed=None if check.seed == task.seed else check.seed,
+            broke=finding_beside_steps(run),
+            wrong_steps=tuple(map(FailureSignature.of, wrong_steps)),
+            wall_seconds=seconds,
+        )
+
+    def _harsh_run(self, task: BatchTask, harsh_run: HarshRun) -> CheckedRun:
+        """Make a run as ``--harsh`` would."""
+        mode = replace(task.mode.under(harsh_run.condition), checks_rules=False)
+        run, seconds = self._decide(task, harsh_run.seed, mode, ForVariation())
+        return CheckedRun(
+            seed=harsh_run.seed,
+            has_pauses=True,
+            condition=mode.named_condition,
+            has_oracles=False,
+            rules=0,
+            broke=finding_beside_steps(run),
+            wall_seconds=seconds,
+        )
+
+    def _decide(
+        self, task: BatchTask, seed: int, mode: RunMode, purpose: GoTestPurpose
+    ) -> tuple[GoTestRun, float]:
+        """Return the deciding run of a seed, and the real time that it took."""
+        began = time.monotonic()
+        with self.tests.runs_of(task, seed, mode, purpose) as runs:
+            run = runs.decide()
+        return run, round(time.monotonic() - began, 6)
+
+    @cached_property
+    def _crashes(self) -> SaveCrashes:
+        return SaveCrashes(self.tests.package, self.tests.should_stop)
+
+
+def finding_beside_steps(run: GoTestRun) -> FailureSignature | None:
+    """Return what a further run has shown beside its wrong steps.
+
+    After a wrong step, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
+    rightly refuses the next ones. An oracle's objection stays, and joins the step's finding if it has the same line.
+    """
+    if run.ending is None or run.failure is None or run.failure.kind == WRONG_STEP:
+        return None
+    is_of_oracle = run.failure.any_evidence.rule_broken_ns is not None
+    has_wrong_step = run.check is not None and bool(run.check.wrong_steps)
+    if has_wrong_step and not is_of_oracle:
+        return None
+    return run.ending.signature(run.ended.lab_ns)
