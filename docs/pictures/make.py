@@ -11,7 +11,7 @@ from pathlib import Path
 
 from playwright.sync_api import sync_playwright
 
-COMMANDS = ("raftkit new --tutorial .", "raftkit gotest TestConcurrentStarts2B --seed 47")
+COMMANDS = ("raftkit new --tutorial .", "raftkit gotest TestConcurrentStarts2B --seed 316")
 SIZE = {"width": 1400, "height": 900}
 
 

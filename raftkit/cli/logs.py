@@ -34,11 +34,19 @@ def logs(
         ),
     ] = None,
     ignore: Annotated[
-        str, typer.Option("--ignore", "-i", metavar="TOPIC,...", help="Hide these topics, such as BEAT,RPCS.")
+        str,
+        typer.Option(
+            "--ignore",
+            "-i",
+            metavar="TOPIC,...",
+            help="Hide these topics or levels, such as BEAT,debug.",
+        ),
     ] = "",
     just: Annotated[
         str,
-        typer.Option("--just", "-j", metavar="TOPIC,...", help="Show only these topics, such as VOTE,LEAD."),
+        typer.Option(
+            "--just", "-j", metavar="TOPIC,...", help="Show only these topics or levels, such as VOTE,error."
+        ),
     ] = "",
     server: Annotated[str, typer.Option(metavar="LIST", help="Show only these servers, such as 0-2,4.")] = "",
     term: Annotated[
@@ -88,6 +96,13 @@ def logs(
             help="How many characters fit on a line. Default: the width of the terminal.",
         ),
     ] = None,
+    as_json: Annotated[
+        bool,
+        typer.Option(
+            "--json",
+            help="Write each chosen line as JSON, with its time, server, topic, level and fields.",
+        ),
+    ] = False,
 ) -> int:
     """Show a run as text, with one column for each server.
 
@@ -95,8 +110,9 @@ def logs(
     For a failed test, the pager opens at the event that caused the failure. If raftkit found no cause, it opens at
     the end of the run.
 
-    Each line has a topic. Lines from your own code have the topic that your code gives them. Lines from raftkit have
-    the following topics. VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with entries,
+    Each line has a topic. Lines from your own code have the topic that your code gives them, or that of their
+    level. Printed text has the topic PRNT. Lines from raftkit have the following topics.
+    VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with entries,
     and BEAT means AppendEntries without entries (a heartbeat). RPCS means any other RPC. LEAD means a new leader,
     and TERM means any other change of role or term. CLNT means a command from a client, and CMIT means an applied
     command. PERS means a save, ERRO means an exception, and TEST means a step or a fault. A lost message has two
@@ -135,5 +151,6 @@ def logs(
             color=color,
             pager=pager,
             width=width,
+            as_json=as_json,
         )
     )

@@ -59,7 +59,10 @@ class Preemption:
         task = self._kernel.current
         if task is None:
             return
-        is_locked = task.strand is not None and bool(task.strand.held)
+        strand = task.strand
+        if strand is not None and (strand.log_statements or strand.log_locks):
+            return
+        is_locked = strand is not None and bool(strand.held)
         key = 2 * site + is_locked
         place = self._places.get(key)
         if place is None:
@@ -89,6 +92,21 @@ class Preemption:
         spins = task.spins
         self._kernel.park(INTERRUPTED, while_ns)
         task.spins = spins  # that was no wait of its own: a loop that never waits is still one
+
+
+class Uninterrupted:
+    """The context manager of a log statement. Its points do not count, nor do those of the functions that it calls."""
+
+    def __init__(self, kernel: Kernel) -> None:
+        self._kernel = kernel
+
+    def __enter__(self) -> None:
+        if self._kernel.current is not None:
+            self._kernel.current.strand.log_statements += 1
+
+    def __exit__(self, *_: object) -> None:
+        if self._kernel.current is not None:
+            self._kernel.current.strand.log_statements -= 1
 
 
 def _is_unsafe() -> bool:

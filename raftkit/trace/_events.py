@@ -435,13 +435,15 @@ class OperationReturned(Event, frozen=True, tag="operation_returned"):
     result: str | bool | list[str] | None
 
 
-class Logged(Event, frozen=True, tag="logged"):
-    """The implementation logged or printed a line."""
+class Logged(Event, frozen=True, tag="logged", omit_defaults=True):
+    """The implementation logged or printed a line. ``shown`` appears only if JSON changes how some of the ``fields``
+    read, as for a set or a dict whose keys are numbers. It has their texts."""
 
     server: int
     topic: str
     text: str
     fields: dict[str, Any]
+    shown: dict[str, str] = {}
 
 
 class LockOverCall(Event, frozen=True, tag="lock_over_call"):

@@ -24,6 +24,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.history import TraceHistory
+from raftkit.trace.log_lines import line_text
 
 _E = TypeVar("_E", bound=Event)
 LAST_LINES, LONGEST_LINE = 12, 200
@@ -57,11 +58,7 @@ class RunHistory(TraceHistory):
     def last_output(self, servers: Collection[int]) -> tuple[str, ...]:
         """Return the last lines that these servers have printed or logged; with none given, those of all."""
         logged = [each for each in self.all(Logged) if each.server in servers or not servers][-LAST_LINES:]
-        texts = (
-            " ".join([each.text, *(f"{name}={value}" for name, value in each.fields.items())])
-            for each in logged
-        )
-        return tuple(text[:LONGEST_LINE] for text in texts)
+        return tuple(line_text(event)[:LONGEST_LINE] for event in logged)
 
     def wipes(self, server: int) -> list[int]:
         """Return the lines at which a server has lost its disk."""

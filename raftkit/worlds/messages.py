@@ -511,7 +511,11 @@ class NumberDrawn(_Message, frozen=True, tag="NumberDrawn", gc=False):
 
 
 class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
-    """What a server logged or printed, or a note that ``breakpoint()`` was ignored. ``fields`` is a MessagePack map."""
+    """What a server logged or printed, or a note that ``breakpoint()`` was ignored. ``fields`` is a MessagePack map.
+
+    A line with ``at_ns`` has not stopped its world, because a stop can change the order of what follows. It has waited
+    for the next output. ``shown`` has the texts of some fields, as in the event ``Logged``.
+    """
 
     server: int
     incarnation: int
@@ -519,6 +523,12 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
     text: str
     fields: bytes = b"\x80"
     is_breakpoint: bool = False
+    at_ns: int | None = None
+    shown: dict[str, str] = {}
+
+
+MOST_WAITING_LINES = 10_000
+"""After so many lines without any other output, a world stops for them."""
 
 
 class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):

@@ -42,5 +42,6 @@ def test_no_other_module_reads_what_a_python_file_imports() -> None:
             "commands/grade/submissions/code_structure.py",  # it skips these statements
             "worlds/inline/recorder/_sites.py",  # and so does this
             "simulator/instrument/_accesses.py",  # it needs the variables that they bind in the tree that it rewrites
+            "simulator/instrument/_log_code.py",  # and so does this
         }
     )

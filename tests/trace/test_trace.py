@@ -108,6 +108,7 @@ def test_every_event_survives_the_journey_through_json() -> None:
             tuple[tuple[str, int], ...]: (("x", 1),),
             Configuration: Configuration((0, 1), (2,), (0,)),
             dict[str, Any]: {"a": 1},
+            dict[str, str]: {"a": "1"},
         }
         event = kind(**{field.name: values.get(field.type, "x") for field in msgspec.structs.fields(kind)})
         assert msgspec.json.decode(msgspec.json.encode(event), type=kind) == event

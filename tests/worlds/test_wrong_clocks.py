@@ -49,7 +49,7 @@ def ticks(world, until_s):
                 wall, monotonic, agrees = output.text.split()
                 assert agrees == "True"
                 told.append(
-                    (round(idle.now_ns / SECOND, 1), round(float(wall) - 1e9, 1), round(float(monotonic), 1))
+                    (round(output.at_ns / SECOND, 1), round(float(wall) - 1e9, 1), round(float(monotonic), 1))
                 )
         if idle.now_ns >= until_s * SECOND:
             return told

@@ -53,6 +53,7 @@ from raftkit.trace import (
     UnknownEvent,
     Warned,
 )
+from raftkit.trace.log_lines import PRINTED, line_text, topic_of
 
 
 class Wording(NamedTuple):
@@ -202,8 +203,8 @@ def _timeout_drawn(event: TimeoutDrawn) -> Wording:
 
 
 def _logged(event: Logged) -> Wording:
-    text = f"{event.text} {pairs(event.fields)}".rstrip()
-    if event.topic == "PRNT":
+    text = line_text(event).rstrip()
+    if topic_of(event) == PRINTED:
         return _by_server(event, "print", text, text)
     return _by_server(event, "log", f"{event.topic}: {text}", text)
 

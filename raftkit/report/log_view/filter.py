@@ -53,8 +53,8 @@ class LogFilter:
     """What to show; what is left empty leaves nothing out.
 
     Attributes:
-        just: Only these topics.
-        ignore: None of these topics.
+        just: Only these topics or levels.
+        ignore: None of these.
         servers: Only these servers; an RPC is shown if it is from or to one of them.
         terms: Only lines about terms from the first to the last.
         from_ns: Only what happened from then on,
@@ -79,7 +79,9 @@ class LogFilter:
 
     def fits(self, line: Line) -> bool:
         """Whether a line that is no rule is wanted."""
-        topics = {line.topic} if line.is_good or line.target is None else {line.topic, DROP}
+        topics = {line.topic, *line.labels}
+        if line.target is not None and not line.is_good:
+            topics.add(DROP)
         if (self.just and not topics & self.just) or topics & self.ignore:
             return False
         if self.servers and line.server not in self.servers and line.target not in self.servers:

@@ -65,6 +65,12 @@ def plain_line(text: str, at_ns: int) -> Line:
     return line
 
 
+def topics_in_text(text: str) -> frozenset[str]:
+    """Return the topic of a printed line in this style; none for another line."""
+    found = _LINE.fullmatch(text)
+    return frozenset() if found is None else frozenset({found[2]})
+
+
 def _without(words: str, server: re.Match[str]) -> str:
     """Return the text without a server at its beginning: the column says that."""
     return words[server.end() :].lstrip() if server.start() == 0 else words

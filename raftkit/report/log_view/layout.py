@@ -20,6 +20,7 @@ from raftkit.report.screen.folding import fit
 
 GUTTER = 17
 """Cells before the first column: time, topic, and the space around them."""
+_TOPIC_CELLS = 5
 LEAST_CELL = 9
 """Cells of text below which a column is no use."""
 COMFORTABLE_CELL = 20
@@ -152,12 +153,14 @@ class Page:
     # --- pieces ---
 
     def _gutter(self, line: Line) -> str:
-        topic = f" {line.topic[:5]:<5} "
+        topic = f" {line.topic[:_TOPIC_CELLS]:<{_TOPIC_CELLS}} "
         return self._paint(_clock(line.at_ns), DIM) + self._paint(topic, self._style(line.look, line.topic))
 
     def _spans(self, line: Line) -> list[Span]:
         style = self._style(line.look, line.topic)
         text = line.text if line.target is None else f"→ S{line.target} {line.text}"
+        if len(line.topic) > _TOPIC_CELLS:  # the gutter shows only its beginning
+            text = f"{line.topic}: {text}"
         if not line.fate:
             return [(text, style)]
         fate = line.fate.replace(" ", _HARD) if len(line.fate) < self._room or not self._room else line.fate

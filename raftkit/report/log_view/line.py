@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from raftkit.model import machine_name
+from raftkit.trace import Logged
 
 
 class LineStyle(Enum):
@@ -56,7 +57,7 @@ class Line:
 
     Attributes:
         at_ns: When, in virtual time.
-        topic: Four letters, such as ``VOTE``.
+        topic: Mostly four letters, such as ``VOTE``.
         text: What happened; safe to print.
         look: How it is drawn.
         server: In whose column; None for a line across the page.
@@ -71,6 +72,8 @@ class Line:
         change: What the test did to the servers in ``changed``, such as ``cut off``.
         life: What each server's lifeline looks like at that moment, one character a server.
         servers: How many servers there are, if the run has clerks, too; else 0.
+        logged: The event, if the line is the implementation's own.
+        labels: Further words by which a filter may choose it, such as its level.
     """
 
     at_ns: int
@@ -90,6 +93,8 @@ class Line:
     changed: tuple[int, ...] = ()
     life: str = ""
     servers: int = 0
+    logged: Logged | None = None
+    labels: frozenset[str] = frozenset()
 
     def name(self, machine: int | None) -> str:
         """``S2`` or ``C0``."""

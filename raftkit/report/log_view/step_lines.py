@@ -2,6 +2,7 @@
 
 from raftkit.explain.value_text import format_value
 from raftkit.explain.wording import brief_text, safe
+from raftkit.report.log_view.go_logs import topics_in_text
 from raftkit.report.log_view.line import Line, LineStyle
 from raftkit.trace import (
     Applied,
@@ -45,6 +46,7 @@ from raftkit.trace import (
     UnknownEvent,
     Warned,
 )
+from raftkit.trace.log_lines import level_of, names_of_level, topic_of
 from raftkit.trace.messages import number
 
 _BAD_TOPICS = frozenset({"ERRO", "ERROR", "CRITICAL"})
@@ -99,8 +101,10 @@ def step_line(event: Event, servers: int = 0) -> Line:
     line = Line(event.at_ns, topic, text, look, getattr(event, "server", None), term=_term_of(event))
     match event:
         case Logged():
-            line.topic = safe(event.topic).upper()
-            line.look = LineStyle.BAD if line.topic in _BAD_TOPICS else look
+            line.topic = safe(topic_of(event)).upper()
+            line.logged = event
+            line.labels = names_of_level(level_of(event)) | topics_in_text(event.text)
+            line.look = LineStyle.BAD if _BAD_TOPICS & {line.topic, *line.labels} else look
         case Applied():
             line.run.append((event.index, format_value(event.command)))
         case ServerCreated() | ServerCrashed() | Connected() | Disconnected():  # these go across the page

@@ -30,6 +30,7 @@ from raftkit.worlds.go import (
     cached,
     debugger_flags,
     go_reader,
+    log_code_file,
     patch_for_races,
     patch_virtual_time,
     program_flags,
@@ -267,6 +268,10 @@ def _put_in_virtual_time(
             tests_service=not go_labs(package.folder),
             mode=mode,
         )
+    if schedules.FREE_GO_LOGS.is_in(mode.schedule):
+        on_disk = program_files(package, survey.reader, daemons)
+        text = log_code_file(survey.reader.package_name(package.folder), on_disk, package.root)
+        seen.put(package.folder / "raftkit_logs_test.go", text)
     if daemons:
         put_in_one_process(seen, reader, package.root, package.module, package.folder, daemons)
     if race:

@@ -9,9 +9,7 @@ from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.request import LogEvent
 from raftkit.trace import Event, Logged
-
-PRINTED = "PRNT"
-"""The topic of lines that an implementation prints, in the trace."""
+from raftkit.trace.log_lines import PRINTED, field_texts
 
 OnLog = Callable[[LogEvent], None]
 
@@ -41,7 +39,7 @@ class ServerOutput(Instrument):
         self._printed_lines += event.topic == PRINTED
         if self._on_log is not None and self._lines > self._forwarded:
             self._forwarded = self._lines
-            fields = {key: str(value) for key, value in event.fields.items()}
+            fields = field_texts(event)
             clerk = event.server - self._servers if event.server >= self._servers else None
             self._on_log(
                 LogEvent(

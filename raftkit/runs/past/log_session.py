@@ -21,6 +21,7 @@ from raftkit.report.log_view import (
     Page,
     filter_lines,
     fitting_columns,
+    json_lines,
     least_width,
 )
 from raftkit.report.screen.pager import Write, paged
@@ -55,6 +56,7 @@ class LogsOptions:
     color: bool | None = None
     pager: bool = True
     width: int | None = None
+    as_json: bool = False
     notes: tuple[str, ...] = ()
     """What has been said about the source on standard error."""
 
@@ -66,11 +68,22 @@ def show_logs(options: LogsOptions) -> int:
         RaftkitError: There is none, or it is damaged; what could be read has been shown.
     """
     try:
-        return _show(options)
+        return _write_json(options) if options.as_json else _show(options)
     except KeyboardInterrupt:
         if options.follow:  # that is how one leaves
             return Exit.PASSED
         raise
+
+
+def _write_json(options: LogsOptions) -> int:
+    source = resolve(options.source, or_output=True)
+    with open_source(source, grows=options.follow) as lines, paged(False) as write:
+        for text in json_lines(lines, options.wanted):
+            if text is None:
+                sys.stdout.flush()
+            else:
+                write(f"{text}\n")
+    return Exit.PASSED
 
 
 def _show(options: LogsOptions) -> int:
@@ -139,7 +152,7 @@ def _noting(topics: set[str], lines: Lines) -> Lines:
     """Pass lines on and note what they are about."""
     for line in lines:
         if line is not None:
-            topics.add(line.topic)
+            topics.update({line.topic, *line.labels})
         yield line
 
 

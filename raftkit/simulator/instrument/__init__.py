@@ -16,6 +16,8 @@ from typing import TypeVar
 from raftkit.model import Instrumentation
 from raftkit.simulator.instrument._accesses import wrap_accesses
 from raftkit.simulator.instrument._closures import wrap_variables
+from raftkit.simulator.instrument._log_code import LogCode
+from raftkit.simulator.instrument._log_statements import LOG_TICK, add_marks, mark_locks, plan_marks
 from raftkit.simulator.instrument._preemption_points import add_points
 
 TICK = "__raftkit_tick__"
@@ -24,9 +26,12 @@ _Loop = TypeVar("_Loop", ast.While, ast.For, ast.AsyncFor)
 
 
 class _LoopTicks(ast.NodeTransformer):
-    def _tick(self, node: _Loop) -> _Loop:
+    def __init__(self, log_code: LogCode) -> None:
+        self._in_logs = {node for statement in log_code.statements for node in ast.walk(statement)}
+
+    def _tick(self, node: _Loop, name: str = TICK) -> _Loop:
         self.generic_visit(node)
-        call = ast.Expr(ast.Call(ast.Name(TICK, ast.Load()), [], []))
+        call = ast.Expr(ast.Call(ast.Name(name, ast.Load()), [], []))
         for part in ast.walk(call):
             ast.copy_location(part, node.body[0])
         node.body.insert(0, call)
@@ -36,7 +41,7 @@ class _LoopTicks(ast.NodeTransformer):
         return self._tick(node)
 
     def visit_For(self, node: ast.For) -> ast.For:
-        return self._tick(node)
+        return self._tick(node, LOG_TICK if node in self._in_logs else TICK)
 
     def visit_AsyncFor(self, node: ast.AsyncFor) -> ast.AsyncFor:
         return self._tick(node)
@@ -64,13 +69,20 @@ def compile_source(
 
 def instrumented(tree: ast.AST, source: bytes, filename: str, instrument: Instrumentation) -> ast.AST:
     """Add the calls to a module's tree. Its own nodes stay in it."""
+    if instrument is Instrumentation.OFF:
+        return tree
+    log_code = LogCode(tree)
+    has_points = instrument in (Instrumentation.PREEMPT, Instrumentation.RACE)
+    marks = plan_marks(tree, log_code) if has_points else {}
+    ticks = _LoopTicks(log_code)
+    mark_locks(log_code)
     if instrument is Instrumentation.RACE:
         tree = wrap_variables(wrap_accesses(tree, source, filename), source, filename)
-    if instrument in (Instrumentation.PREEMPT, Instrumentation.RACE):
+    if has_points:
         tree = add_points(tree, filename)
-    if instrument is not Instrumentation.OFF:
-        tree = _LoopTicks().visit(tree)
-    return tree
+        add_marks(tree, marks)
+    with_ticks: ast.AST = ticks.visit(tree)
+    return with_ticks
 
 
 def forget_code(filenames: Container[str]) -> None:

@@ -52,9 +52,11 @@ class ThreadClock:
         seen: The others', as far as it knows.
         held: The locks that it holds, in the order in which it took them.
         left: What it left last, to be known again.
+        log_locks: How many locks of loggers it holds. These order nothing, so what they guard is not watched.
+        log_statements: In how many log statements it is. It is not interrupted there.
     """
 
-    __slots__ = ("held", "left", "now", "seen", "slot")
+    __slots__ = ("held", "left", "log_locks", "log_statements", "now", "seen", "slot")
 
     def __init__(self, slot: int, now: int) -> None:
         self.slot = slot
@@ -62,6 +64,8 @@ class ThreadClock:
         self.seen: Clock = {}
         self.held: tuple[Any, ...] = ()
         self.left: Clock | None = None
+        self.log_locks = 0
+        self.log_statements = 0
 
     def leave(self) -> Clock:
         """What it knows by now; what it does from here on is not in it."""

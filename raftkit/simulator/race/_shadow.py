@@ -148,7 +148,7 @@ class Shadow:
 
     def _read(self, obj: Any, name: str, site: int) -> None:
         task = self._kernel.current
-        if task is None:
+        if task is None or task.strand.log_locks:
             return
         strand: ThreadClock = task.strand
         slot = strand.slot
@@ -168,7 +168,7 @@ class Shadow:
 
     def _write(self, obj: Any, name: str, site: int) -> None:
         task = self._kernel.current
-        if task is None:
+        if task is None or task.strand.log_locks:
             return
         strand: ThreadClock = task.strand
         cell = self._cell(obj, name)

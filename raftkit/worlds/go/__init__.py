@@ -36,6 +36,7 @@ from raftkit.worlds.go._lab_files import (
     save_lab_files,
     without_secrets,
 )
+from raftkit.worlds.go._log_code import log_code_file
 from raftkit.worlds.go._modules import godebug_lines, modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
     check_toolchain,
@@ -111,6 +112,7 @@ __all__ = [
     "keep_in_cache",
     "library_mark",
     "limits_for",
+    "log_code_file",
     "make_working_folder",
     "modules_at_hand",
     "notes_file",

@@ -108,6 +108,7 @@ class OutputValidator:
         self._asked: dict[int, tuple[int, str]] = {}
         self._delivered: dict[int, tuple[int, int]] = {}
         self._last_call = 0
+        self._last_line_ns = 0
         self._may_fail: set[int] = set()
         self._may_not_read: set[int] = set()
         self._is_instrumented = False
@@ -186,6 +187,7 @@ class OutputValidator:
             raise InvalidOutput(
                 f"its next event is at {stopped.next_ns} ns, but the time is already {now} ns"
             )
+        self._last_line_ns = from_ns
         if len(stopped.outputs) > MOST_OUTPUTS:
             raise InvalidOutput(f"{len(stopped.outputs)} messages at once")
         for output in stopped.outputs:
@@ -298,6 +300,12 @@ class OutputValidator:
     def _log(self, output: LogLine) -> None:
         self._from(output, output.server, output.incarnation)
         self._text(output.topic, output.text)
+        if output.at_ns is not None:
+            if output.at_ns < self._last_line_ns:
+                raise InvalidOutput(
+                    f"a log line of {output.at_ns} ns, but the time was already {self._last_line_ns} ns"
+                )
+            self._last_line_ns = output.at_ns
 
     def _lock_held(self, output: LockHeld) -> None:
         self._from(output, output.server, output.incarnation)

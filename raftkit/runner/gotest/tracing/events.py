@@ -14,7 +14,7 @@ from raftkit.runner.gotest.tracing.links import Links
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.support.explaining_limits import MOST_FIELD_CALLS
 from raftkit.support.text import shorten
-from raftkit.trace import Event, Trace, decode_for_display
+from raftkit.trace import Event, Trace, decode_for_display, log_lines
 from raftkit.trace.messages import SERVICE_PREFIX
 from raftkit.worlds.go import without_fake_date
 from raftkit.worlds.messages import Recorded
@@ -70,6 +70,7 @@ class TraceView:
         is_complete: False for the schedules up to 4, whose traces must stay as they were recorded. They leave out what
             a killed Raft has said, and the old snapshots that a loose service has installed.
         follows_killed: Whether it has what a killed Raft applies, and leaves its requests to ``KilledRafts``.
+        keeps_records: Whether printed JSON counts as a record, and long or unfinished lines are kept.
         statement: Returns the text at a place in the test's source.
     """
 
@@ -79,6 +80,7 @@ class TraceView:
     is_loose: bool
     is_complete: bool
     follows_killed: bool
+    keeps_records: bool
     names: NameTranslator
     statement: Callable[[str, int], str]
 
@@ -120,6 +122,7 @@ class EventWriter:
         self._open: dict[int, taps.Called] = {}
         self._snapshots: dict[int, set[int]] = {}  # by checksum, the indexes at which services have taken it
         self._printed = self._now_ns = self._last_line = 0
+        self._unfinished: list[_Life] = []
         self._part: RecordedPart | None = None
         self.parts: list[RecordedPart] = []
         self.incarnations: dict[int, tuple[int, int]] = {}
@@ -137,6 +140,8 @@ class EventWriter:
     def write(self, run: Sequence[taps.Tap]) -> None:
         """Write the events of all taps."""
         for position, tap in enumerate(run):
+            if self._unfinished and tap.at_ns > self._now_ns:
+                self._finish_lines()
             self._now_ns = tap.at_ns
             if type(tap) is taps.Records:
                 self._part = RecordedPart(
@@ -149,12 +154,15 @@ class EventWriter:
                 self._links.settle()
                 text = self._view.statement(tap.file, tap.line)
                 self._trace.emit(events.StepBegan(tap.at_ns, str(tap.line), tap.line, text))
+            elif type(tap) is taps.Printed and self._view.keeps_records:
+                self._print_whole(tap)
             elif type(tap) is taps.TookAfterStop:
                 self._apply_after_kill(tap)
             else:
                 self._last_line = 0
                 self._take(tap, position)
                 self._part = None
+        self._finish_lines()
         self._links.settle()
 
     def _emit(self, kind: Callable[..., Event], *fields: Any) -> None:
@@ -278,11 +286,41 @@ class EventWriter:
                 self._end_life(life)
 
     def _print(self, life: _Life, text: str) -> None:
+        """Up to schedule 7."""
         self._printed += len(text)
         *lines, life.printed = (life.printed[:LONGEST_LINE] + text).split("\n")
         self._part = None
         for line in filter(None, lines if self._printed <= MOST_PRINTED else ()):
             self._emit(events.Logged, life.server, "print", without_fake_date(line[:LONGEST_LINE]), {})
+
+    def _print_whole(self, tap: taps.Printed) -> None:
+        """Unlike other taps, a print has no part in which line a record of the fields belongs to."""
+        life = self._lives.get(tap.server)
+        if life is None or self._printed > MOST_PRINTED:
+            return
+        self._printed += len(tap.text)
+        self._links.settle_before(tap.at_ns)
+        if self._printed > MOST_PRINTED:
+            warning = f"the servers print more than {MOST_PRINTED // 1_000_000} MB: the rest is not saved"
+            self._trace.emit(events.Warned(tap.at_ns, warning))
+            return
+        *lines, life.printed = (life.printed + tap.text).split("\n")
+        for line in lines:
+            self._write_line(life, line)
+        if life.printed:
+            self._unfinished.append(life)
+
+    def _finish_lines(self) -> None:
+        """End the lines that lack their newline. Their servers may never print again."""
+        for life in self._unfinished:
+            self._write_line(life, life.printed)
+            life.printed = ""
+        self._unfinished.clear()
+
+    def _write_line(self, life: _Life, line: str) -> None:
+        if line:
+            text = shorten(without_fake_date(line), log_lines.LONGEST_LINE)
+            self._trace.emit(log_lines.printed_line(self._now_ns, life.server, text))
 
     # -- Services
 

@@ -45,6 +45,11 @@ class Links:
         """Whether a server has not crashed."""
         return self._ends.get(server) != {}
 
+    def settle_before(self, at_ns: int) -> None:
+        """Write what has changed at an earlier moment. At this one, the tester may not have finished."""
+        if self._changed_ns != at_ns:
+            self.settle()
+
     def settle(self) -> None:
         """Write what has changed. A connected server has an open link, if only that to itself."""
         if (at_ns := self._changed_ns) is None:

@@ -179,6 +179,7 @@ class TappedRun:
             is_loose=setting.is_loose,
             is_complete=schedules.KILLED_SERVERS_SPEAK.is_in(setting.schedule),
             follows_killed=schedules.KILLED_RAFTS_APPLY.is_in(setting.schedule),
+            keeps_records=schedules.LOG_RECORDS.is_in(setting.schedule),
             names=setting.names(),
             statement=setting.statement,
         )

@@ -140,7 +140,9 @@ class AppCall:
         if not self._is_given_up:
             self._on_end()
         elif data is not None:
-            self._server.say("WARN", f"{self._wait} comes after the caller has given up, and is not read", {})
+            self._server.log.on_topic(
+                "WARN", f"{self._wait} comes after the caller has given up, and is not read", {}
+            )
 
     def wait(self, timeout: float | None) -> AppReply:
         """Block the running thread until the call has ended."""

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from raftkit.contract.app_adapter import AppAdapter
 from raftkit.errors import ContractError
 from raftkit.model import MS, SECOND
-from raftkit.simulator import Refused, Task, TaskKilled
+from raftkit.simulator import LogRecord, Refused, Task, TaskKilled
 from raftkit.support.paths import is_library_file
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._reports import is_from_disk, report_raised
 from raftkit.worlds.inline._server import Server
-from raftkit.worlds.inline._tracebacks import causes, describe_error, presentable, stack_of
+from raftkit.worlds.inline._tracebacks import causes, describe_error, presentable, safe_str, stack_of
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._client import AppClient
@@ -195,7 +195,7 @@ class AppServer(Server):
     def on_handler_error(self, error: BaseException) -> None:
         """Note an exception that a package turns into a reply. The server goes on, as it really would."""
         summary, details, _ = describe_error(error)
-        self.say("ERRO", f"a handler raised {summary}", {})
+        self.log.on_topic("ERRO", f"a handler raised {summary}", {})
         if isinstance(error, ModuleNotFoundError | Refused):
             self.report(_mistakes.cannot_start(error, [], ""))
         elif not is_failed_call(error) and not is_from_disk(self, error):
@@ -276,13 +276,18 @@ class AppServer(Server):
             self._process.output.write(text)
         super()._on_print(text, is_error)
 
+    def _on_record(self, record: LogRecord) -> None:
+        if self.instance is None and self._process is not None:
+            self._process.output.write(f"{safe_str(record.message)}\n")
+        super()._on_record(record)
+
     def _on_thread_error(self, name: str, error: BaseException) -> None:
         self._on_task_error(f"thread {name}", error)
 
     def _on_task_error(self, place: str, error: BaseException) -> None:
         """Many apps start a thread for each call, and let it end with the call's exception. That alone does no harm."""
         if is_failed_call(error):
-            self.say("WARN", f"{place} ends with {type(error).__name__}", {})
+            self.log.on_topic("WARN", f"{place} ends with {type(error).__name__}", {})
             self.ended[:] = [*self.ended[-2:], self._describe_end(place.removeprefix("thread "), error)]
         else:
             self._on_crash(place, error)

@@ -52,6 +52,8 @@ func takeTime(string) {}
 func beforeHandling() {}
 func beforeSaving()   {}
 
+func logsAreFree() bool { return false }
+
 func (s *server) setSlow(map[string]interface{}) {}
 
 // holdUp pauses this goroutine.

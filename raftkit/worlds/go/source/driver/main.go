@@ -17,13 +17,18 @@ import (
 // The frames that a long silence is cut into, so that the judge sees the world move.
 const beat = time.Second
 
+// As MOST_WAITING_LINES in raftkit/worlds/messages.py.
+const mostWaitingLines = 10_000
+
 type world struct {
 	spoke   chan struct{}
+	from    int64
 	until   int64
 	mu      sync.Mutex // of all that follows
 	outputs packer     // what has been said since the last stop
 	count   int
-	printed list   // the lines of logs among them
+	waiting int    // the lines of logs among them that stop nothing
+	printed list   // all lines of logs among them
 	found   list   // outputs that wait for another, so that they stop nothing
 	frame   packer // what was sent at the last stop; these two keep their memory
 	servers map[int]*server
@@ -41,7 +46,7 @@ func Run() {
 		calls:   map[int64]chan []byte{},
 		asked:   map[uint64]question{},
 	}
-	syscall.RaftkitPrint = w.print
+	syscall.RaftkitPrint, syscall.RaftkitRecord = w.print, w.record
 	runtime.RaftkitOnExit(w.exits)
 	w.watchHabits()
 	runtime.RaftkitOnRace = w.raced
@@ -69,7 +74,7 @@ func Run() {
 
 // run lets the servers run up to a moment, or to their first output.
 func (w *world) run(from int64, until int64, inbox []interface{}) {
-	w.until = until
+	w.from, w.until = from, until
 	setNow(from)
 	for _, each := range inbox {
 		w.take(each.(map[string]interface{}))
@@ -81,6 +86,9 @@ func (w *world) run(from int64, until int64, inbox []interface{}) {
 		if !w.hasSpoken() && now() < until {
 			sendBeat()
 		}
+	}
+	if logsAreFree() {
+		finishLines()
 	}
 	collect()
 	send(w.stopped())
@@ -100,7 +108,7 @@ func (w *world) locked(f func()) {
 }
 
 func (w *world) hasSpoken() (has bool) {
-	w.locked(func() { has = w.count > 0 })
+	w.locked(func() { has = w.count > w.waiting })
 	return has
 }
 
@@ -131,13 +139,29 @@ func (w *world) emit(kind string, fields ...field) { w.locked(func() { w.say(kin
 func (w *world) say(kind string, fields ...field) {
 	w.outputs, w.count, w.found = append(w.outputs, w.found.values...), w.count+w.found.count, list{}
 	w.sayRecords()
+	w.addOutput(kind, fields...)
+	w.wake()
+}
+
+func (w *world) addOutput(kind string, fields ...field) {
 	begin := len(w.outputs)
 	w.outputs.message(kind, fields...)
 	if kind == "LogLine" {
 		w.printed = list{w.printed.count + 1, append(w.printed.values, w.outputs[begin:]...)}
 	}
 	w.count++
-	w.wake()
+}
+
+// logLater lets a line wait for the next stop. To wake the driver would change the order of the other goroutines.
+func (w *world) logLater(fields ...field) {
+	w.locked(func() {
+		w.addOutput("LogLine", append(fields, field{"at_ns", min(now(), w.until)})...)
+		if w.waiting < mostWaitingLines {
+			w.waiting++
+		} else {
+			w.wake()
+		}
+	})
 }
 
 func (w *world) stopped() []byte {
@@ -150,5 +174,6 @@ func (w *world) stopped() []byte {
 	w.frame = w.frame[:0]
 	w.frame.message("Stopped", field{"now_ns", at}, field{"next_ns", next}, field{"outputs", list{w.count, w.outputs}})
 	w.outputs, w.count, w.printed = w.outputs[:0], 0, list{0, w.printed.values[:0]}
+	w.waiting = 0
 	return w.frame
 }

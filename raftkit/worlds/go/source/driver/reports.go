@@ -5,15 +5,24 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"unsafe"
 )
 
 const (
 	longestText = 8000
-	longestLine = 2000
 )
+
+// longestLine is LONGEST_LINE of raftkit/trace/log_lines.py, from schedule 8 on.
+func longestLine() int {
+	if logsAreFree() {
+		return 16000
+	}
+	return 2000
+}
 
 func clip(text string) string {
 	text = printable(text)
@@ -36,15 +45,16 @@ func labelled(label unsafe.Pointer) *server {
 // printed is what servers have printed: of each the line that is not complete, and the last that was, of all.
 var printed struct {
 	sync.Mutex
-	begun map[*server]string
-	last  string
+	begun      map[*server]string
+	last       string
+	unfinished []*server // the order of a map would depend on addresses
 }
 
 // print makes what a server prints a line of its log.
 func (w *world) print(data []byte) {
 	defer runtime.RaftkitHide()()
 	s := speaker()
-	if s == nil || s.cut.Load() {
+	if s == nil || s.cut.Load() || syscall.RaftkitRepeatsRecord() {
 		return
 	}
 	printed.Lock()
@@ -54,18 +64,45 @@ func (w *world) print(data []byte) {
 		s.log(line)
 	}
 	printed.begun[s] = parts[len(parts)-1]
-	if len(printed.begun[s]) > longestLine {
+	if len(printed.begun[s]) > longestLine() {
 		s.log(printed.begun[s])
 		printed.begun[s] = ""
 	}
+	if printed.begun[s] != "" && logsAreFree() && !slices.Contains(printed.unfinished, s) {
+		printed.unfinished = append(printed.unfinished, s)
+	}
+}
+
+// record takes a record of log/slog.
+func (w *world) record(line []byte) {
+	defer runtime.RaftkitHide()()
+	if s := speaker(); s != nil && !s.cut.Load() {
+		s.log(strings.TrimSuffix(string(line), "\n"))
+	}
+}
+
+// finishLines ends the lines that lack their newline, when the world stops. Their servers may never print again.
+func finishLines() {
+	for _, s := range printed.unfinished {
+		if printed.begun[s] != "" {
+			s.log(printed.begun[s])
+			printed.begun[s] = ""
+		}
+	}
+	printed.unfinished = nil
 }
 
 func (s *server) log(line string) {
-	if len(line) > longestLine {
-		line = line[:longestLine] + " …"
+	if len(line) > longestLine() {
+		line = line[:longestLine()] + " …"
 	}
 	printed.last = printable(line)
-	s.emit("LogLine", append(s.from(), field{"topic", "print"}, field{"text", printed.last})...)
+	fields := append(s.from(), field{"topic", "print"}, field{"text", printed.last})
+	if !logsAreFree() {
+		s.emit("LogLine", fields...)
+	} else if !s.cut.Load() {
+		s.world.logLater(fields...)
+	}
 }
 
 // exits is called by os.Exit, in the goroutine that calls it: the last that is heard of this world.
@@ -110,7 +147,11 @@ func (w *world) dies() {
 	if s := labelled(label); s != nil && printed.begun[s] != "" {
 		s.log(printed.begun[s])
 	}
-	if at := min(now(), w.until); w.printed.count > 0 {
+	at := min(now(), w.until)
+	if logsAreFree() {
+		at = w.from // without the lines, the judge would not learn that the clock has moved
+	}
+	if w.printed.count > 0 {
 		p := packer{}
 		p.message("Stopped", field{"now_ns", at}, field{"next_ns", at}, field{"outputs", w.printed})
 		send(p)

@@ -14,7 +14,7 @@ var RaftkitOnHeld func(place int, operation string, pause int64, isInGap bool)
 
 func raftkitPauseAt(operation string) int64 {
 	gp := getg()
-	if RaftkitOnPlace == nil || gp != gp.m.curg || gp.m.locks > 0 || raftkitIsLooping(gp) {
+	if RaftkitOnPlace == nil || gp != gp.m.curg || gp.m.locks > 0 || raftkitIsLooping(gp) || RaftkitHoldsLogLock() {
 		return 0
 	}
 	return RaftkitOnPlace(operation)

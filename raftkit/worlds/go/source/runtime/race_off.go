@@ -10,4 +10,6 @@ func RaftkitHide() (show func()) { return func() {} }
 
 func RaftkitIsHidden() bool { return false }
 
+func raftkitSetHidden(bool) {}
+
 func raftkitMarkProcess(*g) {}

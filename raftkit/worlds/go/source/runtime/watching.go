@@ -20,9 +20,9 @@ func RaftkitIsPanicking() bool {
 
 // RaftkitKeepChance calls f, and puts back the random numbers that f has drawn.
 func RaftkitKeepChance(f func()) {
-	state := m0.chacha8
+	state, mapDraws := m0.chacha8, raftkitMapDraws
 	f()
-	m0.chacha8 = state
+	m0.chacha8, raftkitMapDraws = state, mapDraws
 }
 
 // RaftkitNew returns a new variable of a type.

@@ -1,0 +1,215 @@
+"""Finds the code of a module that only logs: statements, functions, and the locks of these.
+
+Adding a print to a function of the Raft must not make that function a logger, or its lock a logger's. So printing alone
+is never enough: a logger has a logger's name, or does nothing else. A wrong guess costs only some interruptions and
+pauses.
+"""
+
+import ast
+import re
+from collections.abc import Iterator
+
+Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+_LIBRARIES = frozenset({"logging", "loguru", "pprint", "structlog"})
+_LEVELS = frozenset({"debug", "info", "warn", "warning", "error", "exception", "critical", "fatal"})
+_LOGGER_NAME = re.compile(r"(?i).*(logger|logging|debug|trace|print|dlog|log_?file|stdout|stderr).*")
+"""``log`` alone is no sign: that is what a Raft calls its entries."""
+_LOG_FUNCTION_NAME = re.compile(r"(?i)_*(logf?|log_(line|message|msg|event)|info|warn|warning|error)")
+_LOG_PATH = re.compile(r"(?i)\blogs\b|\.log\b|log_?(dir|file|path)")
+_FILE_CALLS = frozenset({"open", "makedirs", "mkdir"})
+_HARMLESS_CALLS = frozenset({
+    "current_thread", "dict", "dumps", "enumerate", "float", "format", "get", "get_ident", "getenv", "int",
+    "isinstance", "isoformat", "items", "join", "keys", "len", "list", "ljust", "lower", "map", "max",
+    "min", "monotonic", "now", "perf_counter", "range", "repr", "rjust", "round", "sorted", "str", "strftime",
+    "sum", "time", "total_seconds", "upper", "values", "zip", "raft_state_size", "snapshot_size",
+})  # fmt: skip
+_WAITS = (ast.Await, ast.Yield, ast.YieldFrom)
+
+
+def dotted(node: ast.AST) -> str:
+    """Return ``self.log.bind.info`` for ``self.log.bind(a=1).info``; empty for what does not begin with a name."""
+    match node:
+        case ast.Name(id=name):
+            return name
+        case ast.Attribute(value=owner, attr=name):
+            return f"{dotted(owner)}.{name}"
+        case ast.Call(func=function):
+            return dotted(function)
+    return ""
+
+
+def _last_name(node: ast.AST) -> str:
+    return dotted(node).rpartition(".")[2]
+
+
+class LogCode:
+    """The analysis of one module.
+
+    Attributes:
+        functions: Its loggers.
+        statements: The outermost statements that only log, including all those of its loggers.
+        lock_makers: The calls that make a logger's lock.
+        imported: The names that it takes from other modules. Only a run can tell whether one of them is a logger.
+    """
+
+    def __init__(self, tree: ast.AST) -> None:
+        self._nodes = list(ast.walk(tree))
+        self._loggers = {"print"}
+        """Dotted names of functions, loggers, handlers and files. To call them or their methods is logging."""
+        self.imported: set[str] = set()
+        self.functions: set[Function] = set()
+        self._read_imports()
+        while self._find_more_loggers():
+            pass
+        self.statements = set(self._log_statements(tree))
+        self.lock_makers = set(self._find_lock_makers())
+
+    def _read_imports(self) -> None:
+        for node in self._nodes:
+            if not isinstance(node, ast.Import | ast.ImportFrom):
+                continue
+            for alias in node.names:
+                module = (node.module or "") if isinstance(node, ast.ImportFrom) else alias.name
+                name = alias.asname or alias.name.partition(".")[0]
+                is_ours = module == "raftkit.contract" and alias.name == "log"
+                is_library = module.partition(".")[0] in _LIBRARIES
+                (self._loggers if is_ours or is_library else self.imported).add(name)
+
+    def _find_more_loggers(self) -> bool:
+        known = len(self._loggers), len(self.functions)
+        for node in self._nodes:
+            if isinstance(node, ast.Assign) and self._is_log_call(node.value):
+                self._loggers.update(filter(None, map(dotted, node.targets)))
+            elif isinstance(node, ast.AnnAssign) and node.value and self._is_log_call(node.value):
+                self._loggers.add(dotted(node.target))
+            elif (
+                isinstance(node, ast.withitem) and node.optional_vars and self._is_log_call(node.context_expr)
+            ):
+                self._loggers.add(dotted(node.optional_vars))
+            elif isinstance(node, ast.FunctionDef) and self._is_logger(node):
+                self.functions.add(node)
+        self._loggers.discard("")
+        return known != (len(self._loggers), len(self.functions))
+
+    def _is_log_call(self, node: ast.AST) -> bool:
+        if not isinstance(node, ast.Call):
+            return False
+        path = dotted(node).split(".")
+        if any(".".join(path[:length]) in self._loggers for length in range(1, len(path) + 1)):
+            return True
+        if path[-1] in _FILE_CALLS:
+            return bool(_LOG_PATH.search(ast.unparse(node)))
+        if path[-1] in _LEVELS and node.args:
+            return True
+        if len(path) > 1 and _LOGGER_NAME.fullmatch(path[-2]):  # sys.stderr.write, or a logger from elsewhere
+            return True
+        return any(function.name == path[-1] for function in self.functions)
+
+    def _is_logger(self, function: ast.FunctionDef) -> bool:
+        parts = [part for statement in function.body for part in ast.walk(statement)]
+        gives_result = any(isinstance(part, ast.Return) and part.value is not None for part in parts)
+        if gives_result or function.name.startswith("__") or any(isinstance(part, _WAITS) for part in parts):
+            return False
+        if _LOGGER_NAME.fullmatch(function.name) or _LOG_FUNCTION_NAME.fullmatch(function.name):
+            return any(self._is_log_call(part) or _last_name(part) == "write" for part in parts)
+        logs = any(map(self._is_log_call, parts))
+        return logs and all(self._only_logs(statement, in_logger=True) for statement in function.body)
+
+    def _only_logs(self, statement: ast.stmt, *, in_logger: bool) -> bool:
+        """In a logger, a statement may also set a local variable, take a lock, or return."""
+        match statement:
+            case ast.Expr(value=ast.Constant()) | ast.Pass():
+                return True
+            case ast.Expr(value=value):
+                is_locking = _last_name(value) in ("acquire", "release") and not dotted(value).startswith(
+                    "self."
+                )
+                return self._is_log_call(value) or (in_logger and is_locking)
+            case ast.Assign(value=value) | ast.AnnAssign(value=ast.expr() as value) if self._is_log_call(
+                value
+            ):
+                return True
+            case ast.Assign(targets=[target], value=value) if _makes_lock(value):
+                return bool(_LOGGER_NAME.fullmatch(_last_name(target)))
+            case (
+                ast.Assign(targets=[ast.Name()], value=value) | ast.AugAssign(target=ast.Name(), value=value)
+            ):
+                return in_logger and self._is_harmless(value)
+            case ast.Return(value=None):
+                return in_logger
+            case ast.If(test=head) | ast.For(iter=head):
+                heads, body = [head], [*statement.body, *statement.orelse]
+            case ast.With(items=items):
+                heads, body = [item.context_expr for item in items], statement.body
+                if all(
+                    _LOGGER_NAME.fullmatch(_last_name(head)) and not isinstance(head, ast.Call)
+                    for head in heads
+                ):
+                    return True  # with print_lock
+            case ast.Try(handlers=[]):
+                heads, body = [], [*statement.body, *statement.finalbody]
+            case _:
+                return False
+        return all(map(self._is_harmless, heads)) and all(
+            self._only_logs(inner, in_logger=in_logger) for inner in body
+        )
+
+    def _is_harmless(self, expression: ast.expr) -> bool:
+        for part in ast.walk(expression):
+            if isinstance(part, (*_WAITS, ast.NamedExpr)):
+                return False
+            if isinstance(part, ast.Call) and not (
+                _last_name(part) in _HARMLESS_CALLS or self._is_log_call(part)
+            ):
+                return False
+        return True
+
+    def _log_statements(self, node: ast.AST) -> Iterator[ast.stmt]:
+        for child in ast.iter_child_nodes(node):
+            if isinstance(child, ast.FunctionDef) and child in self.functions:
+                yield from child.body
+            elif isinstance(child, ast.stmt) and self._is_log_statement(child):
+                yield child
+            elif not isinstance(child, ast.expr):
+                yield from self._log_statements(child)
+
+    def _is_log_statement(self, statement: ast.stmt) -> bool:
+        if not self._only_logs(statement, in_logger=False):
+            return False
+        parts = list(ast.walk(statement))
+        logs = any(self._is_log_call(part) or _makes_lock(part) for part in parts)
+        return logs and not any(isinstance(part, _WAITS) for part in parts)
+
+    def _find_lock_makers(self) -> Iterator[ast.Call]:
+        """A lock is a logger's by its name, or if only log statements use it."""
+        in_logs = {part for statement in self.statements for part in ast.walk(statement)}
+        for scope in self._nodes:
+            if not isinstance(scope, ast.Module | ast.ClassDef):
+                continue
+            for node in ast.walk(scope):
+                if not (
+                    isinstance(node, ast.Assign | ast.AnnAssign) and node.value and _makes_lock(node.value)
+                ):
+                    continue
+                name = _last_name(node.targets[0] if isinstance(node, ast.Assign) else node.target)
+                # Within a logger's class, `self.lock` is its own, whatever the Raft calls its lock.
+                is_in_logger = isinstance(scope, ast.ClassDef) and bool(_LOGGER_NAME.fullmatch(scope.name))
+                uses = _uses(name, scope) if isinstance(scope, ast.Module) else []
+                if is_in_logger or _LOGGER_NAME.fullmatch(name) or (uses and in_logs.issuperset(uses)):
+                    assert isinstance(node.value, ast.Call)
+                    yield node.value
+
+
+def _makes_lock(node: ast.AST) -> bool:
+    return isinstance(node, ast.Call) and _last_name(node) in ("Lock", "RLock") and not node.args
+
+
+def _uses(name: str, scope: ast.AST) -> list[ast.AST]:
+    return [
+        node
+        for node in ast.walk(scope)
+        if isinstance(node, ast.Name | ast.Attribute)
+        and isinstance(node.ctx, ast.Load)
+        and _last_name(node) == name
+    ]

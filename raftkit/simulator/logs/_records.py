@@ -1,0 +1,135 @@
+"""Takes the records of ``logging`` and structlog in the place of the text that their handlers write.
+
+The user's own set-up still decides which records count: its levels, filters and processors run as they are. A record is
+taken once, when the first handler has accepted it, or when structlog prints it.
+"""
+
+import logging
+from collections.abc import Callable, Iterable
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Any
+from weakref import WeakSet
+
+_STANDARD_ATTRIBUTES = frozenset({*vars(logging.makeLogRecord({})), "message", "asctime"})
+
+
+@dataclass(slots=True)
+class LogRecord:
+    """A record of any library.
+
+    Attributes:
+        level: Its name in lower case.
+        fields: With ``logger`` if that has a name, and ``exc_info`` as the libraries take it.
+    """
+
+    level: str
+    message: object
+    fields: dict[str, Any]
+
+
+@dataclass(slots=True)
+class _LibraryCall:
+    """A call of a library that is under way. Once ``is_writing``, the text that it writes is only the record again."""
+
+    record: LogRecord | None = None
+    is_writing: bool = False
+    is_taken: bool = False
+
+
+_call: ContextVar[_LibraryCall | None] = ContextVar("library call", default=None)
+
+
+class RecordCatcher:
+    """The output of one server."""
+
+    def __init__(self, on_print: Callable[[str, bool], None], on_record: Callable[[LogRecord], None]) -> None:
+        self._on_print = on_print
+        self._on_record = on_record
+        self._taken: WeakSet[logging.LogRecord] = WeakSet()
+
+    def write(self, text: str, is_error: bool) -> None:
+        """Take what is written to a stream or a log file."""
+        call = _call.get()
+        if call is None or not call.is_writing:
+            self._on_print(text, is_error)
+        else:
+            self._take(call)
+
+    def _take(self, call: _LibraryCall) -> None:
+        if call.record is not None and not call.is_taken:
+            call.is_taken = True
+            self._on_record(call.record)
+
+    def handle(self, handle: Callable[[logging.LogRecord], Any], record: logging.LogRecord) -> Any:
+        """Call the ``handle`` of a handler of ``logging``, which says whether its filters have let the record pass."""
+        of_structlog = _call.get()
+        token = _call.set(_LibraryCall(is_writing=True))
+        try:
+            accepted = handle(record)
+        finally:
+            _call.reset(token)
+        if not accepted or record in self._taken:
+            return accepted
+        self._taken.add(record)
+        if of_structlog is not None and of_structlog.record is not None:
+            of_structlog.record.fields.update(_logger_field(record))
+            self._take(of_structlog)
+        else:
+            self._on_record(_from_logging(record if accepted is True else accepted))
+        return accepted
+
+    def call_structlog(self, call: Callable[[], Any]) -> Any:
+        """Call a logger of structlog whose processors come from ``with_capture``."""
+        token = _call.set(_LibraryCall())
+        try:
+            return call()
+        finally:
+            _call.reset(token)
+
+
+def with_capture(processors: Iterable[Any]) -> list[Any]:
+    """Return structlog's processors with one that notes the fields, before the last one turns them into text."""
+    *earlier, renderer = list(processors) or [_unchanged]
+    return [*earlier, _capture, renderer]
+
+
+def _unchanged(logger: object, method: str, event: dict[str, Any]) -> dict[str, Any]:
+    return event
+
+
+def _capture(logger: object, method: str, event: Any) -> Any:
+    call = _call.get()
+    if call is not None and isinstance(event, dict):
+        fields = dict(event)
+        # structlog's EventRenamer may have moved the message.
+        key = next((key for key in ("event", "message", "msg") if key in fields), "event")
+        call.record = LogRecord(method, fields.pop(key, ""), fields)
+        call.is_writing = True
+    return event
+
+
+def _logger_field(record: logging.LogRecord) -> dict[str, Any]:
+    return {} if record.name == "root" else {"logger": record.name}
+
+
+def _from_logging(record: logging.LogRecord) -> LogRecord:
+    fields = _logger_field(record)
+    fields |= {name: value for name, value in vars(record).items() if name not in _STANDARD_ATTRIBUTES}
+    if record.exc_info:
+        fields["exc_info"] = record.exc_info
+    if record.stack_info:
+        fields["stack"] = record.stack_info
+    try:
+        message = record.getMessage()
+    except Exception as error:  # logging reports that, and goes on
+        message = str(record.msg)
+        fields |= {"args": record.args, "logging_error": f"{type(error).__name__}: {error}"}
+    return LogRecord(_level_name(record), message, fields)
+
+
+def _level_name(record: logging.LogRecord) -> str:
+    """A formatter may have added colours to ``levelname``, and a level of the user's own has no known rank."""
+    ranks = (logging.CRITICAL, logging.ERROR, logging.WARNING, logging.INFO)
+    rank = next((rank for rank in ranks if record.levelno >= rank), logging.DEBUG)
+    return logging.getLevelName(rank).lower()

@@ -1,0 +1,108 @@
+"""Turns what one server logs and prints into lines for the trace."""
+
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from raftkit.contract import TOPICS
+from raftkit.model import schedules
+from raftkit.simulator import LogRecord
+from raftkit.trace.log_lines import LONGEST_LINE, PRINTED, level_named, level_of_topic, take_topic
+from raftkit.worlds.inline._log_values import exception_fields, exception_in, plain_fields
+from raftkit.worlds.inline._tracebacks import presentable, safe_repr, safe_str
+from raftkit.worlds.messages import LogLine
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline._server import Server
+
+_encode = msgspec.msgpack.Encoder().encode
+_encode_with_reprs = msgspec.msgpack.Encoder(enc_hook=safe_repr).encode
+_LONGEST_OLD_LINE = 2_000
+_LONGEST_UNFINISHED = 10_000
+_OLD_TOPIC_OF_LEVEL = {
+    "debug": "TRCE",
+    **dict.fromkeys(("warn", "warning"), "WARN"),
+    **dict.fromkeys(("err", "error", "exception", "critical", "fatal"), "ERRO"),
+}
+
+
+class ServerLog:
+    """The log of one incarnation."""
+
+    def __init__(self, server: "Server") -> None:
+        self._server = server
+        self._keeps_records = schedules.LOG_RECORDS.is_in(server.world.schedule)
+        self._unfinished = ["", ""]  # of stdout and stderr
+
+    def on_print(self, text: str, is_error: bool) -> None:
+        """Take what is written to a stream."""
+        *lines, rest = (self._unfinished[is_error] + text).split("\n")
+        if len(rest) > _LONGEST_UNFINISHED:
+            lines.append(rest)
+            rest = ""
+        self._unfinished[is_error] = rest
+        for line in lines:
+            self._write(PRINTED, line, {})
+        if rest and self._keeps_records:
+            self._server.world.unfinished_logs[self] = None
+
+    def finish_lines(self) -> None:
+        """End the lines that lack their newline. The server may never print again."""
+        for line in filter(None, self._unfinished):
+            self._write(PRINTED, line, {})
+        self._unfinished = ["", ""]
+
+    def on_topic(self, topic: str, text: str, fields: dict[str, Any]) -> None:
+        """Take a line of the logger in ``raftkit.contract``."""
+        level = level_of_topic(topic)
+        if self._keeps_records and level is not None and "topic" in fields:
+            fields = {"level": level} | fields
+            topic = take_topic(fields, level)
+        self._write(topic, text, fields)
+
+    def on_record(self, record: LogRecord) -> None:
+        """Take a record of ``logging`` or structlog."""
+        level = level_named(record.level) or level_named(record.fields.get("level")) or "info"
+        fields = {"level": level} | record.fields
+        if level_named(fields["level"]):  # else the field is the user's, and means something else
+            fields["level"] = level
+        self._write(take_topic(fields, level), safe_str(record.message, LONGEST_LINE), fields)
+
+    def on_old_structlog(self, level: str, line: dict[str, Any]) -> None:
+        """Take a line of structlog in schedules 6 and 7. Only raftkit's own topics count there."""
+        fields = {"level": level} | line
+        text, named = fields.pop("event", ""), fields.get("topic")
+        if isinstance(named, str) and named.upper() in TOPICS:
+            topic = fields.pop("topic").upper()
+        else:
+            topic = _OLD_TOPIC_OF_LEVEL.get(level, "INFO")
+        error = exception_in(fields.pop("exc_info", None))
+        if error:
+            fields.setdefault("error", f"{type(error).__name__}: {error}")
+        self._write(topic, str(text), fields)
+
+    def _write(self, topic: str, text: str, fields: dict[str, Any]) -> None:
+        server = self._server
+        if server.cut:
+            return
+        error = exception_in(fields.pop("exc_info")) if "exc_info" in fields else None
+        if server.world.debugger is not None:
+            server.world.debugger.on_log(server.number, topic, fields)
+        if not self._keeps_records:
+            text = presentable(text, _LONGEST_OLD_LINE)
+            server.world.log(
+                LogLine(server.number, server.incarnation, topic, text, _encode_as_before(fields))
+            )
+            return
+        if error is not None:
+            fields |= {name: value for name, value in exception_fields(error).items() if name not in fields}
+        plain, shown = plain_fields(fields)
+        text = presentable(text, LONGEST_LINE)
+        server.world.log(LogLine(server.number, server.incarnation, topic, text, _encode(plain), shown=shown))
+
+
+def _encode_as_before(fields: dict[str, Any]) -> bytes:
+    try:
+        return _encode_with_reprs(fields)
+    except Exception:
+        return _encode({str(key): safe_repr(value) for key, value in fields.items()})
