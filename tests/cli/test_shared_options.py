@@ -1,9 +1,11 @@
 """An option has the same names in every command, and the value that the user gives reaches the run."""
 
 from collections import defaultdict
+from pathlib import Path
 from typing import Any
 
 import pytest
+from raftkit_command import run_raftkit
 from typer.main import get_command
 
 from raftkit.cli import app
@@ -84,3 +86,12 @@ def test_senseless_options_start_no_run(commands: str, arguments: list[str], par
 
 def test_the_defaults_in_the_help_are_the_usual_limits() -> None:
     assert read_limits("", "", "") == Limits()
+
+
+@pytest.mark.slow
+def test_a_quiet_stress_leaves_out_its_first_line_its_table_and_its_advice(tmp_path: Path) -> None:
+    arguments = ("stress", "TestInitialElection2A", "--impl", "reference", "-n", "1", "-j", "1")
+    usual, quiet = (run_raftkit(*arguments, *more, cwd=tmp_path).stdout for more in ((), ("-q",)))
+    for text in ("1 at a time", "mean virtual s", "next, "):
+        assert (text in usual, text in quiet) == (True, False)
+    assert quiet.splitlines()[-1].startswith("PASS")

@@ -202,6 +202,7 @@ BUGS = {
 }
 WITHOUT_ADVICE = {
     Breach.OUT_OF_RANGE,
+    Breach.SWALLOWED_ERROR,
     # With these edits, a step is only overdue, and no line is proved wrong. The shown code may well keep the rule.
     Breach.TERM_IGNORED,
     Breach.VOTE_NOT_CLEARED,

@@ -240,6 +240,8 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
     values = {
         "--oracles": "lab",
         "--disk": "power",
+        "--clock": "real",
+        "--condition": "slow-places",
         "--workload": "kv",
         "--service": "plain",
         "--parts": "reads",
