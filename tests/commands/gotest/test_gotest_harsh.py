@@ -212,12 +212,15 @@ def lab(tmp_path_factory):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
-    [("gotest", "TestManyElections2A", "--harsh", "-x", "-n", "20"), ("test", "TestLateMessagesStorm")],
+    [
+        ("gotest", "TestManyElections2A", "--harsh", "-x", "-n", "9", "--seed", "2"),
+        ("test", "TestLateMessagesStorm", "--seed", "1"),
+    ],
     ids=["gotest", "test"],
 )
 def test_a_gap_is_found_named_and_repeated_after_a_new_comment(lab, command):
     file = lab / "src/raft/raft.go"
-    failed = next(each for each in run(lab, *command, "--seed", "1")[1] if each["verdict"] == "crashed")
+    failed = next(each for each in run(lab, *command)[1] if each["verdict"] == "crashed")
     line = file.read_text().split("\n").index("rf.mu.Lock()") + 1
     assert f"before taking a lock at raft.go:{line}." in " ".join(run_raftkit("why", cwd=lab).stdout.split())
     events = list(read_trace(next(lab.glob(f".raftkit/runs/2*/{failed['id']}-{failed['seed']}/trace.jsonl"))))

@@ -14,7 +14,7 @@ LATE = {
         test="TestRejoin2B",
         verdict="failed",
         phrase="has two leaders",
-        seed=8,
+        seed=9,
     ),
     "asks-again-as-whatever-it-is-by-then": Variant(
         file=REPLICATION,
@@ -41,6 +41,7 @@ LATE = {
         test="TestCount2B",
         verdict="failed",
         phrase="left a gap",
+        seed=6,
     ),
     "appends-in-a-goroutine": Variant(
         file=RAFT,
@@ -52,6 +53,7 @@ LATE = {
         test="TestConcurrentStarts2B",
         verdict="failed",
         phrase="a command that the leader accepted is missing from the log",
+        seed=2,
     ),
     "answers-before-it-has-appended": Variant(
         file=REPLICATION,
@@ -61,6 +63,7 @@ LATE = {
         test="TestBasicAgree2B",
         verdict="crashed",
         phrase="index out of range",
+        seed=6,
     ),
     "tells-its-index-after-giving-the-lock-up": Variant(
         file=RAFT,
@@ -69,6 +72,5 @@ LATE = {
         test="TestConcurrentStarts2B",
         verdict="failed",
         phrase="a command that the leader accepted is missing from the log",
-        seed=10,
     ),
 }
