@@ -31,6 +31,7 @@ class Slowness:
         self._seed: int | None = None
         self._last: LastPause | None = None
         self._began_ns = self._ended_ns = self._held_until_ns = 0
+        self._holds_calls = False
         self.is_on = False
         self.pauses = 0
         self.last_site = ""
@@ -46,10 +47,15 @@ class Slowness:
         """For how long it has been on."""
         return self.until_ns - self._began_ns
 
-    def begin(self, seed: int, last: LastPause | None, *, servers: int, line: int) -> None:
+    def begin(
+        self, seed: int, last: LastPause | None, *, servers: int, line: int, holds_calls: bool = False
+    ) -> None:
         """Let the places be slow that follow from a seed."""
         self._seed, self._last, self.is_on, self._began_ns = seed, last, True, self._kernel.now_ns
+        self._holds_calls = holds_calls
         text = "some places in the code are slow"
+        if holds_calls:
+            text += ", and some calls are held"
         self._trace.emit(FaultBegan(self._began_ns, FAULT, SLOWNESS, text, line, list(range(servers))))
         self._tell_all()
         self._kernel.spawn(self._end_in_time, name="the end of slowness")
@@ -57,7 +63,7 @@ class Slowness:
     def include(self, machine: int) -> None:
         """Let a restarted server be slow, too. Its constructor was not: a fault's end waits for that."""
         if self._seed is not None:
-            self._simulation.world.send(SetSlowPlaces(machine, self._seed, self._last))
+            self._simulation.world.send(SetSlowPlaces(machine, self._seed, self._last, self._holds_calls))
 
     def end(self) -> None:
         """Begin no further pause, and wait until all have ended."""
@@ -77,7 +83,7 @@ class Slowness:
     def _tell_all(self) -> None:
         for number, machine in enumerate(self._machines):
             if machine.alive:
-                self._simulation.world.send(SetSlowPlaces(number, self._seed, self._last))
+                self._simulation.world.send(SetSlowPlaces(number, self._seed, self._last, self._holds_calls))
 
     def _on_held(self, output: HeldAtPlace) -> None:
         if not self.is_on or not self._machines[output.server].is_current(output.incarnation):

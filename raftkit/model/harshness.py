@@ -13,3 +13,20 @@ class Harshness(StrEnum):
     """Goroutines are held at some places of the lab's code, and around the tester's crashes."""
     CRASHES = "crashes"
     """Goroutines are held only around crashes. With all slow places, another bug often stops a lab before the first."""
+    HELD_CALLS = "held-calls"
+    """Some calls are held before their arguments are encoded."""
+    SLOW_MESSAGES = "slow-messages"
+    """Each message takes ten times as long, and no goroutine is held."""
+
+    @property
+    def words(self) -> str:
+        """How a report names it, as in "with slow places"."""
+        return _WORDS[self]
+
+
+_WORDS = {
+    Harshness.SLOW_PLACES: "slow places",
+    Harshness.CRASHES: "pauses around crashes",
+    Harshness.HELD_CALLS: "held calls",
+    Harshness.SLOW_MESSAGES: "slower messages",
+}

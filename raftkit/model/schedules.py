@@ -177,3 +177,7 @@ FREE_PYTHON_LOGS = ScheduleChange(8)
 """A Python log line changes no run: it is never paused or interrupted, stops no world, and may go to a file."""
 LOG_RECORDS = ScheduleChange(8)
 """The trace has the level, topic and fields of each record, also of printed JSON, and longer values. Go prints PRNT."""
+HELD_CALLS = ScheduleChange(8)
+"""Some runs with slow places, and some further runs of a hunt, hold calls before their arguments are encoded."""
+HUNT_TURNS = ScheduleChange(8)
+"""A hunt shares its work out among plain, harsh and checked runs, by what these have really done."""

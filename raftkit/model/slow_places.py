@@ -31,6 +31,7 @@ class PlaceKind(StrEnum):
     START = "start"
     AWAIT = "await"
     CALL = "call"
+    REQUEST = "request"
 
 
 class LastPause(NamedTuple):

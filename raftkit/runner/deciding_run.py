@@ -57,6 +57,7 @@ def run_and_explain(
     lessons = Lessons.for_test(request, test)
     _remove_old_states(request)
 
+    request = _without_dropped_tries(request, test, lessons)
     request, ended = _try_until_one_counts(request, test, lessons, on_log, instruments)
     result = _with_cause(request, test, ended, on_failure)
     result = _with_side_runs(result, request, lessons)
@@ -67,13 +68,6 @@ def _try_until_one_counts(
     request: RunRequest, test: Test, lessons: Lessons, on_log: OnLog | None, given: Sequence[Instrument]
 ) -> tuple[RunRequest, EndedRun]:
     """Return the try that counts, with the request that repeats it at once."""
-    if isinstance(request.purpose, ForDebugger):
-        # A second try would stop at each breakpoint again.
-        for learning_test in lessons.tests:
-            lessons.learn(learning_test)
-    if _must_meet_deciding_run(request, test) and not run_and_explain(request.varied()).slow_ns:
-        request = request.under(pauses=PauseChoice.NONE)
-
     output = ServerOutput(on_log, test.servers)
     while True:
         try:
@@ -89,13 +83,20 @@ def _try_until_one_counts(
             output = ServerOutput(on_log, test.servers)  # this is another run, so all its lines are new
 
 
-def _must_meet_deciding_run(request: RunRequest, test: Test) -> bool:
-    """Whether it has to be known beforehand if the run that gives the verdict has slow places.
+def _without_dropped_tries(request: RunRequest, test: Test, lessons: Lessons) -> RunRequest:
+    """Find out beforehand which try will count, if the run must be that one from its start.
 
-    A debugger must stop in that run and in no other, and a continuation must branch off from it.
+    A debugger would stop at each breakpoint of a dropped try, and a continuation would branch off from the wrong run.
     """
-    follows_it = isinstance(request.purpose, ForDebugging) or isinstance(request.change, Continuation)
-    return follows_it and seed_of_places(request, test) is not None
+    if isinstance(request.purpose, ForDebugger):
+        for learning_test in lessons.tests:
+            lessons.learn(learning_test)
+    must_count = isinstance(request.purpose, ForDebugging) or isinstance(request.change, Continuation)
+    if must_count and seed_of_places(request, test) is not None:
+        undisturbed = run_and_explain(request.varied(change=None))
+        if not undisturbed.slow_ns:
+            return request.under(pauses=PauseChoice.NONE)
+    return request
 
 
 def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: OnFailure | None) -> Result:

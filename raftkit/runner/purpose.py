@@ -1,7 +1,7 @@
 """What a run is for. Each purpose has the data that only it needs.
 
-The first run of a seed gives its verdict. All others repeat that run: to check it, to explain it, to try what a change
-does to it, or to debug it.
+One run gives the verdict of a test and a seed. All others repeat that run: to check it, to explain it, to try what a
+change does to it, or to debug it.
 """
 
 from typing import TYPE_CHECKING

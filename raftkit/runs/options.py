@@ -83,7 +83,7 @@ def mode_options(mode: RunMode) -> list[str]:
         "--preempt": mode.preempt,
         "--race": mode.race,
         "--calm": mode.calm,
-        "--harsh": mode.harsh,
+        "--harsh": mode.harsh is True,
         f"--condition={mode.named_condition}": mode.named_condition is not None,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,

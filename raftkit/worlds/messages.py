@@ -149,12 +149,14 @@ class StallService(_Message, frozen=True, tag="StallService", gc=False):
 class SetSlowPlaces(_Message, frozen=True, tag="SetSlowPlaces", gc=False):
     """Hold the machine's threads at the slow places that follow from ``seed``; without one, begin no further pause.
 
-    HeldAtPlace reports each pause. A new incarnation cancels it. ``seed`` and ``last`` are the same for all machines.
+    HeldAtPlace reports each pause. A new incarnation cancels it. All fields but ``server`` are the same for all
+    machines. With ``holds_calls``, some calls are also held before their arguments are encoded.
     """
 
     server: int
     seed: int | None
     last: LastPause | None = None
+    holds_calls: bool = False
 
 
 class Start(_Message, frozen=True, tag="Start", gc=False):

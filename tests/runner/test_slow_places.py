@@ -318,3 +318,41 @@ def test_no_pause_is_named_for_a_bug_that_needs_none(tmp_path):
     )
     assert any(type(each) is Held for each in events)
     assert failure.pause is None
+
+
+CALLS = """
+import threading, time
+
+class Raft:
+    def __init__(self, peers, me, persister, apply_ch):
+        self.peer, self.mu, self.dead = peers[me], threading.Lock(), False
+        threading.Thread(target=self._loop).start()
+    def _loop(self):
+        while not self.dead:
+            time.sleep(0.02)
+            {call}
+    def ping(self, args):
+        return 1
+    def start(self, command):
+        return -1, 1, False
+    def get_state(self):
+        return 1, False
+    def kill(self):
+        self.dead = True
+"""
+
+
+@pytest.mark.parametrize(
+    ("call", "mode", "is_held"),
+    [
+        ('self.peer.call("ping", 1)', {}, True),
+        ('self.peer.call("ping", 1)', {"schedule": 7}, False),
+        ('with self.mu: self.peer.call("ping", 1)', {}, False),
+    ],
+)
+def test_some_runs_hold_the_calls_of_a_thread_without_a_lock(runs, call, mode, is_held):
+    made = runs(CALLS.format(call=call), seeds=range(1, 17), **mode)
+    held = [
+        any(type(event) is Held and event.operation == "request" for event in events) for _, events in made
+    ]
+    assert (any(held), all(held)) == (is_held, False)

@@ -8,6 +8,7 @@ from raftkit.report.reported_result import next_line
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, names_a_lab
 from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.runs.batch.plan.planner import has_further_runs
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.options import gotest_options
 
@@ -16,7 +17,7 @@ MANY_RUNS = 100
 
 
 def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
-    """Return the line that follows a pass. It leads one step up: more seeds, --race, --harsh, ``raftkit test``."""
+    """Return the lines that follow a pass. It leads one step up: more seeds, --race, --harsh, ``raftkit test``."""
     if options.resume:
         return ""
     mode, runs, impl = spec.mode, spec.seeds.size or MANY_RUNS, ["--impl", spec.versions[0].named]
@@ -29,10 +30,13 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
         )
 
     if not (mode.race or mode.harsh):
+        # No run of a hunt has the race detector, and one run with it shows what many seeds miss.
+        races = [] if mode.isolate else [again("data races", replace(mode, race=True), 1)]
         if runs < MANY_RUNS and mode.clock is Clock.VIRTUAL:
-            return again("more seeds", mode, MANY_RUNS)
-        if not mode.isolate:
-            return again("data races", replace(mode, race=True), 1)
+            more_seeds = again("more seeds", mode, MANY_RUNS)
+            return "\n".join([more_seeds, *races]) if has_further_runs(spec) else more_seeds
+        if races:
+            return races[0]
     if not mode.harsh:
         harsh = replace(mode, harsh=True, race=False, calm=False, clock=Clock.VIRTUAL, schedule=SCHEDULE)
         return again("slow places", harsh, MANY_RUNS)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import typer
 
+from raftkit.commands.stress.failure_search import SuiteFailureSearch
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.stress.next_step import next_step
 from raftkit.contract import SAVING, locate
@@ -49,6 +50,7 @@ class StressCommand(BatchCommand):
     """Runs tests of suites. With ``chaos``, each seed draws a suite of its own by these options."""
 
     _search: FindingSearch[SuiteWorker]
+    _early_search: SuiteFailureSearch
 
     def __init__(self, options: BatchOptions, chaos: ChaosOptions | None = None) -> None:
         self.name = "stress" if chaos is None else "chaos"
@@ -102,12 +104,14 @@ class StressCommand(BatchCommand):
             progress.warn,
         )
         stack.callback(self._search.close)
-        return [self._search]
+        self._early_search = stack.enter_context(closing(SuiteFailureSearch(progress, RunnerClient)))
+        return [self._search, self._early_search]
 
     def json_file(self, path: Path, progress: RunProgress) -> ResultFile:
         return JsonSummary(lambda: stress_report(progress))
 
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
+        self._early_search.wait()
         examine_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
         self._search.wait()

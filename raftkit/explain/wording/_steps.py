@@ -234,6 +234,7 @@ _OPERATIONS: dict[str, str] = {
     PlaceKind.START: "at the start of a thread that it made",
     PlaceKind.AWAIT: "in an await",
     PlaceKind.CALL: "at the beginning of Start",
+    PlaceKind.REQUEST: "before the arguments of a call were encoded",
 }
 
 

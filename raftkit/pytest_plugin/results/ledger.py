@@ -24,7 +24,8 @@ class Ledger:
     """The results of one run, each by its place in suite order.
 
     A failure comes twice: first with its verdict alone, and then with its cause. So there are two orders, and the
-    line of a failure need not wait for its explanation.
+    line of a failure need not wait for its explanation. Each order also applies the total limit, which can turn a pass
+    into *timed out* or *not run*.
 
     Attributes:
         suites: The suite of each place.

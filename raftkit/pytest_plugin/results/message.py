@@ -10,12 +10,12 @@ class RunOverview(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         planned: How many runs each part has.
-        first: How many runs come before those that wait for all others.
+        not_waiting: How many runs come before those that wait for all others.
         names: The arguments of ``raftkit test`` that name all tests of the run.
     """
 
     planned: dict[str, int] = {}
-    first: int = 0
+    not_waiting: int = 0
     names: list[str] = []
 
 

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from raftkit.model.harshness import Harshness
 from raftkit.support.text import format_count, pluralize, sanitize_line
 
 HELP = "see `raftkit docs findings`"
@@ -19,6 +20,8 @@ class CheckExtent:
         only_messages: Those of them that only the oracles have judged. A run that release 1.4.0 or an earlier one
             has checked before ``--resume`` is in neither of these two counts.
         only_tester: Further runs with slow places that only the lab's tester has judged.
+        with_held_calls: Further runs in which calls were held, and which only the lab's tester has judged.
+        with_slow_messages: The same for slower messages.
         rules: How many rules on fields there are.
         fewest_rules: How many of them have judged each of the runs ``with_fields`` at least.
         most_rules: How many at most.
@@ -33,6 +36,8 @@ class CheckExtent:
     with_fields: int = 0
     only_messages: int = 0
     only_tester: int = 0
+    with_held_calls: int = 0
+    with_slow_messages: int = 0
     rules: int = 0
     fewest_rules: int = 0
     most_rules: int = 0
@@ -45,7 +50,7 @@ class CheckExtent:
 
         ``is_clean`` says that the command has neither a finding nor a failure.
         """
-        if not (self.runs or self.only_tester or self.reason or self.with_crashes or self.why_no_crashes):
+        if not (self.runs or self.harsh_unchecked or self.reason or self.with_crashes or self.why_no_crashes):
             return []
         clauses = ["no finding"] if is_clean and self.with_fields else []
         earlier = self.runs - self.with_fields - self.only_messages
@@ -60,13 +65,37 @@ class CheckExtent:
             lines.append(f"{sanitize_line(self.reason)}; {HELP}")
         return lines
 
+    @property
+    def harsh_unchecked(self) -> int:
+        """All further runs that only the lab's tester has judged."""
+        return self.only_tester + self.with_held_calls + self.with_slow_messages
+
     def _fault_lines(self) -> list[str]:
         runs_by_fault = {
             "pauses at slow places": self.with_slow_places + self.only_tester,
+            "held calls": self.with_held_calls,
+            "slower messages": self.with_slow_messages,
             "crashes after saves": self.with_crashes,
         }
-        added = [f"{fault} to {pluralize(runs, 'run')}" for fault, runs in runs_by_fault.items() if runs]
+        counts = {fault: runs for fault, runs in runs_by_fault.items() if runs}
+        if len(counts) > 2:  # the whole sentence would not fit one row
+            return [f"harsh runs: {self._short_counts()}"]
+        added = [f"{fault} to {pluralize(runs, 'run')}" for fault, runs in counts.items()]
         return [f"added {', and '.join(added)}"] if added else []
+
+    def _short_counts(self) -> str:
+        """Return ``78 slow places, 11 held calls, 9 slower messages, 1 crash test``."""
+        runs_by_condition = {
+            Harshness.SLOW_PLACES: self.with_slow_places + self.only_tester,
+            Harshness.HELD_CALLS: self.with_held_calls,
+            Harshness.SLOW_MESSAGES: self.with_slow_messages,
+        }
+        counts = [
+            f"{format_count(runs)} {condition.words}" for condition, runs in runs_by_condition.items() if runs
+        ]
+        if self.with_crashes:
+            counts.append(pluralize(self.with_crashes, "crash test"))
+        return ", ".join(counts)
 
     def _rules_text(self) -> str:
         if not self.with_fields:

@@ -24,8 +24,8 @@ class ReportedFinding:
     among: int = 0
 
     @property
-    def has_pauses(self) -> bool:
-        return self.condition is not None
+    def has_slow_places(self) -> bool:
+        return self.condition in (Harshness.SLOW_PLACES, Harshness.CRASHES)
 
     @property
     def needs_crash(self) -> bool:

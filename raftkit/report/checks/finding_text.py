@@ -6,6 +6,7 @@ from typing import Any
 import msgspec
 
 from raftkit.model import WRONG_STEP
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import Defect, defect_key, findings_in
 from raftkit.report.failure.advised_commands import more_text
@@ -38,7 +39,7 @@ def finding_reason(finding: ReportedFinding) -> str:
     is_broken_rule = failure.kind == WRONG_STEP or failure.any_evidence.rule_broken_ns is not None
     if not (is_broken_rule or finding.needs_crash) and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
-        is_stuck = finding.has_pauses and failure.kind == "TestLimitExceeded"
+        is_stuck = finding.condition is not None and failure.kind == "TestLimitExceeded"
         what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
     place = short_place(failure)
     return f"{what} ({place})" if place else what
@@ -46,7 +47,7 @@ def finding_reason(finding: ReportedFinding) -> str:
 
 def finding_sentence(finding: ReportedFinding) -> str:
     """Return ``The course's test passed, but S2 became leader with too few votes (election.go:88).``"""
-    when = "with slow places, " if finding.has_pauses else ""
+    when = "" if finding.condition is None else f"with {finding.condition.words}, "
     when = "with a crash after a save, " if finding.needs_crash else when
     test = "The course's test" if finding.is_gotest else sanitize_line(finding.record.result.id)
     return f"{test} passed, but {when}{finding_reason(finding)}."
@@ -171,8 +172,16 @@ def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
         "folder": finding.folder,
         "count": finding.count,
         "among": finding.among,
-        "slow_places": finding.has_pauses,
+        "slow_places": finding.has_slow_places,
+        **_condition_json(finding),
     }
+
+
+def _condition_json(finding: ReportedFinding) -> dict[str, str]:
+    """Name a harsh condition that is not the usual one."""
+    if finding.condition in (None, Harshness.SLOW_PLACES):
+        return {}
+    return {"condition": str(finding.condition)}
 
 
 def defects_json(defects: Sequence[Defect], checks: CheckSummary) -> dict[str, Any]:
@@ -197,7 +206,8 @@ def findings_json(checks: CheckSummary) -> dict[str, Any]:
                 "among": each.among,
                 "test": each.record.result.id,
                 "seed": each.record.result.seed,
-                "slow_places": each.has_pauses,
+                "slow_places": each.has_slow_places,
+                **_condition_json(each),
                 "folder": each.record.folder,
                 **report_json(each.record, "warning"),
             }

@@ -202,12 +202,14 @@ class RunnerClient:
                 raise
             return without_cause(judged[0], str(error) or "it was interrupted")
         assert isinstance(answer, Result), answer
-        if judged and not answer.trace_digest:
-            return without_cause(judged[0], answer.reason)
-        if answer.trace_digest:  # the child has added all this
+        has_child_finished = bool(answer.trace_digest)  # or else this process has made up the result
+        if has_child_finished:
             return answer
+        if judged:  # the child has hung or died while it explained a failure
+            return without_cause(judged[0], answer.reason)
         from raftkit.runner.setup.find_test import with_drawn  # slow to import
 
+        # Add what a child that finishes adds by itself.
         return with_first_blame(with_drawn(answer, request), request)
 
     def check_fields(self, request: RunRequest, passed: Result) -> FieldsChecked:
@@ -351,6 +353,15 @@ class RunnerClient:
         *,
         counts_harness: bool,
     ) -> Any:
+        """Read the child's frames until its answer comes. If it dies or exceeds a limit, return a result that says so.
+
+        A test's limits are meant for the implementation, so what the harness uses is mostly subtracted. If the
+        implementation runs in processes of its own, the child is only harness.
+
+        Args:
+            counts_harness: Whether nothing is subtracted, because the limits are those of raftkit's own work, as for a
+                check or an explanation.
+        """
         process = self.start()
         request = ending.request
         only_harness = self._only_harness and not counts_harness
@@ -381,7 +392,8 @@ class RunnerClient:
                     on_frame(frame)
             now, sample = time.monotonic(), process.sample()
             if isinstance(frame, Judged):  # the test is over, and its explanation has limits of its own
-                dog, counts_harness = Watchdog(ending.begin_explaining(), now, sample), True
+                dog = Watchdog(ending.begin_explaining(), now, sample)
+                counts_harness = True
             if frame is not None:  # a beat, or a sign of life as good as one
                 dog.beat(now, sample)
             if self._inbox:  # the sample is of now, and a later frame may explain it

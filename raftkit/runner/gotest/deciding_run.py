@@ -15,6 +15,7 @@ With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/setu
 from dataclasses import dataclass, replace
 
 from raftkit.model import Failure, RunMode, Verdict, schedules
+from raftkit.model.harshness import Harshness
 from raftkit.model.slow_places import LONGEST_PAUSE_NS, LastPause
 from raftkit.runner.gotest.harsh import excused, proves_bug
 from raftkit.runner.gotest.process import GoTestProgram
@@ -81,6 +82,8 @@ class SeedRuns:
         # The program with taps has no race detector.
         if tapped is not None and tapped.ending is None and not self.mode.race:
             return tapped
+        if tapped is not None and tapped.was_cut_short:
+            return tapped  # the tester has said nothing yet
         return self.run_program(self.program)
 
     def _run_without_harshness(self) -> GoTestRun | None:
@@ -91,16 +94,23 @@ class SeedRuns:
 
     def _with_check(self, run: GoTestRun, tapped: GoTestRun | None) -> GoTestRun:
         """Add what the oracles say. They are also asked for evidence about a harsh run that has failed."""
-        if tapped is None and run.failure and self.program.tapped is not None:
+        if tapped is None and run.failure and self._seeks_evidence():
             tapped = self.run_program(self.program.with_taps())
         if tapped is None:
             return run
-        check = self.checker.check(tapped, self.run_program, seeks_stall=run.failure is not None)
+        check = self.checker.check(tapped, self.run_program, seeks_stall=_may_have_stalled(run))
         has_checked_nothing = not (check.has_messages or check.rules)
         if has_checked_nothing and tapped.ending is not None and run.ending is None:
             # The same run passes without taps, so the lab is not to blame.
             check = check.not_started(tapped.ending.failure.summary)
         return replace(run, check=check)
+
+    def _seeks_evidence(self) -> bool:
+        """Whether a harsh failure is traced. A hunt has checked runs for that, and keeps its other runs cheap."""
+        is_left_to_tester = isinstance(self.purpose, ForVariation) and schedules.HUNT_TURNS.is_in(
+            self.mode.schedule
+        )
+        return self.program.tapped is not None and not is_left_to_tester
 
     # --- judging them ---
 
@@ -119,9 +129,11 @@ class SeedRuns:
 
     def _is_proved(self, run: GoTestRun) -> bool:
         """Whether the tester has failed a run, and no harsh condition can excuse that."""
-        if run.failure is None:
+        if run.failure is None or run.was_cut_short:
             return False
-        return not run.is_harsh or proves_bug(run.failure, run.output, self.checker.package.root)
+        if run.condition is None:
+            return True
+        return proves_bug(run.failure, run.output, self.checker.package.root, run.condition)
 
     def _judge(self, run: GoTestRun) -> GoTestRun:
         """Give a run its final ending, now that the tester alone has not settled it."""
@@ -145,14 +157,14 @@ class SeedRuns:
         assert run.ending is not None
         stall = self._proved_stall(run)
         if not stall:
-            return replace(run, ending=excused(failure))
+            return replace(run, ending=excused(failure, self.mode.named_condition or Harshness.SLOW_PLACES))
         proof = f"slowness cannot excuse this: {stall}"
         observed = f"{failure.observed}; {proof}" if failure.observed else proof
         return replace(run, ending=replace(run.ending, failure=replace(failure, observed=observed)))
 
     def _proved_stall(self, run: GoTestRun) -> str:
         """Return what was overdue at the end of a run, if pauses cannot be the reason."""
-        if run.check is None or not run.check.stall:
+        if run.check is None or not run.check.stall or run.was_cut_short:
             return ""
         if run.check.late_pauses_ns is None:
             return run.check.stall
@@ -163,6 +175,12 @@ class SeedRuns:
         check = self.checker.check(again, self.run_program, seeks_stall=again.failure is not None)
         is_still_stuck = check.stall and check.late_pauses_ns is None
         return run.check.stall if is_still_stuck else ""
+
+
+def _may_have_stalled(run: GoTestRun) -> bool:
+    """Whether a run has failed in a way for which a stall would be evidence."""
+    # Slow messages never end, and a lab that backs up one entry at a time can need any time with them.
+    return run.failure is not None and run.condition is not Harshness.SLOW_MESSAGES
 
 
 def _failed(run: GoTestRun, failure: Failure) -> GoTestRun:

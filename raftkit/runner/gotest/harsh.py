@@ -1,6 +1,7 @@
-"""Which failures of a run with slow places prove a bug by themselves. ``deciding_run.py`` weighs the others.
+"""Which failures of a harsh run prove a bug by themselves. ``deciding_run.py`` weighs the others.
 
-These are a wrong value that the tester sees, a panic of Go's runtime, a data race, and a deadlock.
+These are a wrong value that the tester sees, a panic of Go's runtime, a data race, and a deadlock. With slower
+messages alone, any panic in the lab's code counts.
 
 A run counts as stuck only if its trace shows it: there is no leader, a server does not apply what its leader has, or
 a clerk gets no answer although its command was applied. Each seed also runs without pauses, so that tests still count
@@ -12,6 +13,7 @@ from pathlib import Path
 
 from raftkit.course.go.course_files import is_course_file
 from raftkit.model import Failure, Verdict
+from raftkit.model.harshness import Harshness
 from raftkit.model.slow_places import INCONCLUSIVE
 from raftkit.runner.gotest.complaints import is_wrong_at_any_pace
 from raftkit.runner.gotest.go_test_output import GoTestOutput
@@ -24,40 +26,50 @@ _BY_RUNTIME = re.compile(
     r"runtime error:|send on closed channel|close of \w+ channel|assignment to entry in nil map|"
     r"interface conversion:|sync: "
 )
-"""Any other panic is the lab's own, and may only say that something took too long."""
+"""Any other panic is the lab's own."""
+_WAITS = re.compile(r"(?P<state>(?!sleep|runnable|running)[^,]*)")
 _WAITS_LONG = re.compile(r"(?P<state>[^,]*), \d+ minutes")
 
 
-def excused(failure: Failure) -> Ending:
-    """Return the ending of a run whose failure may be due to its pauses alone."""
-    summary = f"slow places can cause this in a correct lab: {failure.summary}"
+def excused(failure: Failure, cause: Harshness) -> Ending:
+    """Return the ending of a run whose failure may be due to its harsh condition alone."""
+    summary = f"{cause.words} can cause this in a correct lab: {failure.summary}"
     return Ending(
         Verdict.NOT_APPLICABLE, Failure(kind=INCONCLUSIVE, summary=summary, variant=failure.summary)
     )
 
 
-def proves_bug(failure: Failure, output: GoTestOutput, root: Path) -> bool:
-    """Whether no correct lab fails like this, however slow it is."""
+def proves_bug(
+    failure: Failure, output: GoTestOutput, root: Path, condition: Harshness = Harshness.SLOW_PLACES
+) -> bool:
+    """Whether no correct lab fails like this under a harsh condition."""
     match failure.kind:
         case "TestFailed":
             return is_wrong_at_any_pace(failure)
         case "Panic" | "FatalError":
             # A tester panics by itself if it finds no leader, and uses -1 as an index.
             is_in_lab = any(stack.frames[0].is_students for stack in read_stacks(output.dump, root)[:1])
-            return is_in_lab and (failure.kind == "FatalError" or bool(_BY_RUNTIME.match(failure.variant)))
+            is_by_runtime = failure.kind == "FatalError" or bool(_BY_RUNTIME.match(failure.variant))
+            # A panic of the lab may only say that a goroutine was held. But no Raft may give up over 5 ms.
+            return is_in_lab and (is_by_runtime or condition is Harshness.SLOW_MESSAGES)
         case "TestLimitExceeded":
             return _has_deadlock(output.dump, root)
     return failure.kind == DATA_RACE
 
 
-def _has_deadlock(dump: str, root: Path) -> bool:
-    """Whether a call that the test waits for has been stuck at one statement for a minute.
+def may_be_deadlocked(output: GoTestOutput, root: Path) -> bool:
+    """Whether a run that was cut short waits as in a deadlock. Only a longer run can prove one."""
+    return _has_deadlock(output.dump, root, _WAITS)
+
+
+def _has_deadlock(dump: str, root: Path, waiting: re.Pattern[str] = _WAITS_LONG) -> bool:
+    """Whether a call that the test waits for has been stuck at one statement, by default for a minute.
 
     The goroutines that a killed server leaves behind do not count. Nor does a service's handler that waits on a
     channel: the lab allows it to wait for ever once its server has lost an election.
     """
     for goroutine in own_goroutines(dump, root):
-        waits = _WAITS_LONG.match(goroutine.state)
+        waits = waiting.match(goroutine.state)
         calls = [name for name, place in goroutine.frames if _is_students(place, root)]
         creator, created_at = goroutine.frames[-1]
         if not waits or not _is_students(goroutine.frames[0][1], root) or _is_students(created_at, root):

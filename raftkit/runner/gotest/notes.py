@@ -38,6 +38,7 @@ class Note(StrEnum):
     RESTART = "restart"  # a Raft was made after others had saved and talked
     SNAPSHOT = "snapshot"  # a service has called Snapshot
     AGREEMENT = "agreement"  # the nanoseconds of the slowest one() so far, and the seconds that it may take
+    WORK = "work"  # about how many RPCs there have been so far, and how many bytes were saved
     CALLS = "calls"  # at the time limit: how far the tester's calls of clerks have got
     RETRYING = "retrying"  # at the time limit: the place of a clerk's loop that goes on, and what it has done
 

@@ -91,6 +91,7 @@ class GoTestProgram:
         hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
         recorded_servers: For a program with taps, the servers whose statements it records; see ``RECORDED_SERVERS``.
         stop_ns: When to end a test, in place of its limit.
+        deadline_ns: When the tester gives up on an agreement, in place of its own deadline.
         harsh: None for a plain run.
         remarks: What would keep ``go test`` from running these tests.
         tapped: The same tests with the taps that the oracles need, if they are built.
@@ -105,6 +106,7 @@ class GoTestProgram:
     hidden: tuple[str, ...] = ()
     recorded_servers: str | None = None
     stop_ns: int | None = None
+    deadline_ns: int | None = None
     harsh: HarshConditions | None = None
     remarks: tuple[Remark, ...] = ()
     tapped: BuiltProgram | None = None
@@ -141,6 +143,7 @@ class GoTestProgram:
         if self.harsh is not None:
             settings["RAFTKIT_PAUSES"] = self.harsh.kind.value
             settings["RAFTKIT_LAST_PAUSE"] = " ".join(map(str, self.harsh.last_pause or ()))
+        settings["RAFTKIT_DEADLINE"] = str(self.deadline_ns or 0)
         return settings
 
     def run_test(

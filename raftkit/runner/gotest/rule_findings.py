@@ -13,6 +13,7 @@ class RuleCheck:
     Attributes:
         wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
         rules: How many rules on fields have judged it.
+        events: How many events were read.
         has_messages: Whether the oracles could read its messages.
         blind_spot: Why not all rules were checked; mostly empty.
         could_not_start: Whether the program with taps has ended before its first message, unlike the one without.
@@ -23,6 +24,7 @@ class RuleCheck:
     broken_rule: Failure | None = None
     wrong_steps: tuple[Failure, ...] = ()
     rules: int = 0
+    events: int = 0
     has_messages: bool = False
     blind_spot: str = ""
     could_not_start: bool = False

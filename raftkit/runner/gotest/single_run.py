@@ -8,9 +8,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftkit.model import Failure
+from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.go_test_output import GoTestOutput, read_output
 from raftkit.runner.gotest.history_pages import find_histories, with_kept_names
+from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.verdict import Ending, judge
@@ -46,6 +48,15 @@ class GoTestRun:
     @property
     def is_harsh(self) -> bool:
         return self.program.harsh is not None
+
+    @property
+    def condition(self) -> Harshness | None:
+        return self.program.harsh.kind if self.program.harsh else None
+
+    @property
+    def was_cut_short(self) -> bool:
+        """Whether raftkit has ended it before its time limit. Its failure then says nothing."""
+        return self.program.stop_ns is not None and self.ended.note(Note.END) == "TIMEOUT"
 
 
 RunProgram = Callable[[GoTestProgram], GoTestRun]

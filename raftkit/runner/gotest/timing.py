@@ -82,6 +82,7 @@ def add_timing(
             insertions = _in_search(file) if file.path.name == "checker.go" else iter(())
         elif is_package(folder, "labrpc", "labgob", "models", "sockrpc", "demux"):
             insertions = chain(
+                _before_encoding(file) if schedules.HELD_CALLS.is_in(mode.schedule) else (),
                 _before_lookup(file) if has_busy_kills else (),
                 _in_network(file, has_daemons),
                 _as_on_real_machine(file) if has_real_machine else (),
@@ -129,9 +130,15 @@ def _in_tester(file: GoFile, root: Path) -> Iterator[Insertion]:
 
 
 def _in_agreement(file: GoFile) -> Iterator[Insertion]:
+    has_deadline = False
     for method in _methods(file, tester_functions.AGREES):
         if deadline := _DEADLINE.match(file.code, file.code.find("for time.Since(", method.body, method.end)):
+            has_deadline = True
             yield method.body, f"defer {TIMING}.Agreement({deadline[1] or deadline[2]})();"
+    for call in file.names if has_deadline else ():
+        if call.is_called and call.name == "time.Since":
+            yield call.start, f"{TIMING}.Impatient("
+            yield call.end, ")"
 
 
 def _in_clerk(file: GoFile) -> Iterator[Insertion]:
@@ -146,6 +153,11 @@ def _in_raft(file: GoFile) -> Iterator[Insertion]:
     for name, call in (("Make", "Making"), ("Raft.Start", "Starting"), ("Raft.Snapshot", "Snapshotting")):
         if (function := file.declared.get(name)) and function.body:
             yield function.body, f"{TIMING}.{call}();"
+
+
+def _before_encoding(file: GoFile) -> Iterator[Insertion]:
+    for method in _methods(file, tester_functions.CALLS):
+        yield method.body, f"{TIMING}.Requesting();"
 
 
 def _before_lookup(file: GoFile) -> Iterator[Insertion]:

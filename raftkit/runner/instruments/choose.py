@@ -24,7 +24,7 @@ def choose_instruments(request: RunRequest, test: Test, lessons: Lessons, *given
         instruments.append(ContinuationInstrument(request.change))
     if request.location.is_app:
         instruments.append(AppInstrument(request, test))
-    if request.location.is_go:
+    if request.location.language.is_package:
         instruments.append(GoLabInstrument(request))
     if request.conditions.most_events:
         instruments.append(EventLimit(request.conditions.most_events))

@@ -25,6 +25,8 @@ from raftkit.suite import Test
 
 SHARE = 0.75
 """Of the runs that may have slow places. Some bugs need a quick cluster, such as one with many commands in a term."""
+HELD_CALLS_ONE_IN = 4
+"""Of the runs that have slow places. On published labs, those alone showed far more mistakes than held calls did."""
 STUCK_NS = PATIENCE_NS
 """What has not happened so long after the last pause is not merely late."""
 
@@ -58,7 +60,9 @@ def begin_slow_places(request: RunRequest, test: Test, slowness: Slowness) -> No
         return
     pauses = request.conditions.pauses
     last_pause = pauses if isinstance(pauses, LastPause) else None
-    slowness.begin(seed, last_pause, servers=test.servers, line=test.line)
+    may_hold_calls = schedules.HELD_CALLS.is_in(test.schedule_in(request.mode.schedule))
+    holds_calls = may_hold_calls and seed % HELD_CALLS_ONE_IN == 0
+    slowness.begin(seed, last_pause, servers=test.servers, line=test.line, holds_calls=holds_calls)
 
 
 def is_excused(

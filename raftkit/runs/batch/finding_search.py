@@ -54,6 +54,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
         self._chosen: set[str] = set()
         self._batch_end = threading.Event()
         self._ended: set[str] = set()
+        self._explained: list[FindingRun] = []
         self._shown: set[tuple[str, ...]] = set()
 
     def close(self) -> None:
@@ -77,6 +78,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
     def finish(self, progress: RunProgress) -> None:
         """End a search that Ctrl-C has left behind, so that all reports see the same folders."""
         self.close()
+        self._findings.fall_back_on(self._explained)
 
     def wait(self) -> None:
         """Wait for all searches, and raise what one has raised."""
@@ -88,6 +90,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             screen.live(lambda: "running the findings again, to find their causes")
             for search in self._searches.values():
                 search.result()
+        self._explained.clear()  # the chosen runs have had their search, so no other is needed
 
     def _begin_new(self) -> None:
         runs = self._findings.first_runs
@@ -125,3 +128,4 @@ class FindingSearch(BatchReporter, Generic[Worker]):
         is_wanted = entry.lacks_cause and run.entry.folder in self._chosen
         if is_wanted and (explained := self._explain(worker, task, result, seconds)) != result:
             complete_folder(folder, spec, run.entry, explained)
+            self._explained.append(run)

@@ -2,7 +2,7 @@
 
 import os
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from typing import Self
 
@@ -18,10 +18,10 @@ from raftkit.runs.batch.record.result_writer import record_run
 from raftkit.runs.batch.record.run_folder import case_folder, remove_run_folder
 from raftkit.runs.batch.record.total_limit import in_test_order
 from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.reporters import BatchReporter
+from raftkit.runs.batch.views.reporters import BatchReporter, pass_on_causes
 from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt
 from raftkit.runs.batch.workers.pool import Pool
-from raftkit.runs.batch.workers.task import BatchTask, TaskFiles
+from raftkit.runs.batch.workers.task import BatchTask, TaskFiles, TaskOutcome
 from raftkit.support.machine_faults import fault_of
 
 SHOW_SECONDS = 0.25
@@ -71,11 +71,11 @@ class BatchLoop:
 
     def run(self, chunks: Iterable[Chunk] | None = None) -> None:
         """Make these runs, by default all that are missing, unless the stop condition or an interrupt comes first."""
-        if chunks is None:
-            chunks = self._progress.planner.chunks(self._progress.cpu_seconds)
+        progress = self._progress
+        rounds = progress.planner.rounds(progress.cpu_seconds) if chunks is None else [chunks]
         with defer_interrupt(self._progress.interrupt):
             try:
-                self._record(self._tasks(chunks))
+                self._record(rounds)
             except RunCancelled:
                 pass
             except (OSError, ClusterError, MachineFault) as error:
@@ -107,11 +107,17 @@ class BatchLoop:
                     chunk_size=len(chunk),
                 )
 
-    def _record(self, tasks: Iterable[BatchTask]) -> None:
+    def _outcomes(self, rounds: Iterable[Iterable[Chunk]]) -> Generator[TaskOutcome[BatchTask]]:
+        for chunks in rounds:
+            yield from self._pool.outcomes(self._tasks(chunks), self._poll)
+            if self._progress.is_stopping:
+                return
+
+    def _record(self, rounds: Iterable[Iterable[Chunk]]) -> None:
         progress, spec = self._progress, self._progress.spec
         with (
             closing(Journal(progress.folder / JOURNAL_FILE)) as journal,
-            closing(self._pool.outcomes(tasks, self._poll)) as outcomes,
+            closing(self._outcomes(rounds)) as outcomes,
         ):
             earlier = earlier_runs(progress.folder, spec)
             for outcome in in_test_order(outcomes, spec, earlier) if spec.has_total_limit else outcomes:
@@ -174,3 +180,4 @@ class BatchLoop:
     def _show(self) -> None:
         for reporter in self._reporters:
             reporter.show(self._progress)
+        pass_on_causes(self._progress, self._reporters)

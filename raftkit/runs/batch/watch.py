@@ -87,7 +87,6 @@ class Watch:
                     ours,
                     checks_rules=theirs.checks_rules,
                     harsh=theirs.harsh,
-                    condition=theirs.condition,
                     fail_on_remarks=theirs.fail_on_remarks,
                 )
             return ours == theirs

@@ -11,6 +11,9 @@ from raftkit.model import Result, RunMode
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.slowest_agreement import ExplainedMiss
+from raftkit.runs.gotest.worker import GoTestWorker
 
 if TYPE_CHECKING:
     from raftkit.runner.gotest.tracing.tracer import Tracer
@@ -37,6 +40,16 @@ class Explainer:
         with self._lock:  # a second tracer would build its program again
             tracer = self._tracer
         return tracer.explain(result, folder, should_stop, mode=mode)
+
+    def explain_near_miss(self, worker: GoTestWorker, entry: Entry) -> ExplainedMiss | None:
+        """Return where the time went in a run with a slow agreement, if that can be shown."""
+        if self.spec.versions[0].changed_files:
+            return None
+        from raftkit.runs.gotest.near_miss import explain_near_miss  # slow to import
+
+        with self._lock:
+            tracer = self._tracer
+        return explain_near_miss(worker, tracer, self.spec, entry)
 
     def prepare(self) -> None:
         """Import and build what explanations need, so that copies of this process need not each do it."""

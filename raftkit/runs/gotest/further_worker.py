@@ -4,13 +4,17 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import NamedTuple
 
 import msgspec
 
 from raftkit.model import WRONG_STEP, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.gotest.harsh import may_be_deadlocked
+from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.purpose import ForRuleCheck, GoTestPurpose
 from raftkit.runner.gotest.single_run import GoTestRun
+from raftkit.runner.gotest.work import work_of_check, work_of_process
 from raftkit.runner.purpose import ForVariation
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.further_runs import CrashRun, FurtherRun, HarshRun, NoCrashRun, TappedCheck
@@ -48,7 +52,7 @@ class FurtherRunWorker:
 
         checks = list(outcome.checks)
         if task.follow_ups is not None and outcome.first_run is not None:
-            for further_run in task.follow_ups.after(outcome.first_run):
+            for further_run in task.follow_ups.after(outcome.first_run, checks):
                 checks += self._make_further(task, further_run)
         # This comes last, because any check may have had to learn the names in the lab's messages.
         result = replace(outcome.result, side_failure=self.tests.checker(task.mode).find_side_failure())
@@ -75,42 +79,73 @@ class FurtherRunWorker:
         is_first_run_again = check.seed == task.seed and mode.harsh == task.mode.harsh
         if is_first_run_again and program.tapped is None:
             return CheckedRun(has_oracles=False, rules=0, blind_spot=program.why_untapped)
-        run, seconds = self._decide(task, check.seed, mode, ForRuleCheck(check.reads_fields))
-        wrong_steps = run.check.wrong_steps if run.check else ()
-        return msgspec.structs.replace(
-            extent_of_check(run, mode),
+        made = self._decide(task, check, mode, ForRuleCheck(check.reads_fields))
+        wrong_steps = made.run.check.wrong_steps if made.run.check else ()
+        record = msgspec.structs.replace(
+            extent_of_check(made.run, mode),
             seed=None if check.seed == task.seed else check.seed,
-            broke=finding_beside_steps(run),
             wrong_steps=tuple(map(FailureSignature.of, wrong_steps)),
-            wall_seconds=seconds,
         )
+        return made.completed(record, check.turn)
 
     def _harsh_run(self, task: BatchTask, harsh_run: HarshRun) -> CheckedRun:
         """Make a run as ``--harsh`` would."""
         mode = replace(task.mode.under(harsh_run.condition), checks_rules=False)
-        run, seconds = self._decide(task, harsh_run.seed, mode, ForVariation())
-        return CheckedRun(
-            seed=harsh_run.seed,
-            has_pauses=True,
-            condition=mode.named_condition,
-            has_oracles=False,
-            rules=0,
-            broke=finding_beside_steps(run),
-            wall_seconds=seconds,
+        made = self._decide(task, harsh_run, mode, ForVariation())
+        record = CheckedRun(
+            seed=harsh_run.seed, has_pauses=True, condition=mode.named_condition, has_oracles=False, rules=0
         )
+        return made.completed(record, harsh_run.turn)
 
     def _decide(
-        self, task: BatchTask, seed: int, mode: RunMode, purpose: GoTestPurpose
-    ) -> tuple[GoTestRun, float]:
-        """Return the deciding run of a seed, and the real time that it took."""
+        self, task: BatchTask, further_run: TappedCheck | HarshRun, mode: RunMode, purpose: GoTestPurpose
+    ) -> "_MadeRun":
+        """Return the deciding run, with all that it has cost."""
         began = time.monotonic()
-        with self.tests.runs_of(task, seed, mode, purpose) as runs:
-            run = runs.decide()
-        return run, round(time.monotonic() - began, 6)
+        processes: list[GoTestRun] = []
+        patience = further_run.patience
+        with self.tests.runs_of(task, further_run.seed, mode, purpose) as runs:
+
+            def run_and_count(program: GoTestProgram) -> GoTestRun:
+                processes.append(runs.run_program(program))
+                return processes[-1]
+
+            whole = replace(runs, run_program=run_and_count)
+            if patience is None or patience.stop_ns >= whole.program.limits.test_ns:
+                run = whole.decide()
+            else:
+                run = replace(whole, program=replace(whole.program, stop_ns=patience.stop_ns)).decide()
+                if patience.follows_hang and self._seems_to_hang(run):
+                    run = whole.decide()
+        work = sum(map(work_of_process, processes)) + work_of_check(run)
+        return _MadeRun(run, work, round(time.monotonic() - began, 6))
+
+    def _seems_to_hang(self, run: GoTestRun) -> bool:
+        """Whether a run was cut short while it waited in a way that a longer run could prove to be a bug."""
+        if not run.was_cut_short or run.failure is not None:  # a broken rule says more than the hang after it
+            return False
+        has_stalled = run.check is not None and bool(run.check.stall)
+        return has_stalled or may_be_deadlocked(run.output, self.tests.package.root)
 
     @cached_property
     def _crashes(self) -> SaveCrashes:
         return SaveCrashes(self.tests.package, self.tests.should_stop)
+
+
+class _MadeRun(NamedTuple):
+    run: GoTestRun
+    work: int
+    wall_seconds: float
+
+    def completed(self, record: CheckedRun, turn: str) -> CheckedRun:
+        """Add the finding and the cost to the record of this run. Only a turn has to pay for its work."""
+        return msgspec.structs.replace(
+            record,
+            broke=finding_beside_steps(self.run),
+            turn=turn,
+            work=self.work if turn else 0,
+            wall_seconds=self.wall_seconds,
+        )
 
 
 def finding_beside_steps(run: GoTestRun) -> FailureSignature | None:

@@ -8,6 +8,8 @@ from typing import Self, TypeVar
 
 from raftkit.model import Result, RunMode
 from raftkit.runner.gotest.traceable import tracing_seconds
+from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.slowest_agreement import ExplainedMiss
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.runs.batch.workers.worker_processes import ShouldStop, WorkerProcesses
 from raftkit.runs.gotest.explainer import Explainer
@@ -35,6 +37,10 @@ class LabWorker:
     def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
         """Return a failed result with its cause."""
         return self.explainer.explain(result, folder, mode, self.runs.tests.should_stop)
+
+    def explain_near_miss(self, entry: Entry) -> ExplainedMiss | None:
+        """Return where the time went in a run with a slow agreement."""
+        return self.explainer.explain_near_miss(self.runs.tests, entry)
 
     def close(self) -> None:
         """End what its runs have left."""
@@ -76,6 +82,10 @@ class LabWorkerClient:
             if tracing_seconds(result) >= seconds
             else self.explain(result, Path(task.folder), task.mode)
         )
+
+    def explain_near_miss(self, entry: Entry) -> ExplainedMiss | None:
+        """Return where the time went in a run with a slow agreement."""
+        return self._call(partial(LabWorker.explain_near_miss, entry=entry))
 
     def close(self) -> None:
         """End its own worker. The processes go on for others."""

@@ -15,7 +15,8 @@ from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, RunMode
 from raftkit.model.evidence import CRASHES_CUT_SHORT
 from raftkit.runner.child.abnormal_result import RunInfo
-from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.child.client import RunnerClient, prestarted
+from raftkit.runner.child.process import can_copy
 from raftkit.runner.explaining.failure_signature import failure_signature
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import raft_beside
@@ -90,6 +91,9 @@ class SaveCrashes:
 
     def _request(self, test: str, seed: int, limits: Limits, mode: RunMode) -> RunRequest:
         if not self._raft:
+            if can_copy():  # a new Python would spend as long on its imports as a run takes
+                with prestarted(1):
+                    self._child.start()
             raft = raft_beside(self._package)
             self._raft = self._child.check(
                 str(raft.path.parent if raft else self._package.folder), isolate=mode.isolate

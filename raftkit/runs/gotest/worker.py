@@ -23,6 +23,7 @@ from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
+from raftkit.runner.gotest.work import BYTES_AN_EVENT, EVENTS_AN_RPC, work_of_process
 from raftkit.runner.judging.machine_check import as_error, checked_run
 from raftkit.runs.batch.plan.further_runs import FirstRun
 from raftkit.runs.batch.record.checked_run import CheckedRun
@@ -35,10 +36,6 @@ from raftkit.support.paths import OUTPUT_FILE
 SAVED_BYTES = 1 << 26
 """Of a longer output, a folder keeps the two ends."""
 SHOWN_BYTES = 1 << 21
-EVENTS_AN_RPC = 4
-"""It is sent, delivered, replied to and answered."""
-BYTES_AN_EVENT = 1_000
-"""Reading a request with a long log is the work of many events."""
 RPCS_A_SECOND = 200
 """Assumed if the tester prints no numbers, as before 2018. Figure 8 on the unreliable network has about that many."""
 
@@ -193,6 +190,8 @@ def _as_first_run(run: GoTestRun, result: Result) -> FirstRun:
     return FirstRun(
         has_passed=result.verdict is Verdict.PASSED,
         events=estimate_events(result),
+        work=work_of_process(run),
+        lab_ns=run.ended.lab_ns,
         has_restarts=Note.RESTART in run.ended.notes,
         has_snapshots=Note.SNAPSHOT in run.ended.notes,
     )

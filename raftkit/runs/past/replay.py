@@ -52,7 +52,7 @@ class ReplayPlan:
     def is_of_finding(self) -> bool:
         """Whether a checked or slow run has failed. Few seeds may show its mistake, and any edit changes which."""
         mode, is_gotest = self.request.mode, not self.request.suite
-        return bool(mode.sought_step) or (is_gotest and (mode.checks_rules or mode.harsh))
+        return bool(mode.sought_step) or (is_gotest and (mode.checks_rules or bool(mode.harsh)))
 
     @property
     def about(self) -> RunInfo:

@@ -70,3 +70,24 @@ class CodePlace:
         most_rest = self.most_rest + max(slow_places - FEW_SLOW_PLACES, 0)
         self.rests_until_ns[server] = now_ns + pause_ns + self.random.randrange(pause_ns * most_rest)
         return pause_ns
+
+
+class HeldCalls:
+    """The one place of all calls, just before their arguments are encoded. Only some runs have it.
+
+    A request that shares a list with the log then leaves with other entries than it was made with.
+    """
+
+    PLACE = 0
+    ONE_IN = 10
+    """Most calls still leave at once, so that a leader lasts."""
+    LONGEST_NS = 900 * MS
+
+    def __init__(self, seed: int) -> None:
+        self._random = random_stream(f"{seed}/held calls")
+
+    def pause_ns(self) -> int:
+        """Draw the pause of one call; 0 for none."""
+        if self._random.randrange(self.ONE_IN):
+            return 0
+        return self._random.randint(1, self.LONGEST_NS)

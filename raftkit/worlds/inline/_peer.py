@@ -36,6 +36,8 @@ class LocalPeer:
         wait = handler.wait[self._target]
         task = kernel.current
         assert task is not None
+        if kernel.slow_places is not None:
+            kernel.slow_places.hold_call()
         sent = self._send(handler, args, partial(kernel.wake, task))
         since_ns, call = kernel.now_ns, server.world.last_call
         reply = kernel.park(wait)

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, RunMode, Verdict
+from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.harsh import proves_bug
@@ -15,7 +16,7 @@ from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runner.purpose import ForVerdict
+from raftkit.runner.purpose import ForVariation, ForVerdict
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))
 RACE = Ending(Verdict.FAILED, Failure(kind="DataRace", summary="two writes"))
@@ -29,7 +30,7 @@ CHECKED, HARSH = RunMode(checks_rules=True), RunMode(harsh=True)
 ONLY_LATE = {"slow": LATE, "slow+taps": LATE, "slow+taps+ending": LATE}
 
 
-def decide(mode, endings, checks, *, has_taps=True, purpose=None):
+def decide(mode, endings, checks, *, has_taps=True, purpose=None, stop_ns=None):
     """Return the run that decides, and the names of all runs. ``endings`` and ``checks`` go by these names."""
     made, checked = [], []
 
@@ -40,7 +41,7 @@ def decide(mode, endings, checks, *, has_taps=True, purpose=None):
             "ending": program.harsh and program.harsh.last_pause,
         }
         made.append(name := "+".join(trait for trait, has in traits.items() if has) or "plain")
-        ended = SimpleNamespace(name=name, lab_ns=9 if program.harsh else 4)
+        ended = SimpleNamespace(name=name, lab_ns=9 if program.harsh else 4, note=lambda kind: "TIMEOUT")
         return GoTestRun(program=program, ended=ended, output=None, ending=endings.get(name), histories={})
 
     class TableChecker(RuleChecker):
@@ -52,7 +53,9 @@ def decide(mode, endings, checks, *, has_taps=True, purpose=None):
             return RuleCheck(**{name: value for name, value in found.items() if is_seen.get(name, True)})
 
     tapped = BuiltProgram(Path("tapped")) if has_taps else None
-    program = GoTestProgram(BuiltProgram(Path("tests")), Clock.VIRTUAL, Limits(), tapped=tapped)
+    program = GoTestProgram(
+        BuiltProgram(Path("tests")), Clock.VIRTUAL, Limits(), tapped=tapped, stop_ns=stop_ns
+    )
     runs = SeedRuns(
         mode=mode,
         purpose=purpose or ForVerdict(),
@@ -82,6 +85,7 @@ CASES = {
     "only late, and checked": (RunMode(harsh=True, checks_rules=True), ONLY_LATE, {}, "slow+taps slow plain", "Inconclusive"),
     "late, with late pauses": (HARSH, ONLY_LATE, {"slow+taps": {"late_pauses_ns": 1}}, "slow plain slow+taps", "Inconclusive"),
     "late, with a broken rule": (HARSH, ONLY_LATE, {"slow+taps": RULE}, "slow plain slow+taps", "VotedTwice"),
+    "stuck, with messages that are always slow": (RunMode(harsh=Harshness.SLOW_MESSAGES), ONLY_LATE, {"slow+taps": STALL}, "slow plain slow+taps", "Inconclusive"),
     "stuck": (HARSH, ONLY_LATE, {"slow+taps": STALL}, "slow plain slow+taps", "TestFailed"),
 }  # fmt: skip
 
@@ -102,6 +106,18 @@ def test_a_stall_among_pauses_counts_only_if_it_stays_when_they_end(again, is_st
 @pytest.mark.parametrize("endings", [{}, ONLY_LATE])
 def test_the_time_without_pauses_is_kept_for_the_total_limit(endings):
     assert decide(HARSH, endings, {})[0].unpaused_ns == 4
+
+
+def test_a_harsh_run_of_a_hunt_is_not_traced():
+    run, made = decide(HARSH, ONLY_LATE, {"slow+taps": RULE}, purpose=ForVariation())
+    assert (made, run.failure) == ("slow", None)
+
+
+@pytest.mark.parametrize(("found", "kind"), [(STALL, None), (RULE, "VotedTwice")])
+def test_in_a_run_that_is_cut_short_only_a_broken_rule_counts(found, kind):
+    mode = RunMode(harsh=True, checks_rules=True)
+    run, made = decide(mode, ONLY_LATE, {"slow+taps": found}, purpose=ForRuleCheck(), stop_ns=SECOND)
+    assert (made, run.failure and run.failure.kind) == ("slow+taps", kind)
 
 
 def test_a_hunt_without_taps_makes_only_the_slow_run():

@@ -13,7 +13,7 @@ TIME_IN_MILLISECONDS = 1_798_900_000_000
 @pytest.mark.parametrize("condition", [None, *Harshness])
 @pytest.mark.parametrize("seed", [1, TIME_IN_MILLISECONDS])
 def test_the_mode_alone_decides_the_condition_and_is_stored_with_it(condition, seed):
-    stored = msgspec.json.encode(RunMode(harsh=True, condition=Harshness.CRASHES).under(condition))
+    stored = msgspec.json.encode(RunMode(harsh=Harshness.CRASHES).under(condition))
     assert msgspec.json.decode(stored, type=RunMode).harshness(seed) is condition
 
 
@@ -24,4 +24,4 @@ def test_schedule_7_takes_the_condition_from_the_seed(seed, condition):
     mode = RunMode(schedule=7).under(condition)
     assert mode.harshness(seed) is condition
     assert mode_options(mode) == ["--harsh", "--schedule=7"]
-    assert "condition" not in msgspec.to_builtins(mode)
+    assert msgspec.to_builtins(mode)["harsh"] is True

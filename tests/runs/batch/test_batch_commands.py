@@ -241,7 +241,7 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
         "--oracles": "lab",
         "--disk": "power",
         "--clock": "real",
-        "--condition": "crashes",
+        "--condition": "slow-places",
         "--workload": "kv",
         "--service": "plain",
         "--parts": "reads",

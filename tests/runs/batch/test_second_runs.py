@@ -2,7 +2,18 @@
 
 import pytest
 
-from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, OracleSet, Result, RunMode, Verdict
+from raftkit.model import (
+    SECOND,
+    WRONG_STEP,
+    Clock,
+    Code,
+    Failure,
+    Limits,
+    OracleSet,
+    Result,
+    RunMode,
+    Verdict,
+)
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.further_runs import FirstRun
@@ -12,6 +23,8 @@ from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.tally.defects import BatchDefects
+from raftkit.runs.batch.tally.failure_groups import Group
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.gotest.worker import estimate_events
 
@@ -66,7 +79,8 @@ def checks(seeds, events, **options):
     """The further runs of the first test. Hunts have other rules since schedule 8; see test_hunt_plan.py."""
     planner = Planner(batch(seeds, **{"schedule": 7} | options), jobs=1)
     first = FirstRun(has_passed=True, events=events)
-    return [check for run in planner.missing() if run.test == 0 for check in run.follow_ups.after(first)]
+    runs = [run for chunk in planner.chunks(lambda test: 0.0) for run in chunk if run.test == 0]
+    return [check for run in runs for check in run.follow_ups.after(first, [])]
 
 
 @pytest.mark.parametrize(
@@ -133,7 +147,7 @@ def test_the_whole_test_checks_what_is_needed_and_a_share_that_the_seed_deals_ou
 def test_the_time_left_does_not_take_the_early_checks_for_the_rule(
     tmp_path, monkeypatch, check_seconds, expected
 ):
-    progress = RunProgress(tmp_path, batch(1000), 1)
+    progress = RunProgress(tmp_path, batch(1000, is_gotest=False), 1)
     monkeypatch.setattr(RunProgress, "seconds", 10 + check_seconds)
     for seed in range(10):
         made = (CheckedRun(wall_seconds=check_seconds),) if seed == 4 else ()
@@ -148,3 +162,22 @@ def test_the_name_of_a_step_cannot_lead_out_of_the_folder(tmp_path):
     progress.add(Entry(test="T0", seed=0, verdict=Verdict.PASSED, checks=(CheckedRun(wrong_steps=(step,)),)))
     (run,) = progress.findings.first_runs
     assert (tmp_path / run.entry.folder).parent == tmp_path
+
+
+def test_each_symptom_of_one_defect_has_its_own_count(tmp_path):
+    def group(kind, count):
+        failure = Failure(
+            kind=kind, summary=kind, code=Code(file="raft.go", line=7, function="lead", lines=())
+        )
+        result = Result(id="T0", part="2A", title="", verdict=Verdict.FAILED, seed=count, failure=failure)
+        entry = Entry(
+            test="T0", seed=count, verdict=Verdict.FAILED, broke=FailureSignature.of(failure), result=result
+        )
+        return Group({"T0": count}, [entry])
+
+    found = BatchDefects(tmp_path, batch(100), [group("NoLeader", 21), group("AgreementFailed", 17)], True)
+    (defect,) = found.defects
+    assert {group.broke.kind: group.count for group in found.symptoms(defect)} == {
+        "NoLeader": 21,
+        "AgreementFailed": 17,
+    }

@@ -56,7 +56,9 @@ def _check(
     judged, check = (
         (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources, repeat)
     )
-    check = replace(check, has_messages=judged.has_read_messages or bool(judged.objection))
+    check = replace(
+        check, events=judged.lines, has_messages=judged.has_read_messages or bool(judged.objection)
+    )
     if objection := judged.objection:
         evidence = replace(objection.failure.any_evidence, rule_broken_ns=objection.at_ns)
         return replace(check, broken_rule=replace(objection.failure, evidence=evidence))

@@ -33,6 +33,7 @@ from raftkit.model import (
     schedules,
     seconds,
 )
+from raftkit.model.harshness import Harshness
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.gotest.build import BuiltProgram, Package
 from raftkit.runner.gotest.go_test_output import read_output, readable_output, without_dump
@@ -158,24 +159,27 @@ class Tracer:
         first_outline: str = "",
         *,
         mode: RunMode | None = None,
+        deadline_ns: int | None = None,
     ) -> Result:
         """Return a result with a trace in its folder and a cause; or as it was, with a warning that says why.
 
         Without ``first_outline``, the folder has the first run's output. For a run that has passed, an oracle's
         objection becomes a warning. ``mode`` is that of the run, if it differs from the tracer's, as for a finding.
+        ``deadline_ns`` is that of its program.
 
         Raises:
             RunCancelled: ``should_stop`` said so.
         """
         # Under --harsh, it may also be the plain run of a seed that has failed.
         condition = (mode or self._mode).harshness(result.seed) if result.slow_ns else None
-        program = self._program.under(condition)
+        program = replace(self._program.under(condition), deadline_ns=deadline_ns)
         try:
             first_outline = first_outline or saved_outline(folder)
             repeat = partial(self._repeat, program, result, first_outline, should_stop)
             search = partial(self._explain, result, folder / TRACE_FILE, repeat)
             traced = search() if self._recorded else within_limits(search, self._limits)
-            if traced.slow_ns and traced.verdict.is_failure:
+            has_pauses = condition not in (None, Harshness.SLOW_MESSAGES)
+            if has_pauses and traced.verdict.is_failure:
                 runner = GoTestRunner(self._package, should_stop, self._mode.race)
                 return with_pause(traced, runner, RuleChecker(self._package, program, self._mode))
             return traced

@@ -1,6 +1,6 @@
 """The further runs of a hunt up to schedule 7. A hunt that an earlier release has begun goes on by these rules."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from random import Random
 
@@ -17,6 +17,7 @@ from raftkit.runs.batch.plan.further_runs import (
 )
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, FEW_TESTS, CheckShare
 from raftkit.runs.batch.plan.seeds import DRAWN_BOUND
+from raftkit.runs.batch.record.checked_run import CheckedRun
 
 PLAIN_CHECKS = CheckShare(every=100, first=4, advance_events=6_000, most_in_advance=4)
 SLOW_CHECKS = CheckShare(every=30, first=9, advance_events=12_000, most_in_advance=40)
@@ -42,7 +43,7 @@ class FirstHuntFollowUps:
     tests: int
     mode: RunMode
 
-    def after(self, first: FirstRun) -> Iterator[FurtherRun]:
+    def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
         """Yield the further runs."""
         if first.has_passed and not self.mode.checks_rules:  # or else the first run has been checked
             yield from self._checks(first.events)
@@ -56,7 +57,7 @@ class FirstHuntFollowUps:
         slow_checks_made = 0
         if PLAIN_CHECKS.count_runs(self.place, events, self.tests):
             yield TappedCheck(self.seed, mode.harshness(self.seed))
-            slow_checks_made += mode.harsh
+            slow_checks_made += bool(mode.harsh)
         may_be_slow = mode.harsh or (schedules.HUNTS.is_in(mode.schedule) and not mode.calm)
         if not may_be_slow:
             return

@@ -3,18 +3,26 @@
 All tests run with one seed before the next begins, because the total limit lets a result wait for the earlier tests
 of its seed. A Dask worker gets a whole chunk at once, so a chunk is large enough to hide the cost of sending it, and
 small enough to share out.
+
+A hunt is planned in rounds, each from the work that the rounds before it have done.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property
 from heapq import merge
-from itertools import chain, repeat
+from itertools import chain, groupby, repeat
 from typing import NamedTuple
 
+from raftkit.model import schedules
 from raftkit.runs.batch.plan.first_hunts import FirstHuntFollowUps
 from raftkit.runs.batch.plan.further_runs import FollowUps
+from raftkit.runs.batch.plan.hunt import HuntFollowUps
+from raftkit.runs.batch.plan.hunt_ledger import HuntLedger, round_of
+from raftkit.runs.batch.plan.hunt_shares import is_crash_run_due
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, StressFollowUps, has_checks
 from raftkit.runs.batch.plan.seeds import DoneSeeds
 from raftkit.runs.batch.plan.spec import BatchSpec
+from raftkit.runs.batch.record.journal import Entry
 
 ORDINARY_CPU_SECONDS = 0.015
 """What a test of cost 1 takes."""
@@ -72,6 +80,7 @@ class Planner:
             for version in range(len(spec.versions))
             for place in range(len(spec.tests))
         }
+        self._ledger = HuntLedger()
         self._unwanted = 0
         """The runs that a repeat leaves out. They count as done from the start."""
         for test, own in spec.own_seeds.items():
@@ -98,6 +107,16 @@ class Planner:
         place = self._places.get(test, -1)
         return index >= 0 and (version, place) in self._done and self._done[version, place].add(index)
 
+    def note_work(self, entry: Entry) -> None:
+        """Note what a run that is done has cost, for the later rounds of a hunt."""
+        if self._has_rounds:
+            self._ledger.add(entry, self._spec.seeds.index_of(entry.seed))
+
+    @cached_property
+    def _has_rounds(self) -> bool:
+        spec = self._spec
+        return spec.is_gotest and has_further_runs(spec) and schedules.HUNT_TURNS.is_in(spec.mode.schedule)
+
     def position(self, test: str, seed: int) -> tuple[int, int]:
         """Return where a report lists a run: by its seed, and then in the order of the tests."""
         return seed, self._places[test]
@@ -110,33 +129,73 @@ class Planner:
             for (version, place), done in self._done.items()
         ]
         for index, place, version in chain(*streams) if self._spec.in_turn else merge(*streams):
-            yield PlannedRun(version, place, seeds.at(index), follow_ups=self._follow_ups(place, index))
+            yield PlannedRun(version, place, seeds.at(index))
 
-    def _follow_ups(self, test: int, index: int) -> FollowUps | None:
-        """Choose the further runs for the test at one place and the seed at another."""
-        spec = self._spec
-        if not has_further_runs(spec):
-            return None
-        tests = len(spec.tests)
-        if not spec.is_gotest:
-            return StressFollowUps(place=index, tests=tests, checks_each=spec.mode.checks_rules)
-        seed = spec.seeds.at(index)
-        return FirstHuntFollowUps(
-            test=spec.tests[test].id, seed=seed, place=index, tests=tests, mode=spec.mode
-        )
+    def rounds(self, cpu_seconds: CpuSeconds) -> Iterator[Iterator[Chunk]]:
+        """Yield the missing runs. The caller must record all runs of one round before it asks for the next."""
+        if not self._has_rounds:
+            yield self.chunks(cpu_seconds)
+            return
+        for _, runs in groupby(self.missing(), key=self._round_of):
+            yield self._in_chunks(runs, cpu_seconds)
+
+    def _round_of(self, run: PlannedRun) -> tuple[int, range]:
+        test = run.test if self._spec.in_turn else 0
+        return test, round_of(self._spec.seeds.index_of(run.seed))
 
     def chunks(self, cpu_seconds: CpuSeconds) -> Iterator[Chunk]:
-        """Yield the missing runs in chunks. These grow with the seeds, because at first the costs are only guessed."""
-        chunk, seconds, given = Chunk(), 0.0, 0
+        """Yield the missing runs of a batch that has no rounds."""
+        return self._in_chunks(self.missing(), cpu_seconds)
+
+    def _in_chunks(self, runs: Iterable[PlannedRun], cpu_seconds: CpuSeconds) -> Iterator[Chunk]:
+        """The chunks grow with the seeds, because at first the costs are only guessed."""
+        chunk = Chunk()
+        seconds = 0.0
+        given = 0
         largest = self._largest_chunk()
-        for run in self.missing():
-            chunk.append(run)
+        for run in runs:
+            chunk.append(run._replace(follow_ups=self._follow_ups(run)))
             seconds += cpu_seconds(run.test) or self._spec.tests[run.test].cost * ORDINARY_CPU_SECONDS
             if seconds >= CHUNK_CPU_SECONDS or len(chunk) >= min(largest, given // len(self._done)):
                 yield chunk
-                chunk, seconds, given = Chunk(), 0.0, given + len(chunk)
+                given += len(chunk)
+                chunk = Chunk()
+                seconds = 0.0
         if chunk:
             yield chunk
+
+    def _follow_ups(self, run: PlannedRun) -> FollowUps | None:
+        """Choose the further runs of one test and seed."""
+        spec = self._spec
+        if not has_further_runs(spec):
+            return None
+        place = spec.seeds.index_of(run.seed)
+        tests = len(spec.tests)
+        if not spec.is_gotest:
+            return StressFollowUps(place=place, tests=tests, checks_each=spec.mode.checks_rules)
+        test = spec.tests[run.test].name
+        if not self._has_rounds:
+            return FirstHuntFollowUps(test=test, seed=run.seed, place=place, tests=tests, mode=spec.mode)
+        return HuntFollowUps(
+            test=test,
+            seed=run.seed,
+            place=place,
+            tests=tests,
+            mode=spec.mode,
+            earlier=self._ledger.before(test, place),
+            leads_crashes=is_crash_run_due(place) and self._leads_crashes(run.test, place),
+        )
+
+    def _leads_crashes(self, test: int, place: int) -> bool:
+        """Whether a test is the first to restart servers, or the first to do that with snapshots.
+
+        The runs with crashes are the same after any test, so the lab gets them only after these.
+        """
+        *others, own = (self._ledger.before(planned.name, place) for planned in self._spec.tests[: test + 1])
+        restarting = [other for other in others if other.has_restarts]
+        if own.has_snapshots:
+            return own.has_restarts and not any(other.has_snapshots for other in restarting)
+        return own.has_restarts and not restarting
 
     def _largest_chunk(self) -> int:
         if self._spec.is_gotest:

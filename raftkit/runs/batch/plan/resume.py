@@ -104,6 +104,7 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
         "--seed": options.seed == spec.seeds.first and not spec.seeds.listed,
         "--seeds": options.seeds == spec.seeds.listed,
         "--sequential": spec.in_turn,
+        "--condition": is_same["--harsh"],
         "--real": options.mode.clock is spec.mode.clock,
         "--oracles": is_same["--oracles"] and (is_same["--checks-rules"] or not knows_checks),
         "--test-limit": options.limits.test_ns == spec.limits.test_ns,

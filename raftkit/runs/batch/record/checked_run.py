@@ -20,6 +20,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
+        turn: The row of ``hunt_shares.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
     """
 
@@ -34,6 +35,8 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     blind_spot: str = ""
     could_not_start: bool = False
     crash_test: str = ""
+    turn: str = ""
+    work: int = 0
     wall_seconds: float = 0.0
 
     @property

@@ -13,6 +13,7 @@ import msgspec
 
 from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, SideFailure, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runs.batch.plan.further_runs import FirstRun
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.tally.slowest_agreement import SlowAgreement
@@ -38,6 +39,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         remarks: What they noticed that does not fail the test.
         is_excused: As in ``Result``, like ``inference``, ``side_failure``, ``app_variables`` and ``warnings``.
         checks: The further runs that a hunt has made of its seed.
+        first_run: In a hunt, what its later rounds are planned by.
         result: The whole result of a Go package's own test, because ``--json`` lists these, also after ``--resume``.
     """
 
@@ -61,6 +63,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     app_variables: str = ""
     warnings: tuple[str, ...] = ()
     checks: tuple[CheckedRun, ...] = ()
+    first_run: FirstRun | None = None
     slow_agreement: SlowAgreement | None = None
     result: Result | None = None
 

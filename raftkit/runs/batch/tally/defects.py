@@ -95,14 +95,17 @@ class BatchDefects:
         ]
         self.defects = find_defects(record for _, record in self._records)
 
-    def merged(self, defect: Defect) -> Group:
-        """Return the groups of a defect as one, with the runs of the group whose failure is shown."""
+    def symptoms(self, defect: Defect) -> list[Group]:
+        """Return one group for each way in which a defect has shown itself, that of the shown failure first."""
         groups = {id(record): group for group, record in self._records}
-        whole = replace(groups[id(defect.shown)], tests={})
+        shown = groups[id(defect.shown)]
+        symptoms = {shown.broke.key: replace(shown, tests={})}
         for record in defect.records:
+            group = groups[id(record)]
+            tests = symptoms.setdefault(group.broke.key, replace(group, tests={})).tests
             test = record.result.id
-            whole.tests[test] = whole.tests.get(test, 0) + groups[id(record)].tests[test]
-        return whole
+            tests[test] = tests.get(test, 0) + group.tests[test]
+        return list(symptoms.values())
 
 
 def _shown_failure(folder: Path, spec: BatchSpec, group: Group, is_kept: bool) -> ReportedResult:

@@ -3,6 +3,7 @@
 import re
 from bisect import bisect_left
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -51,6 +52,12 @@ class FindingRun:
         """When the mistake was seen; 0 under a schedule that takes no account of that."""
         is_known = schedules.EARLY_FINDINGS.is_in(self.spec.mode.schedule)
         return self.entry.broke.moment_ns if self.entry.broke and is_known else 0
+
+    @property
+    def condition(self) -> Harshness | None:
+        """The harsh condition, as the options that repeat the run name it."""
+        mode = self.spec.mode
+        return (mode.named_condition or Harshness.SLOW_PLACES) if mode.harsh else None
 
     @property
     def lateness(self) -> int:
@@ -111,12 +118,12 @@ class Findings:
             reason = rules, check.blind_spot
             self._reason = min(self._reason, reason) if self._reason[1] else reason
         if not check.is_checked:
-            self._extent = replace(old, only_tester=old.only_tester + check.has_pauses)
+            self._extent = _with_unchecked(old, check)
             return
         self._extent = replace(
             old,
             runs=old.runs + 1,
-            with_slow_places=old.with_slow_places + check.has_pauses,
+            with_slow_places=old.with_slow_places + _has_slow_places(check),
             in_part=old.in_part + bool(check.blind_spot),
             with_fields=old.with_fields + bool(rules),
             only_messages=old.only_messages + (check.rules == 0),
@@ -154,6 +161,12 @@ class Findings:
             for kind in sorted(self._places, key=self._places.__getitem__)[:GROUPS_IN_SUMMARY]
         ]
 
+    def fall_back_on(self, explained: Sequence[FindingRun]) -> None:
+        """After Ctrl-C, show each kind by its last run that has a cause, and not by a better one that has none yet."""
+        for run in explained:
+            assert run.entry.broke is not None
+            self._first[run.entry.broke.key] = run
+
     def summary(self, *, is_kept: bool) -> CheckSummary:
         """Return all of it for a report, which names folders only if they are kept."""
         return CheckSummary(findings=self._by_defect(is_kept), extent=self.extent)
@@ -176,7 +189,7 @@ class Findings:
                 ReportedFinding(
                     defect.shown,
                     shown.entry.folder,
-                    shown.spec.mode.harshness(shown.entry.seed),
+                    shown.condition,
                     count,
                     self._spec.is_gotest,
                     among,
@@ -189,7 +202,7 @@ class Findings:
         if self._spec.is_gotest and all(entry.test in CRASH_TESTS for entry in entries):
             return extent.with_crashes
         needs_fields = all(entry.broke and entry.broke.kind == WRONG_STEP for entry in entries)
-        return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.only_tester
+        return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.harsh_unchecked
 
     def _as_failure(
         self, entry: Entry, check: CheckedRun, broke: FailureSignature, place_in_seed: tuple[int, int]
@@ -223,3 +236,17 @@ class Findings:
             folder="+".join(filter(None, names)),
         )
         return FindingRun(msgspec.structs.replace(spec, mode=mode), failed, place)
+
+
+def _has_slow_places(check: CheckedRun) -> bool:
+    return check.has_pauses and check.condition in (None, Harshness.CRASHES)
+
+
+def _with_unchecked(extent: CheckExtent, check: CheckedRun) -> CheckExtent:
+    """Count a run that only the tester has judged, by its harsh condition."""
+    return replace(
+        extent,
+        only_tester=extent.only_tester + _has_slow_places(check),
+        with_held_calls=extent.with_held_calls + (check.condition is Harshness.HELD_CALLS),
+        with_slow_messages=extent.with_slow_messages + (check.condition is Harshness.SLOW_MESSAGES),
+    )

@@ -19,6 +19,7 @@ from raftkit.report.files.json_report import VERSIONS
 from raftkit.report.files.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import is_silenced
+from raftkit.runs.batch.plan.hunt_shares import LATER_HUNT_WORK
 from raftkit.runs.batch.plan.planner import Planner, has_further_runs
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.runs.batch.plan.spec import BatchSpec
@@ -29,6 +30,7 @@ from raftkit.runs.batch.tally.failure_groups import Group, Tally
 from raftkit.runs.batch.tally.findings import Findings
 from raftkit.runs.batch.tally.run_warnings import RunWarnings
 from raftkit.runs.batch.tally.side_failures import reported_side_failure
+from raftkit.runs.batch.tally.slowest_agreement import ExplainedMiss
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.support.files import AtomicFile, encode_json
 from raftkit.support.processes.stats import command_cpu_seconds
@@ -53,6 +55,9 @@ class RunProgress:
         """By test, the first complaint that ``--harsh`` has excused."""
         self.nearest_miss: Entry | None = None
         """The passing run with the slowest agreement, if that came near the tester's deadline."""
+        self.explained_miss: ExplainedMiss | None = None
+        self.explained: list[Entry] = []
+        """Failures that have got their cause, and of which the reporters have not heard yet."""
         self.began = time.monotonic()
         self.was_interrupted = False
         self.troubles: list[str] = []
@@ -126,6 +131,14 @@ class RunProgress:
         return self.spec.mode.fail_on_remarks and bool(self.findings.first_runs)
 
     @property
+    def near_miss_to_explain(self) -> Entry | None:
+        """The nearest miss of a batch with many seeds, unless a failure of its test says more."""
+        near = self.nearest_miss
+        if near is None or self.spec.is_like_go_test or self.tally.tests[near.test].failed:
+            return None
+        return near
+
+    @property
     def missing(self) -> int:
         """How many planned runs have no result. If the seeds have no end, one run of each test counts as planned."""
         if self.planner.size is None:
@@ -141,10 +154,11 @@ class RunProgress:
         pace = self._last_run_at / (done - self.before)  # a long check that is under way says nothing yet
         if not self._check_seconds or self.spec.mode.checks_rules:
             return (size - done) * pace
+        later_work = LATER_HUNT_WORK if self.spec.is_gotest else LATER_WORK
         # The early seeds have far more than their share of the checks, so the later ones go faster.
         early = sum(max(0, EARLY_SEEDS - count.done) for count in self.tally.tests.values())
         plain_pace = pace * self._plain_seconds / (self._plain_seconds + self._check_seconds)
-        return early * pace + (size - done - early) * min(pace, plain_pace * (1 + LATER_WORK))
+        return early * pace + (size - done - early) * min(pace, plain_pace * (1 + later_work))
 
     @property
     def failures_a_minute(self) -> float:
@@ -185,6 +199,7 @@ class RunProgress:
             self.neighbours.add(entry, self.seconds)
             return True
         self.update(entry)
+        self.planner.note_work(entry)
         self.app_variables = self.app_variables or entry.app_variables
         self.side_failure = self.side_failure or entry.side_failure
         self._excused_parts.add(self.spec.test(entry.test).part, entry.verdict, entry.inference)

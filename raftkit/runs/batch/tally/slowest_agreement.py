@@ -3,7 +3,7 @@
 import re
 from typing import NamedTuple, Self
 
-from raftkit.model import SECOND
+from raftkit.model import SECOND, Failure
 
 NEAR = 0.75
 """Of the deadline. Labs that never missed it took up to 7.1 of 10 s, and labs that seldom did, 8.3 s and more."""
@@ -25,3 +25,13 @@ class SlowAgreement(NamedTuple):
 
     def __str__(self) -> str:
         return f"the slowest agreement took {self.took_ns / SECOND:.1f} of {self.deadline_seconds} s"
+
+
+class ExplainedMiss(NamedTuple):
+    """A run with a slow agreement, and how it fails when the tester gives up after ``deadline_ns``."""
+
+    test: str
+    seed: int
+    agreement: SlowAgreement
+    deadline_ns: int
+    failure: Failure

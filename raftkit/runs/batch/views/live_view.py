@@ -20,6 +20,7 @@ from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.tally.run_warnings import RunWarnings
 from raftkit.runs.batch.views.reporters import View
 from raftkit.runs.batch.views.summary import (
+    cause_lines,
     failure_title,
     first_test,
     progress_text,
@@ -107,6 +108,18 @@ class _TableView(View):
             self.line(text, "dim")
         for warning in self._warnings.add(entry):
             self.line(f"warning: {sanitize_line(warning)}", "yellow")
+
+    def tell_cause(self, progress: RunProgress, entry: Entry) -> None:
+        record = progress.reported(entry)
+        lines = cause_lines(record, open_screen().width or COLUMNS)
+        if lines:
+            self.line(
+                f"{sanitize_line(entry.test)}, seed {entry.seed}, has failed with {record.failure.kind}:",
+                "red",
+            )
+            for text in lines:
+                self.line(text)
+            self.line(f"    {advised_commands(record).get('why', record.repeat)}", "dim")
 
     def _announce_failures(self, progress: RunProgress) -> None:
         while progress.news:

@@ -20,16 +20,12 @@ _LISTINGS = ("code", "waits", "fields", "values", "output")
 def page_state(progress: RunProgress, *, is_explaining: bool = False, is_over: bool = False) -> PageProgress:
     """Return the state for the page. The defects and the findings have the order of the last screen."""
     found, tally = progress.find_defects(), progress.tally
-    problems = [
-        _problem(
-            progress,
-            defect.shown,
-            failure_title(group.broke, defect.shown.failure.blame),
-            group.count,
-            tests_of(group),
-        )
-        for defect, group in zip(found.defects, map(found.merged, found.defects), strict=True)
-    ]
+    problems = []
+    for defect in found.defects:
+        shown, *others = found.symptoms(defect)
+        title = failure_title(shown.broke, defect.shown.failure.blame)
+        where = [tests_of(shown), *(f"also {group.count} × {failure_title(group.broke)}" for group in others)]
+        problems.append(_problem(progress, defect.shown, title, shown.count, "; ".join(where)))
     findings = [
         _problem(
             progress, each.record, finding_sentence(each), each.count, f"first in {each.record.result.id}"

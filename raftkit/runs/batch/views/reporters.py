@@ -1,7 +1,7 @@
 """Those who hear of the runs of a batch: the terminal, the page, and the files of ``--json`` and ``--junit``."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -36,6 +36,9 @@ class BatchReporter:
         """Take a failure again, which now has its cause."""
         self.add(entry)
 
+    def tell_cause(self, progress: RunProgress, entry: Entry) -> None:
+        """That cause was found while tests still run, so the last screen is far away."""
+
     def show(self, progress: RunProgress) -> None:
         """Show the current state; called a few times a second while tests run."""
 
@@ -47,6 +50,17 @@ class BatchReporter:
 
     def tell_verdict(self, progress: RunProgress) -> None:
         """The reports are written, so the verdict cannot change any more."""
+
+
+def pass_on_causes(progress: RunProgress, reporters: Iterable[BatchReporter]) -> None:
+    """Tell the reporters of the failures that a search has explained since the last call."""
+    while progress.explained:
+        entry = progress.explained.pop(0)
+        progress.update(entry)
+        for reporter in reporters:
+            reporter.update(entry)
+            if progress.is_under_way:
+                reporter.tell_cause(progress, entry)
 
 
 class View(BatchReporter, ABC):

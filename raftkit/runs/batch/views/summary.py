@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from raftkit.explain.server_names import short_headline
-from raftkit.model import Blame
+from raftkit.model import SECOND, Blame, Result, Verdict
 from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.finding_text import (
     beside_defects,
@@ -20,10 +20,10 @@ from raftkit.report.defects import Defect
 from raftkit.report.ending import count_texts
 from raftkit.report.failure.advised_commands import advised_commands, more_text
 from raftkit.report.failure.needs import needs_row
-from raftkit.report.failure.short_failure import Detail
+from raftkit.report.failure.short_failure import Detail, has_cause, rows_below_title
 from raftkit.report.failure.source_listing import line_style
 from raftkit.report.files.github import finding_annotations, publish_run
-from raftkit.report.reported_result import faster_rows
+from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.screen.console import in_one_row
 from raftkit.report.screen.last_screen import COLUMNS, closing_lines
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -110,6 +110,8 @@ RATES_AT_END = 2
 """Tests whose rates the last screen repeats."""
 LISTED_SEEDS = 6
 """Of one test's inconclusive runs. The JSON has all."""
+BRIEF = Detail(has_advice=False, prose=2, source=1, fields=0, has_extras=False, has_context=False)
+"""For a cause that is no part of the last report."""
 _LABELS = {"why": "more", "logs": "look", "shrink": "smaller", "debug": "debug"}
 
 
@@ -121,7 +123,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         yield "", ""
     ending = progress.ending
     *lines, last = last_lines(progress, ending.word, sanitize_line(progress.spec.titles[0]), ending.style)
-    lines += [(next_step, "")] if next_step else []
+    lines += [(text, "") for text in next_step.splitlines()]
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
     notes, found = list(note_lines(progress)), progress.find_defects()
     checks = progress.check_summary()
@@ -197,12 +199,40 @@ def note_lines(progress: RunProgress) -> Iterator[Line]:
     for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
     yield from ((text, "yellow") for text in progress.ending.reasons)
-    if near := progress.nearest_miss:
-        run = f"{run_argument(progress.folder)}/{case_folder(near.test, near.seed)}"
-        command = f"raftkit timeline {run}" if progress.is_kept else repeat_run(progress.spec, near)
-        yield sanitize_line(f"{near.slow_agreement}: {command}"), "yellow"
+    yield from _near_miss_lines(progress)
     if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
         yield f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""
+
+
+def _near_miss_lines(progress: RunProgress) -> Iterator[Line]:
+    """Yield the warning about the slowest agreement, and where the time went in that one or in a similar one."""
+    near = progress.nearest_miss
+    if near is None:
+        return
+    run = f"{run_argument(progress.folder)}/{case_folder(near.test, near.seed)}"
+    command = f"raftkit timeline {run}" if progress.is_kept else repeat_run(progress.spec, near)
+    yield sanitize_line(f"{near.slow_agreement}: {command}"), "yellow"
+    miss = progress.explained_miss
+    if miss is None or progress.near_miss_to_explain is None:
+        return
+    result = Result(
+        id=miss.test, part="", title="", verdict=Verdict.FAILED, seed=miss.seed, failure=miss.failure
+    )
+    record = ReportedResult(result=result, repeat="", implementation=progress.spec.versions[0].spec)
+    if lines := cause_lines(record, COLUMNS):
+        deadline = f"{miss.deadline_ns / SECOND:.1f} s"
+        yield (
+            f"  with a deadline of {deadline}, seed {miss.seed} of {sanitize_line(miss.test)} would fail:",
+            "yellow",
+        )
+        yield from ((text, line_style(text)) for text in lines)
+
+
+def cause_lines(record: ReportedResult, width: int) -> list[str]:
+    """Return the cause of a failure and its line of code in a few rows, or nothing if neither is known."""
+    if not has_cause(record.failure):
+        return []
+    return rows_below_title(record, width, BRIEF)
 
 
 def _rates(tests: Mapping[str, RunCount], whole: RunCount, width: int) -> list[str]:
@@ -291,11 +321,12 @@ def resume_command(folder: Path, spec: BatchSpec) -> str:
 def _defect_lines(
     progress: RunProgress, found: BatchDefects, defect: Defect, width: int, detail: Detail
 ) -> list[str]:
-    group = found.merged(defect)
+    group, *other_symptoms = found.symptoms(defect)
     kept = next((entry for entry in group.kept if entry.folder == defect.shown.folder), None)
     first = kept if kept and (defect.shown.failure.code or defect.shown.failure.fields) else group.first[0]
     title = f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}"
     rows = [("in", tests_of(group))] if detail.has_extras else []
+    rows += _also_rows(other_symptoms, width, detail)
     likely = dict.fromkeys(each.result.id for each in defect.likely)
     rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
     drawn = drawn_in(progress.folder / first.folder) if kept is first else ""
@@ -319,6 +350,15 @@ def _defect_lines(
         *examined,
         *(f"{'':9}{label:<9}{text}" for label, text in rows),
     ]
+
+
+def _also_rows(symptoms: list[Group], width: int, detail: Detail) -> list[tuple[str, str]]:
+    """Return the other failures that go back to the same line, each with its own count."""
+    if symptoms[1:] and not detail.has_extras:
+        runs = pluralize(sum(group.count for group in symptoms), "run")
+        return [("also", f"{runs} with {len(symptoms)} other symptoms")]
+    texts = [f"{format_count(group.count)} × {failure_title(group.broke)}" for group in symptoms]
+    return [("also", shorten(text, max(width - 18, 20))) for text in texts]
 
 
 def _blame(progress: RunProgress, group: Group) -> Blame | None:

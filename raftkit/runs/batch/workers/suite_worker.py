@@ -16,7 +16,7 @@ from raftkit.runner.explaining.examining_limits import can_be_checked, why_not_c
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.further_runs import FieldCheck, FirstRun
+from raftkit.runs.batch.plan.further_runs import FirstRun, SuiteCheck
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder, suite_of
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
@@ -48,14 +48,12 @@ class SuiteWorker:
             result = self._run(task, request)
         except ContractError as error:
             return TaskOutcome(task=task, refused=str(error))
-        checks = []
+        checks: list[CheckedRun] = []
         if task.follow_ups is not None:
             first = FirstRun(has_passed=can_be_checked(result), events=result.events)
-            checks = [
-                self.check(request, result)
-                for run in task.follow_ups.after(first)
-                if isinstance(run, FieldCheck)
-            ]
+            for further_run in task.follow_ups.after(first, checks):
+                assert isinstance(further_run, SuiteCheck)
+                checks.append(self.check(request, result))
         if not task.keeps_trace(result.verdict):
             remove_run_folder(task.folder)
         return TaskOutcome(task=task, result=result, checks=tuple(checks), memory_mb=self._memory_mb())

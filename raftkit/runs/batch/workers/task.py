@@ -92,6 +92,7 @@ class OutcomeNotes(msgspec.Struct, frozen=True, kw_only=True):
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
         is_claim: Whether the implementation could have forged the result; see ``raftkit.runner.claims``.
+        first_run: What the planner needs to know of a run of a lab's own test.
         slow_agreement: Of a lab's own test that has passed, if it came near the deadline.
     """
 
@@ -102,6 +103,7 @@ class OutcomeNotes(msgspec.Struct, frozen=True, kw_only=True):
     tries: int = 1
     memory_mb: int = 0
     is_claim: bool = False
+    first_run: FirstRun | None = None
     slow_agreement: SlowAgreement | None = None
 
     def notes(self) -> dict[str, Any]:
@@ -118,7 +120,6 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
         broke: What groups a failure with others, if the worker knows more about that than the result says.
         printed: What the test has printed, if that is to be shown.
         checks: What the further runs of its seed have shown.
-        first_run: What the planner needs to know of a run of a lab's own test.
     """
 
     task: TaskT
@@ -127,7 +128,6 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
     broke: FailureSignature | None = None
     printed: str = ""
     checks: tuple[CheckedRun, ...] = ()
-    first_run: FirstRun | None = None
 
 
 class TaskWorker(Protocol[TaskT]):

@@ -23,13 +23,11 @@ var harsh struct {
 
 func init() {
 	// One program serves the runs with pauses and those without, so a run without must draw no random number here.
-	if os.Getenv("RAFTKIT_PAUSES") == "" || isMeasuring && !slowsEveryTest {
+	condition := os.Getenv("RAFTKIT_PAUSES")
+	if condition == "" || isMeasuring && !slowsEveryTest {
 		return
 	}
-	slow.seed, runtime.RaftkitOnPlace = chance.Uint64(), atPlace
-	if hasBusyKills {
-		aimAtCrashes()
-	}
+	beginCondition(condition)
 	var numbers []int64
 	for _, word := range strings.Fields(os.Getenv("RAFTKIT_LAST_PAUSE")) {
 		number, _ := strconv.ParseInt(word, 10, 64)

@@ -34,9 +34,12 @@ func Snapshotting() {
 
 // Agreement begins the tester's one(), which has a deadline of so many seconds. Its result is deferred.
 func Agreement(deadline int) func() {
+	defer runtime.RaftkitHide()()
 	began := now()
+	beginAgreement()
 	return func() {
 		defer runtime.RaftkitHide()()
+		endAgreement()
 		if took := now() - began; took > max(slowestAgreement, time.Second) {
 			slowestAgreement = took
 			// Not fmt: its pool may draw one of the run's random numbers.

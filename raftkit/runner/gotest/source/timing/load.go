@@ -45,6 +45,8 @@ func pay(price time.Duration) { load.paidUntil = max(load.paidUntil, now()) + pr
 func Saved(bytes int) {
 	defer runtime.RaftkitHide()()
 	hasSavedState = hasSavedState || bytes > 0
+	work.savedBytes += bytes
+	noteWork()
 	if load.operations > operationsWithFreeSaves {
 		pay(time.Duration(bytes) * restPerSavedByte)
 	}

@@ -48,6 +48,8 @@ func followLoop(place string, turns int, began time.Duration) {
 func Answered(method string, reply interface{}) {
 	defer runtime.RaftkitHide()()
 	countRPC()
+	work.rpcs++
+	noteWork()
 	if runtime.RaftkitGoid() != longest.goroutine {
 		return
 	}

@@ -53,7 +53,8 @@ func report(kind, text string) {
 
 // -- Messages
 
-const longestTravel = 500 * time.Microsecond
+// A harsh run can make these longer.
+var shortestTravel, longestTravel = 50 * time.Microsecond, 500 * time.Microsecond
 
 var hasTraffic bool
 
@@ -70,7 +71,7 @@ func Travel() {
 	} else if isMeasuring {
 		time.Sleep(between(30*time.Microsecond, 70*time.Microsecond))
 	} else {
-		time.Sleep(between(50*time.Microsecond, longestTravel))
+		time.Sleep(between(shortestTravel, longestTravel))
 	}
 }
 

@@ -18,6 +18,7 @@ from raftkit.runs.batch.plan.second_runs._checks import (
 from raftkit.runs.batch.plan.second_runs._explanations import (
     EXAMINING,
     LONGEST_SECONDS,
+    MOST_KINDS_AT_ONCE,
     FailureToExplain,
     choose_explained,
     seconds_for_finding,
@@ -29,6 +30,7 @@ __all__ = [
     "FEW_TESTS",
     "LATER_WORK",
     "LONGEST_SECONDS",
+    "MOST_KINDS_AT_ONCE",
     "CheckShare",
     "FailureToExplain",
     "StressFollowUps",

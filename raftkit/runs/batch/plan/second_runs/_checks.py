@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from random import Random
 
 from raftkit.model import Clock, OracleSet, Result, RunMode, schedules
-from raftkit.runs.batch.plan.further_runs import FieldCheck, FirstRun
+from raftkit.runs.batch.plan.further_runs import FirstRun, SuiteCheck
+from raftkit.runs.batch.record.checked_run import CheckedRun
 
 EARLY_SEEDS = 10
 """A batch with fewer seeds has no checks, and each test spends its advance on so many."""
@@ -69,11 +70,11 @@ class StressFollowUps:
     tests: int
     checks_each: bool
 
-    def after(self, first: FirstRun) -> Iterator[FieldCheck]:
+    def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[SuiteCheck]:
         """Yield the check, if it is due."""
         is_due = self.checks_each or IN_STRESS.count_runs(self.place, first.events, self.tests)
         if first.has_passed and is_due:
-            yield FieldCheck()
+            yield SuiteCheck()
 
 
 def has_checks(mode: RunMode, *, is_gotest: bool = False) -> bool:

@@ -14,6 +14,8 @@ MOST_TRIES = 3
 """Of one group. A run may hide the line that the next one shows, but some bugs have no line in any run."""
 MOST_FINDINGS = 6
 """A lab with more kinds of finding has enough to fix."""
+MOST_KINDS_AT_ONCE = 6
+"""The same for the failures that are explained while a batch goes on. The others wait for its end."""
 LONGEST_SECONDS = 2 * LONG_EXAMINING_SECONDS
 """For what says little without its second run: a finding, a hang, or a tester's complaint about a service."""
 EXAMINING = "running failed tests again, to find their causes"

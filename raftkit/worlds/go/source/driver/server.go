@@ -244,9 +244,15 @@ func (s *server) loseDisk() {
 
 // -- RPCs --
 
+// pauseOfRequest says for how long a call is held before its arguments are encoded.
+var pauseOfRequest = func() int64 { return 0 }
+
 // call asks another server, for ever if there is no timeout. For a Raft that was crashed it does not return.
 func (s *server) call(target int, timeout time.Duration, method string, args interface{}, reply interface{}) bool {
 	runtime.RaftkitSetLabel(unsafe.Pointer(s))
+	if pause := pauseOfRequest(); pause > 0 {
+		time.Sleep(time.Duration(pause))
+	}
 	if s.cut.Load() {
 		return s.failsUnheard()
 	}

@@ -18,6 +18,7 @@ func init() {
 		})
 		return lines
 	}
+	pauseOfRequest = atRequest
 }
 
 // setSlow does what SetSlowPlaces says.
@@ -27,6 +28,9 @@ func (s *server) setSlow(m map[string]interface{}) {
 		return
 	}
 	slow.seed, runtime.RaftkitOnPlace = uint64(seed), atPlace
+	if holds, _ := m["holds_calls"].(bool); holds {
+		holdCalls()
+	}
 	if last, ok := m["last"].([]interface{}); ok {
 		slow.last = &lastPause{last[0].(int64), last[1].(int64), last[2].(int64), last[3].(int64)}
 	}

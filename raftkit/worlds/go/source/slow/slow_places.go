@@ -94,6 +94,11 @@ func atPlace(operation string) int64 {
 		pause = 1 + place.draw(place.longest)
 		*restsUntil = moment + pause + place.draw(pause*(slowRules[situation].mostRest+max(slow.slowPlaces-fewSlowPlaces, 0)))
 	}
+	return hold(place, site, pause, moment, situation == inGap)
+}
+
+// hold reports a pause that was drawn, and returns it. A run with a last pause may shorten it, or leave it out.
+func hold(place *slowPlace, site *slowSite, pause int64, moment int64, isInGap bool) int64 {
 	if last := slow.last; last != nil {
 		isItsPlace := int64(place.number) == last.place
 		if moment > last.othersUntil || isItsPlace && moment > last.at {
@@ -106,7 +111,7 @@ func atPlace(operation string) int64 {
 			}
 		}
 	}
-	onHeld(place.number, site.operation, pause, situation == inGap, site.lines)
+	onHeld(place.number, site.operation, pause, isInGap, site.lines)
 	return pause
 }
 

@@ -17,7 +17,7 @@ import (
 const siteDepth = 3
 
 // The operations that raftkit's own code reports, and not the runtime. A save has a site, but no slow place.
-const saving, calling = "save", "call"
+const saving, calling, requesting = "save", "call", "request"
 
 // A slowSite is an operation and the lines that lead to it. Unlike addresses, lines are the same in every build.
 type slowSite struct {
@@ -51,7 +51,8 @@ func lookUpSite(operation string) *slowSite {
 	const below = 4 // Callers, this function, siteOf, and atPlace
 	frames := runtime.CallersFrames(calls[:runtime.Callers(below, calls[:])])
 	frame, _ := frames.Next()
-	for isInOperation(frame.Function) || (operation == saving || operation == calling) && frame.PC != 0 && !hasPlaces(frame) {
+	isReportedByRaftkit := operation == saving || operation == calling || operation == requesting
+	for isInOperation(frame.Function) || isReportedByRaftkit && frame.PC != 0 && !hasPlaces(frame) {
 		frame, _ = frames.Next()
 	}
 	// Only one method is skipped. So the Mutex inside an RWMutex, a Once or a Pool has no site.

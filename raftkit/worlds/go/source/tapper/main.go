@@ -12,6 +12,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"os"
 	"regexp"
 	"sort"
@@ -114,6 +115,16 @@ func (f *file) isTest(function *ast.FuncDecl) bool {
 	return strings.HasSuffix(f.name, "_test.go") && function.Recv == nil && testName.MatchString(name) && name != "TestMain"
 }
 
+// afterHold returns where a tap begins. If a call can be held, its tap must see the arguments as they are after that.
+func afterHold(body *ast.BlockStmt) token.Pos {
+	for _, statement := range body.List[:min(1, len(body.List))] {
+		if first, ok := statement.(*ast.ExprStmt); ok && types.ExprString(first.X) == "raftkit_timing.Requesting()" {
+			return first.End() + token.Pos(len(";"))
+		}
+	}
+	return body.Lbrace + 1
+}
+
 // tapFunction passes the receiver and the parameters to a tap, and at the function's end the addresses of the results.
 func (f *file) tapFunction(function *ast.FuncDecl) {
 	fullName := strings.TrimPrefix(receiverOf(function)+"."+f.labsName(function.Name.Name), ".")
@@ -125,7 +136,7 @@ func (f *file) tapFunction(function *ast.FuncDecl) {
 		if tap.pattern.MatchString(f.pkg + ":" + fullName) {
 			given := append(f.named(function.Recv, ""), f.named(function.Type.Params, "")...)
 			results := f.named(function.Type.Results, "&")
-			f.insert(function.Body.Lbrace+1, "defer raftkit_taps.%s(%q, %s)(%s); ",
+			f.insert(afterHold(function.Body), "defer raftkit_taps.%s(%q, %s)(%s); ",
 				tap.name, name, strings.Join(given, ", "), strings.Join(results, ", "))
 		}
 	}

@@ -1,0 +1,38 @@
+// The harsh conditions besides slow places. raftkit/model/harshness.py has their names.
+
+package raftkit_timing
+
+import (
+	"runtime"
+	"time"
+)
+
+// On a loaded machine, a round trip between the processes of the 2026 tester took 1.5 ms and more. The course's
+// unreliable network delays a request for up to 27 ms, so no lab may rely on being quicker than this.
+const shortestSlowTravel, longestSlowTravel = 500 * time.Microsecond, 5 * time.Millisecond
+
+func beginCondition(condition string) {
+	switch condition {
+	case "slow-messages":
+		shortestTravel, longestTravel = shortestSlowTravel, longestSlowTravel
+	case "held-calls":
+		watchPlaces() // only to count each goroutine's locks
+		slow.isOnlyAimed = true
+		holdCalls()
+	default:
+		watchPlaces()
+		if hasBusyKills {
+			aimAtCrashes()
+		}
+	}
+}
+
+func watchPlaces() { slow.seed, runtime.RaftkitOnPlace = chance.Uint64(), atPlace }
+
+// Requesting begins ClientEnd.Call.
+func Requesting() {
+	defer runtime.RaftkitHide()()
+	if pause := atRequest(); pause > 0 {
+		time.Sleep(time.Duration(pause))
+	}
+}

@@ -1,0 +1,92 @@
+"""What the runs of a hunt have done so far, as far as the planner needs that."""
+
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+
+from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS
+from raftkit.runs.batch.record.journal import Entry
+
+EARLY_ROUND_ENDS = (2, 5, EARLY_SEEDS)
+ROUND_GROWTH = 3
+HANG = "TestLimitExceeded"
+
+
+def round_of(place: int) -> range:
+    """Return the places of the seeds that are planned together with this one.
+
+    A round is planned from the rounds before it, and begins when they have ended. So its plan does not depend on which
+    runs end first. Cores are idle at the end of a round, and therefore each is longer than all before it.
+    """
+    start = 0
+    for end in EARLY_ROUND_ENDS:
+        if place < end:
+            return range(start, end)
+        start = end
+    while place >= ROUND_GROWTH * start:
+        start *= ROUND_GROWTH
+    return range(start, ROUND_GROWTH * start)
+
+
+@dataclass(slots=True)
+class WorkDone:
+    """The sums of some seeds of one test.
+
+    Attributes:
+        work: That of the further runs, by the name of their turn; ``runs`` counts them in the same way.
+        has_hang: Whether a run has been shown to hang.
+    """
+
+    plain_runs: int = 0
+    plain_work: int = 0
+    work: Counter[str] = field(default_factory=Counter)
+    runs: Counter[str] = field(default_factory=Counter)
+    has_restarts: bool = False
+    has_snapshots: bool = False
+    has_hang: bool = False
+
+    @classmethod
+    def of_entry(cls, entry: Entry) -> "WorkDone":
+        """Return what one seed has done."""
+        done = cls()
+        if (first := entry.first_run) is not None:
+            done.plain_runs = 1
+            done.plain_work = first.work
+            done.has_restarts = first.has_passed and first.has_restarts
+            done.has_snapshots = first.has_passed and first.has_snapshots
+        for check in entry.checks:
+            done.work[check.turn] += check.work
+            done.runs[check.turn] += 1
+        failures = [entry.broke, *(check.broke for check in entry.checks)]
+        done.has_hang = any(failure is not None and failure.kind == HANG for failure in failures)
+        return done
+
+    def add(self, other: "WorkDone") -> None:
+        """Add the sums of other seeds."""
+        self.plain_runs += other.plain_runs
+        self.plain_work += other.plain_work
+        self.work.update(other.work)
+        self.runs.update(other.runs)
+        self.has_restarts |= other.has_restarts
+        self.has_snapshots |= other.has_snapshots
+        self.has_hang |= other.has_hang
+
+
+class HuntLedger:
+    """The sums of each test in each round. A resumed hunt builds the same ones from its journal."""
+
+    def __init__(self) -> None:
+        self._rounds: defaultdict[str, defaultdict[int, WorkDone]] = defaultdict(
+            lambda: defaultdict(WorkDone)
+        )
+
+    def add(self, entry: Entry, place: int) -> None:
+        """Count the runs of the seed at a place."""
+        self._rounds[entry.test][round_of(place).start].add(WorkDone.of_entry(entry))
+
+    def before(self, test: str, place: int) -> WorkDone:
+        """Return what a test has done in the rounds before that of a place."""
+        done = WorkDone()
+        for start, in_round in self._rounds[test].items():
+            if start < round_of(place).start:
+                done.add(in_round)
+        return done

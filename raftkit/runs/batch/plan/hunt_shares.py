@@ -1,0 +1,94 @@
+"""How a hunt shares out its work: one row for each kind of further run.
+
+Work is counted in events, of which about 100,000 take a second; see ``raftkit/runner/gotest/work.py``. The shares come
+from trials on published labs, and ``docs/reference/findings.md`` must follow a change.
+
+- Plain runs are the unit. Only they give the failure rate, and only they showed a lost wake-up in one of those labs.
+- Harsh runs are as cheap as plain ones. In ten labs with 19 mistakes, slow places showed 14 in 20 s, held calls 4, and
+  slower messages 3. The last two also showed mistakes in other labs that nothing else did.
+- A checked run costs five to fifteen plain ones. Checks alone showed 4 of those 19, but after 20 s they added nothing.
+"""
+
+from dataclasses import dataclass
+
+from raftkit.model.harshness import Harshness
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Turn:
+    """One kind of further run.
+
+    Attributes:
+        name: Its name in the journal.
+        condition: None for no harsh condition.
+        is_checked: Whether raftkit's rules judge it, and not only the tester.
+        first_place: The place of the first seed that it follows. Even the costliest test gets that one run.
+        share: Its work, in times the work of the plain runs.
+        later_share: The same, once it has had ``EARLY_WORK``; None if the share stays.
+        advance: The work that it may do after the early seeds at least. That buys many runs of a cheap test.
+        usual_cost: One run, in times a plain one. This counts only until there has been one.
+        needs_restarts: Whether it is only for a test that restarts servers.
+    """
+
+    name: str
+    condition: Harshness | None
+    is_checked: bool = False
+    first_place: int
+    share: float
+    later_share: float | None = None
+    advance: int
+    usual_cost: float = 1.0
+    needs_restarts: bool = False
+
+
+TURNS = (
+    Turn(name="slow places", condition=Harshness.SLOW_PLACES, first_place=0, share=0.7, advance=60_000),
+    Turn(name="held calls", condition=Harshness.HELD_CALLS, first_place=1, share=0.2, advance=20_000),
+    Turn(name="slow messages", condition=Harshness.SLOW_MESSAGES, first_place=2, share=0.1, advance=20_000),
+    Turn(
+        name="crashes",
+        condition=Harshness.CRASHES,
+        first_place=1,
+        share=0.15,
+        advance=30_000,
+        needs_restarts=True,
+    ),
+    Turn(
+        name="check",
+        condition=None,
+        is_checked=True,
+        first_place=4,
+        share=0.3,
+        later_share=0.08,
+        advance=60_000,
+        usual_cost=12,
+    ),
+    Turn(
+        name="slow check",
+        condition=Harshness.SLOW_PLACES,
+        is_checked=True,
+        first_place=3,
+        share=0.5,
+        later_share=0.15,
+        advance=300_000,
+        usual_cost=7,
+    ),
+)
+"""A seed's further runs are made in this order, so the cheap ones come first."""
+LATER_HUNT_WORK = sum(turn.later_share or turn.share for turn in TURNS)
+"""About what the further runs add to the later seeds."""
+EARLY_WORK = 600_000
+"""Of one test and one kind of check. A mistake that a check can see mostly shows in one of the first few."""
+MOST_RUNS = 8
+"""Of one kind after one seed, so that the next plain run never waits for long."""
+SHORT_RUN_EVENTS = 1_000
+"""With slow places, a longer run has only its messages checked. Such runs must be many, since each has other places."""
+
+CRASH_RUN_PLACES = (6, 30)
+CRASH_RUNS_EVERY = 200
+"""One run with a crash after each kind of save tries nearly all kinds, so a whole lab needs few."""
+
+
+def is_crash_run_due(place: int) -> bool:
+    """Whether the seed at a place is followed by a run with a crash after each kind of save."""
+    return place in CRASH_RUN_PLACES or (place + 1) % CRASH_RUNS_EVERY == 0

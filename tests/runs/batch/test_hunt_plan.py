@@ -1,0 +1,165 @@
+"""The planner of a hunt, with made-up runs whose work is known."""
+
+from collections import Counter
+from random import Random
+
+import pytest
+
+from raftkit.model import SECOND, Failure, Limits, RunMode, Verdict
+from raftkit.model.harshness import Harshness
+from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.further_runs import CrashRun, FirstRun, HarshRun, TappedCheck
+from raftkit.runs.batch.plan.hunt_ledger import round_of
+from raftkit.runs.batch.plan.hunt_shares import TURNS
+from raftkit.runs.batch.plan.planner import Planner
+from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.journal import Entry
+
+CHEAP, COSTLY = 1_500, 50_000
+HANG = FailureSignature.of(Failure(kind="TestLimitExceeded", summary=""))
+
+
+class Hunt:
+    """A test's name says whether it restarts servers, and whether it takes snapshots."""
+
+    def __init__(
+        self, seeds, work=COSTLY, tests=("Test",), check_factor=10, in_turn=False, hangs=False, **mode
+    ):
+        planned = tuple(
+            PlannedTest(name=name, id=name, command="", suite="", part="2A", title="", servers=3, cost=1)
+            for name in tests
+        )
+        self.spec = BatchSpec(
+            versions=(Implementation(named="lab", spec="/lab"),),
+            tests=planned,
+            seeds=Seeds(count=seeds),
+            limits=Limits(),
+            mode=RunMode(**mode),
+            in_turn=in_turn,
+            is_gotest=True,
+        )
+        self.work, self.check_factor, self.hangs = work, check_factor, hangs
+        self.entries, self.further = [], {}
+
+    def run(self, earlier=(), order=None):
+        """Make the missing runs, and record those of each round in the drawn ``order``."""
+        planner = Planner(self.spec, jobs=1)
+
+        def record(entry):
+            planner.note(0, entry.test, entry.seed)
+            planner.note_work(entry)
+            self.entries.append(entry)
+
+        for entry in earlier:
+            record(entry)
+        for chunks in planner.rounds(lambda test: 0.0):
+            entries = [self._make(run) for chunk in chunks for run in chunk]
+            if order:
+                order.shuffle(entries)
+            for entry in entries:
+                record(entry)
+        return self
+
+    def _make(self, run):
+        test = self.spec.tests[run.test].name
+        first = FirstRun(
+            has_passed="Fails" not in test,
+            events=self.work // 10,
+            work=self.work + run.seed % 7,
+            lab_ns=SECOND,
+            has_restarts="Crash" in test,
+            has_snapshots="Snap" in test,
+        )
+        made, further = [], self.further.setdefault((test, run.seed), [])
+        for further_run in run.follow_ups.after(first, made):
+            further.append(further_run)
+            factor = self.check_factor if isinstance(further_run, TappedCheck) else 1
+            turn = getattr(further_run, "turn", "")
+            made.append(CheckedRun(turn=turn, work=factor * first.work, broke=HANG if self.hangs else None))
+        return Entry(test=test, seed=run.seed, verdict=Verdict.PASSED, checks=tuple(made), first_run=first)
+
+    def runs(self, kind=object):
+        return [run for runs in self.further.values() for run in runs if isinstance(run, kind)]
+
+    def work_by_turn(self, seeds):
+        work = Counter()
+        for entry in self.entries:
+            if entry.seed in seeds:
+                work["plain"] += entry.first_run.work
+                for check in entry.checks:
+                    work[check.turn] += check.work
+        return work
+
+
+def test_rounds_cover_all_places_and_grow():
+    rounds = sorted({round_of(place) for place in range(1000)}, key=lambda places: places.start)
+    assert [place for places in rounds for place in places][:1000] == list(range(1000))
+    assert len(rounds) < 10
+
+
+@pytest.mark.parametrize("check_factor", [3, 10, 30])
+def test_each_kind_gets_its_share_whatever_a_check_costs(check_factor):
+    work = Hunt(2430, tests=["TestCrash"], check_factor=check_factor).run().work_by_turn(range(270, 2430))
+    for turn in TURNS:
+        assert work[turn.name] / work["plain"] == pytest.approx(turn.later_share or turn.share, abs=0.05)
+
+
+def test_a_hunt_begins_with_plain_and_harsh_runs_and_ten_seeds_have_every_kind():
+    hunt = Hunt(10, tests=["TestCrash"]).run()
+    assert {type(run) for seed in range(3) for run in hunt.further["TestCrash", seed]} == {HarshRun}
+    assert {run.turn for run in hunt.runs((HarshRun, TappedCheck))} == {turn.name for turn in TURNS}
+
+
+def test_a_cheap_test_gets_dozens_of_runs_with_different_slow_places():
+    runs = Hunt(10, CHEAP, check_factor=4).run().runs((HarshRun, TappedCheck))
+    seeds = [run.seed for run in runs if run.condition is Harshness.SLOW_PLACES]
+    assert len(seeds) == len(set(seeds)) >= 60
+
+
+def test_checks_that_cost_far_more_than_expected_do_not_starve_the_plain_runs():
+    work = Hunt(270, CHEAP, check_factor=300).run().work_by_turn(range(10, 270))
+    assert work["check"] == work["slow check"] == 0
+
+
+@pytest.mark.parametrize("in_turn", [False, True])
+def test_neither_the_order_of_outcomes_nor_a_resume_changes_the_runs(in_turn):
+    options = {"tests": ["TestA", "TestCrash"], "in_turn": in_turn}
+    whole = Hunt(100, CHEAP, **options).run()
+    shuffled = Hunt(100, CHEAP, **options).run(order=Random(1))
+    assert shuffled.further == whole.further
+    for cut in (1, 7, 45, 130):
+        resumed = Hunt(100, CHEAP, **options).run(earlier=shuffled.entries[:cut])
+        assert len(resumed.further) == 200 - cut
+        assert resumed.further.items() <= whole.further.items()
+
+
+def test_the_runs_with_crashes_follow_one_test_of_each_sort():
+    tests = ["TestA", "TestCrash1", "TestCrash2", "TestSnap", "TestCrashSnap1", "TestCrashSnap2"]
+    hunt = Hunt(10, tests=tests).run()
+    crash_runs = [
+        (test, run) for (test, _), runs in hunt.further.items() for run in runs if type(run) is CrashRun
+    ]
+    assert [(test, run.takes_snapshots) for test, run in crash_runs] == [
+        ("TestCrash1", False),
+        ("TestCrashSnap1", True),
+    ]
+
+
+def test_only_the_first_hang_is_followed_to_the_time_limit():
+    def follows(hunt):
+        return [run.patience.follows_hang for run in hunt.runs(HarshRun)]
+
+    assert all(follows(Hunt(10).run()))
+    assert sum(follows(Hunt(10, hangs=True).run())) < 3
+
+
+def test_no_run_follows_a_failure():
+    assert Hunt(10, tests=["TestFails"]).run().runs() == []
+
+
+def test_the_mode_can_leave_out_a_kind():
+    assert {run.condition for run in Hunt(30, calm=True).run().runs()} == {None}
+    assert {type(run) for run in Hunt(30, checks_rules=True).run().runs()} == {HarshRun}
