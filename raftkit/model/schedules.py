@@ -173,7 +173,7 @@ NAMED_CONDITIONS = ScheduleChange(8)
 """The mode names the condition of a harsh run. Before, a range of seeds stood for pauses around crashes alone."""
 FREE_GO_LOGS = ScheduleChange(8)
 """A Go log line changes no run: a logger's locks, clock readings and maps draw nothing, and no print stops a world."""
-FREE_PYTHON_LOGS = ScheduleChange(8)
+FREE_PYTHON_LOGS = ScheduleChange(8, is_in_learning=True)
 """A Python log line changes no run: it is never paused or interrupted, stops no world, and may go to a file."""
 LOG_RECORDS = ScheduleChange(8)
 """The trace has the level, topic and fields of each record, also of printed JSON, and longer values. Go prints PRNT."""

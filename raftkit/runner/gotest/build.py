@@ -270,8 +270,12 @@ def _put_in_virtual_time(
         )
     if schedules.FREE_GO_LOGS.is_in(mode.schedule):
         on_disk = program_files(package, survey.reader, daemons)
-        text = log_code_file(survey.reader.package_name(package.folder), on_disk, package.root)
-        seen.put(package.folder / "raftkit_logs_test.go", text)
+        # The name comes from a file, because the package may have nothing but tests.
+        own = [file for file in on_disk if file.path.parent == package.folder and file.is_built]
+        names = [file.clause.value for file in own if file.clause]
+        if names:
+            text = log_code_file(min(names, key=len), on_disk, package.root)
+            seen.put(package.folder / "raftkit_logs_test.go", text)
     if daemons:
         put_in_one_process(seen, reader, package.root, package.module, package.folder, daemons)
     if race:

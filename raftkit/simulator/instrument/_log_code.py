@@ -9,8 +9,6 @@ import ast
 import re
 from collections.abc import Iterator
 
-Function = ast.FunctionDef | ast.AsyncFunctionDef
-
 _LIBRARIES = frozenset({"logging", "loguru", "pprint", "structlog"})
 _LEVELS = frozenset({"debug", "info", "warn", "warning", "error", "exception", "critical", "fatal"})
 _LOGGER_NAME = re.compile(r"(?i).*(logger|logging|debug|trace|print|dlog|log_?file|stdout|stderr).*")
@@ -54,16 +52,16 @@ class LogCode:
     """
 
     def __init__(self, tree: ast.AST) -> None:
-        self._nodes = list(ast.walk(tree))
+        self._nodes = list(_statements_in(tree))
         self._loggers = {"print"}
         """Dotted names of functions, loggers, handlers and files. To call them or their methods is logging."""
         self.imported: set[str] = set()
-        self.functions: set[Function] = set()
+        self.functions: set[ast.FunctionDef] = set()
         self._read_imports()
         while self._find_more_loggers():
             pass
         self.statements = set(self._log_statements(tree))
-        self.lock_makers = set(self._find_lock_makers())
+        self.lock_makers = set(self._find_lock_makers(tree))
 
     def _read_imports(self) -> None:
         for node in self._nodes:
@@ -83,10 +81,9 @@ class LogCode:
                 self._loggers.update(filter(None, map(dotted, node.targets)))
             elif isinstance(node, ast.AnnAssign) and node.value and self._is_log_call(node.value):
                 self._loggers.add(dotted(node.target))
-            elif (
-                isinstance(node, ast.withitem) and node.optional_vars and self._is_log_call(node.context_expr)
-            ):
-                self._loggers.add(dotted(node.optional_vars))
+            elif isinstance(node, ast.With):
+                opened = [item.optional_vars for item in node.items if self._is_log_call(item.context_expr)]
+                self._loggers.update(dotted(variable) for variable in opened if variable)
             elif isinstance(node, ast.FunctionDef) and self._is_logger(node):
                 self.functions.add(node)
         self._loggers.discard("")
@@ -107,14 +104,16 @@ class LogCode:
         return any(function.name == path[-1] for function in self.functions)
 
     def _is_logger(self, function: ast.FunctionDef) -> bool:
+        has_name = bool(_LOGGER_NAME.fullmatch(function.name) or _LOG_FUNCTION_NAME.fullmatch(function.name))
+        if not has_name and not all(
+            self._only_logs(statement, in_logger=True) for statement in function.body
+        ):
+            return False
         parts = [part for statement in function.body for part in ast.walk(statement)]
         gives_result = any(isinstance(part, ast.Return) and part.value is not None for part in parts)
         if gives_result or function.name.startswith("__") or any(isinstance(part, _WAITS) for part in parts):
             return False
-        if _LOGGER_NAME.fullmatch(function.name) or _LOG_FUNCTION_NAME.fullmatch(function.name):
-            return any(self._is_log_call(part) or _last_name(part) == "write" for part in parts)
-        logs = any(map(self._is_log_call, parts))
-        return logs and all(self._only_logs(statement, in_logger=True) for statement in function.body)
+        return any(self._is_log_call(part) or _last_name(part) == "write" for part in parts)
 
     def _only_logs(self, statement: ast.stmt, *, in_logger: bool) -> bool:
         """In a logger, a statement may also set a local variable, take a lock, or return."""
@@ -166,12 +165,12 @@ class LogCode:
         return True
 
     def _log_statements(self, node: ast.AST) -> Iterator[ast.stmt]:
-        for child in ast.iter_child_nodes(node):
+        for child in _inner_statements(node):
             if isinstance(child, ast.FunctionDef) and child in self.functions:
                 yield from child.body
-            elif isinstance(child, ast.stmt) and self._is_log_statement(child):
+            elif self._is_log_statement(child):
                 yield child
-            elif not isinstance(child, ast.expr):
+            else:
                 yield from self._log_statements(child)
 
     def _is_log_statement(self, statement: ast.stmt) -> bool:
@@ -181,24 +180,39 @@ class LogCode:
         logs = any(self._is_log_call(part) or _makes_lock(part) for part in parts)
         return logs and not any(isinstance(part, _WAITS) for part in parts)
 
-    def _find_lock_makers(self) -> Iterator[ast.Call]:
-        """A lock is a logger's by its name, or if only log statements use it."""
+    def _find_lock_makers(self, tree: ast.AST) -> Iterator[ast.Call]:
+        """A lock is a logger's by its name or that of its class, or if only log statements use it."""
+        classes = [node for node in self._nodes if isinstance(node, ast.ClassDef)]
+        of_loggers = {
+            node for cls in classes if _LOGGER_NAME.fullmatch(cls.name) for node in _statements_in(cls)
+        }
         in_logs = {part for statement in self.statements for part in ast.walk(statement)}
-        for scope in self._nodes:
-            if not isinstance(scope, ast.Module | ast.ClassDef):
+        names_in_logs = set(map(_last_name, in_logs))
+        for node in self._nodes:
+            if not isinstance(node, ast.Assign | ast.AnnAssign) or not isinstance(node.value, ast.Call):
                 continue
-            for node in ast.walk(scope):
-                if not (
-                    isinstance(node, ast.Assign | ast.AnnAssign) and node.value and _makes_lock(node.value)
-                ):
-                    continue
-                name = _last_name(node.targets[0] if isinstance(node, ast.Assign) else node.target)
-                # Within a logger's class, `self.lock` is its own, whatever the Raft calls its lock.
-                is_in_logger = isinstance(scope, ast.ClassDef) and bool(_LOGGER_NAME.fullmatch(scope.name))
-                uses = _uses(name, scope) if isinstance(scope, ast.Module) else []
-                if is_in_logger or _LOGGER_NAME.fullmatch(name) or (uses and in_logs.issuperset(uses)):
-                    assert isinstance(node.value, ast.Call)
-                    yield node.value
+            if not _makes_lock(node.value):
+                continue
+            name = _last_name(node.targets[0] if isinstance(node, ast.Assign) else node.target)
+            serves_only_logs = name in names_in_logs and in_logs.issuperset(_uses(name, tree))
+            if node in of_loggers or _LOGGER_NAME.fullmatch(name) or serves_only_logs:
+                yield node.value
+
+
+def _inner_statements(node: ast.AST) -> Iterator[ast.stmt]:
+    for field in ("body", "handlers", "cases", "orelse", "finalbody"):
+        for child in getattr(node, field, ()):
+            if isinstance(child, ast.stmt):
+                yield child
+            else:
+                yield from child.body
+
+
+def _statements_in(node: ast.AST) -> Iterator[ast.stmt]:
+    """Each run reads its modules, and this is ten times as fast as to walk through the expressions, too."""
+    for statement in _inner_statements(node):
+        yield statement
+        yield from _statements_in(statement)
 
 
 def _makes_lock(node: ast.AST) -> bool:

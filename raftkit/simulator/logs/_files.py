@@ -18,12 +18,16 @@ from raftkit.simulator.stdlib._builtins import LogFile
 
 _LOG_PATH = re.compile(r"(?i)(^|[/_.-])(logs?|debug|traces?)($|[/_.\d-])")
 """As in ``logs``, ``logs/0.txt``, ``raft.log`` and ``debug_1.txt``."""
+_TEXT_SUFFIXES = ("", ".log", ".txt", ".out", ".jsonl")
+"""``log.json`` is more likely where a Raft saves its entries."""
 
 
 def _names_log(path: object) -> bool:
     """Only the last two parts count: the whole project may lie in a folder with such a name."""
     name = os.fspath(path) if isinstance(path, os.PathLike) else path
-    return isinstance(name, str) and bool(_LOG_PATH.search("/".join(Path(name).parts[-2:])))
+    if not isinstance(name, str) or Path(name).suffix not in _TEXT_SUFFIXES:
+        return False
+    return bool(_LOG_PATH.search("/".join(Path(name).parts[-2:])))
 
 
 class _OpenedLog(LogFile):

@@ -138,7 +138,7 @@ def gotest(folder, *arguments):
 
 
 def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_path):
-    arguments = "-k", "BusyCrash", "--impl", lab, "--seed", SEEDS_FOR_CRASHES[1]
+    arguments = "-k", "BusyCrash", "--impl", lab, "--seed", SEEDS_FOR_CRASHES[0]
     assert gotest(tmp_path, *arguments)[0].returncode == 0
     _, report = gotest(tmp_path, *arguments, "--condition", "crashes")
     failures = {test["id"]: test["failure"] for test in report["tests"] if test["verdict"] != "passed"}

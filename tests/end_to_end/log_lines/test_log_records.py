@@ -13,7 +13,7 @@ from harmless_edits import ROOT
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.model import Limits, Verdict
+from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.report.log_view import LogFilter, events_to_lines, json_lines
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
@@ -28,6 +28,12 @@ IMPORTS = "import enum, io, json, logging, logging.config, logging.handlers, que
 
 def trace_of_python(folder: Path, code: str) -> Path:
     """Run a Raft with code that runs once, at the start of each server."""
+    result = run_python(folder, code)
+    assert result.verdict is Verdict.PASSED, result.failure
+    return folder / "trace.jsonl"
+
+
+def run_python(folder: Path, code: str, mode: RunMode | None = None) -> Result:
     (folder / "raft.py").write_text(f"{RAFT}\n{IMPORTS}{code}\n")
     (folder / "short.yaml").write_text(SUITE)
     request = RunRequest(
@@ -37,10 +43,9 @@ def trace_of_python(folder: Path, code: str) -> Path:
         seed=1,
         limits=Limits(),
         trace_file=str(folder / "trace.jsonl"),
+        mode=mode or RunMode(),
     )
-    result = run_and_explain(request)
-    assert result.verdict is Verdict.PASSED, result.failure
-    return folder / "trace.jsonl"
+    return run_and_explain(request)
 
 
 def chosen_lines(folder: Path, source: str, *options: str) -> list[dict[str, Any]]:
@@ -111,6 +116,37 @@ def test_a_record_arrives_once_and_whole(tmp_path: Path, name: str) -> None:
     assert line["fields"]["traceback"][-1].startswith("raft.py:")
     if "logging" in CASES[name].replace("logging.INFO", ""):
         assert line["fields"]["logger"] == "a"
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "open('raft.log', 'wb')",
+        "open('log.json', 'w')",
+        "import os; os.fsync(open('raft.log', 'a').fileno())",
+    ],
+)
+def test_a_file_for_the_rafts_entries_is_no_log_file(tmp_path: Path, code: str) -> None:
+    result = run_python(tmp_path, code)
+    assert result.verdict is Verdict.FAILED
+    assert "a file to write to" in result.failure.summary
+
+
+RACE_IN_ARGUMENTS = """
+class Counter:
+    count = 0
+counter = Counter()
+def count():
+    counter.count = 1
+def show():
+    logging.error("%d", counter.count)
+go(count), go(show)
+"""
+
+
+def test_a_race_in_the_arguments_of_a_log_line_is_still_found(tmp_path: Path) -> None:
+    result = run_python(tmp_path, RACE_IN_ARGUMENTS, RunMode(race=True))
+    assert result.failure.kind == "DataRace"
 
 
 VALUES = """

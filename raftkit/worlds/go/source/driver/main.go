@@ -28,6 +28,7 @@ type world struct {
 	outputs packer     // what has been said since the last stop
 	count   int
 	waiting int    // the lines of logs among them that stop nothing
+	lineAt  int64  // when the last of those was printed
 	printed list   // all lines of logs among them
 	found   list   // outputs that wait for another, so that they stop nothing
 	frame   packer // what was sent at the last stop; these two keep their memory
@@ -155,7 +156,8 @@ func (w *world) addOutput(kind string, fields ...field) {
 // logLater lets a line wait for the next stop. To wake the driver would change the order of the other goroutines.
 func (w *world) logLater(fields ...field) {
 	w.locked(func() {
-		w.addOutput("LogLine", append(fields, field{"at_ns", min(now(), w.until)})...)
+		w.lineAt = max(w.lineAt, w.from, min(now(), w.until)) // settle may take the clock back by a nanosecond
+		w.addOutput("LogLine", append(fields, field{"at_ns", w.lineAt})...)
 		if w.waiting < mostWaitingLines {
 			w.waiting++
 		} else {
@@ -174,6 +176,6 @@ func (w *world) stopped() []byte {
 	w.frame = w.frame[:0]
 	w.frame.message("Stopped", field{"now_ns", at}, field{"next_ns", next}, field{"outputs", list{w.count, w.outputs}})
 	w.outputs, w.count, w.printed = w.outputs[:0], 0, list{0, w.printed.values[:0]}
-	w.waiting = 0
+	w.waiting, w.lineAt = 0, 0
 	return w.frame
 }

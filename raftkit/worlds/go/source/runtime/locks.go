@@ -21,7 +21,7 @@ func raftkitAtLock(lock unsafe.Pointer) {
 		return
 	}
 	var frames raftkitFrames
-	fpTracebackPCs(unsafe.Pointer(getfp()), frames[:])
+	fpTracebackPCs(add(nil, getfp()), frames[:])
 	taker := raftkitTakerOf(frames)
 	if taker == raftkitLoggerCode {
 		raftkitTakeLogLock(lock)

@@ -1,0 +1,78 @@
+"""Which locks of a Go lab are a logger's. Printing under the Raft's own lock must not take its pauses away."""
+
+from pathlib import Path
+
+import pytest
+from packages import needs_go
+
+from raftkit.course.go.loggers import find_log_code
+from raftkit.worlds.go import go_reader
+
+pytestmark = [pytest.mark.slow, needs_go]
+
+SOURCE = """package raft
+
+func DPrintf(format string, a ...interface{}) (n int, err error) {
+	guard.Lock() // logger
+	defer guard.Unlock()
+	log.Printf(format, a...)
+	return
+}
+
+func SetDebug(on bool) {
+	guard.Lock() // logger
+	verbose = on
+	guard.Unlock()
+}
+
+func (l *Logger) SetLevel(level int) {
+	l.mu.Lock() // logger
+	l.level = level
+	l.mu.Unlock()
+}
+
+func (rf *Raft) say(text string) {
+	rf.outMu.Lock() // logger
+	fmt.Println(rf.me, text)
+	rf.outMu.Unlock()
+}
+
+func (rf *Raft) printState() {
+	rf.mu.Lock()
+	DPrintf("%v", rf.term)
+	rf.mu.Unlock()
+}
+
+func (rf *Raft) Kill() {
+	rf.mu.Lock()
+	DPrintf("killed")
+	rf.dead = true
+	rf.mu.Unlock()
+}
+
+func Make() {
+	rf := &Raft{}
+	rf.mu.Lock()
+	DPrintf("made")
+	rf.mu.Unlock()
+}
+
+func (m *DebugMutex) Lock() {
+	DPrintf("locking")
+	m.inner.Lock()
+}
+
+func (l *Log) Last() int {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	DPrintf("last")
+	return len(l.entries)
+}
+"""
+
+
+def test_only_the_locks_of_loggers_are_found(tmp_path: Path) -> None:
+    (tmp_path / "raft.go").write_text(SOURCE)
+    found = find_log_code(go_reader(tmp_path, isolate=False).package(tmp_path))
+    marked = [number for number, line in enumerate(SOURCE.splitlines(), 1) if line.endswith("// logger")]
+    assert sorted(lock.first for lock in found.locks) == marked
