@@ -55,7 +55,7 @@ class Slowness:
         self._holds_calls = holds_calls
         text = "some places in the code are slow"
         if holds_calls:
-            text += ", and some calls are held"
+            text += ", and a thread may be held before a call"
         self._trace.emit(FaultBegan(self._began_ns, FAULT, SLOWNESS, text, line, list(range(servers))))
         self._tell_all()
         self._kernel.spawn(self._end_in_time, name="the end of slowness")

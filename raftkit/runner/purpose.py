@@ -106,7 +106,7 @@ class ForExplanation(RepeatingPurpose, frozen=True, kw_only=True):
 
 
 class ForVariation(RepeatingPurpose, frozen=True, kw_only=True):
-    """The run shows whether a failure comes again when something differs.
+    """The run shows whether the verdict stays when something differs.
 
     Attributes:
         change: The difference. It is None if only the seed, the mode or the conditions differ.

@@ -112,7 +112,7 @@ def test_a_pass_of_a_test_of_files_suggests_power_losses(
     ("names", "folder", "runs", "mode", "command"),
     [
         ([], "raft", 1, USUAL_MODE, "gotest --impl lab -n 100"),
-        ([], "raft", 20, USUAL_MODE, "gotest --impl lab -n 100"),
+        ([], "raft", 20, USUAL_MODE, "gotest --impl lab -n 100; gotest --impl lab --race"),
         ([], "raft", 100, USUAL_MODE, "gotest --impl lab --race"),
         (["3A"], "raft", 100, USUAL_MODE, "gotest 3A --impl lab --race"),
         ([], "raft", 1, RunMode(race=True), "gotest --impl lab --harsh -n 100"),
@@ -136,8 +136,8 @@ def test_after_gotest(names: list[str], folder: str, runs: int, mode: RunMode, c
         mode=mode,
         is_gotest=True,
     )
-    line = after_gotest(BatchOptions(names=names), package, spec)
-    assert command_of(line) == command
+    lines = after_gotest(BatchOptions(names=names), package, spec).splitlines()
+    assert "; ".join(map(command_of, lines)) == command
 
 
 @pytest.mark.parametrize(("faults", "wider"), [("1", "2A --only lost --faults 2"), ("4", "")])

@@ -1,6 +1,6 @@
 """How much a command has checked. Without that, "no finding" could also mean that raftkit has not looked."""
 
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 
 from raftkit.model.harshness import Harshness
 from raftkit.support.text import format_count, pluralize, sanitize_line
@@ -45,6 +45,13 @@ class CheckExtent:
     with_crashes: int = 0
     why_no_crashes: str = ""
 
+    def as_json(self) -> dict[str, int | str]:
+        """Return its fields. Only a hunt that has tried the other harsh conditions has their counts."""
+        fields = asdict(self)
+        if not (self.with_held_calls or self.with_slow_messages):
+            del fields["with_held_calls"], fields["with_slow_messages"]
+        return fields
+
     def lines(self, *, is_clean: bool = False) -> list[str]:
         """Return the lines that say it, or none for a command that was not to check anything.
 
@@ -84,17 +91,17 @@ class CheckExtent:
         return [f"added {', and '.join(added)}"] if added else []
 
     def _short_counts(self) -> str:
-        """Return ``78 slow places, 11 held calls, 9 slower messages, 1 crash test``."""
+        """Return ``slow places 78, held calls 11, slower messages 9, crash tests 1``."""
         runs_by_condition = {
             Harshness.SLOW_PLACES: self.with_slow_places + self.only_tester,
             Harshness.HELD_CALLS: self.with_held_calls,
             Harshness.SLOW_MESSAGES: self.with_slow_messages,
         }
         counts = [
-            f"{format_count(runs)} {condition.words}" for condition, runs in runs_by_condition.items() if runs
+            f"{condition.words} {format_count(runs)}" for condition, runs in runs_by_condition.items() if runs
         ]
         if self.with_crashes:
-            counts.append(pluralize(self.with_crashes, "crash test"))
+            counts.append(f"crash tests {format_count(self.with_crashes)}")
         return ", ".join(counts)
 
     def _rules_text(self) -> str:

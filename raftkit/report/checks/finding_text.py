@@ -3,8 +3,6 @@
 from collections.abc import Sequence
 from typing import Any
 
-import msgspec
-
 from raftkit.model import WRONG_STEP
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
@@ -198,7 +196,7 @@ def defects_json(defects: Sequence[Defect], checks: CheckSummary) -> dict[str, A
 def findings_json(checks: CheckSummary) -> dict[str, Any]:
     """Return the fields of a JSON report."""
     return {
-        "checked": msgspec.to_builtins(checks.extent),
+        "checked": checks.extent.as_json(),
         "findings": [
             {
                 "summary": finding_sentence(each),

@@ -10,6 +10,16 @@ With ``--harsh``, a failure counts only by evidence, as in ``raftkit/runner/setu
 2. The seed fails in a plain run, too. That run is also made after a pass, because pauses can hide a bug.
 3. An oracle objects.
 4. The trace shows that the run is stuck long after its last pause.
+
+So ``decide`` starts these processes, unless a failure needs more evidence:
+
+========================  =================================================
+a first run               the program
+with ``--oracles all``    the program with taps
+with ``--harsh``          the program under that condition, then a plain run
+a hunt's harsh run        the program under that condition, and never more
+a hunt's checked run      the program with taps
+========================  =================================================
 """
 
 from dataclasses import dataclass, replace

@@ -16,7 +16,7 @@ class FailureSearch(BackgroundSearch[W, Found]):
 
     def __init__(self, progress: RunProgress, make_worker: Callable[[Callable[[], bool]], W]) -> None:
         super().__init__(progress, make_worker)
-        self._kinds: set[tuple[str, ...]] = set()
+        self._searched: dict[tuple[str, ...], Entry] = {}  # by kind
         self._has_long_search = False
 
     @abstractmethod
@@ -24,7 +24,7 @@ class FailureSearch(BackgroundSearch[W, Found]):
         """Return what it takes to explain a failure; None if a second run can add nothing."""
 
     def add(self, entry: Entry, printed: str = "") -> None:
-        if entry.broke is None or entry.broke.key in self._kinds or len(self._kinds) == MOST_KINDS_AT_ONCE:
+        if entry.broke is None or not self._needs_search(entry.broke.key):
             return
         if not (entry.has_failed and entry.folder and self._folder_of(entry).is_dir()):
             return
@@ -34,9 +34,16 @@ class FailureSearch(BackgroundSearch[W, Found]):
             if self._has_long_search or cost.seconds >= cost.most_seconds:
                 return
             self._has_long_search = True
-        self._kinds.add(entry.broke.key)
+        self._searched[entry.broke.key] = entry
         if cost is not None:
             self._begin(entry)
+
+    def _needs_search(self, kind: tuple[str, ...]) -> bool:
+        searched = self._searched.get(kind)
+        if searched is None:
+            return len(self._searched) < MOST_KINDS_AT_ONCE
+        # Of each kind, only the folders with the lowest seeds are kept, and those may have ended later.
+        return not self._folder_of(searched).is_dir()
 
     def _folder_of(self, entry: Entry) -> Path:
         return (self._progress.folder / entry.folder).absolute()

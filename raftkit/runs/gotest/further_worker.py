@@ -10,6 +10,7 @@ import msgspec
 
 from raftkit.model import WRONG_STEP, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.harsh import may_be_deadlocked
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.purpose import ForRuleCheck, GoTestPurpose
@@ -17,7 +18,14 @@ from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.work import work_of_check, work_of_process
 from raftkit.runner.purpose import ForVariation
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.further_runs import CrashRun, FurtherRun, HarshRun, NoCrashRun, TappedCheck
+from raftkit.runs.batch.plan.further_runs import (
+    CrashRun,
+    FurtherRun,
+    HarshRun,
+    NoCrashRun,
+    Patience,
+    TappedCheck,
+)
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.runs.gotest.save_crashes import SaveCrashes, left_out
@@ -52,6 +60,7 @@ class FurtherRunWorker:
 
         checks = list(outcome.checks)
         if task.follow_ups is not None and outcome.first_run is not None:
+            # The generator reads `checks` as it grows, and so leaves out runs if the earlier ones were costly.
             for further_run in task.follow_ups.after(outcome.first_run, checks):
                 checks += self._make_further(task, further_run)
         # This comes last, because any check may have had to learn the names in the lab's messages.
@@ -77,6 +86,7 @@ class FurtherRunWorker:
         program = self.tests.program
         mode = replace(task.mode.under(check.condition), checks_rules=True)
         is_first_run_again = check.seed == task.seed and mode.harsh == task.mode.harsh
+        # Without taps, only the tester can judge. It may fail another run, but it has just passed this one.
         if is_first_run_again and program.tapped is None:
             return CheckedRun(has_oracles=False, rules=0, blind_spot=program.why_untapped)
         made = self._decide(task, check, mode, ForRuleCheck(check.reads_fields))
@@ -89,7 +99,7 @@ class FurtherRunWorker:
         return made.completed(record, check.turn)
 
     def _harsh_run(self, task: BatchTask, harsh_run: HarshRun) -> CheckedRun:
-        """Make a run as ``--harsh`` would."""
+        """Make a run that only the tester judges. ``--harsh`` or ``--condition`` repeats it."""
         mode = replace(task.mode.under(harsh_run.condition), checks_rules=False)
         made = self._decide(task, harsh_run, mode, ForVariation())
         record = CheckedRun(
@@ -115,21 +125,32 @@ class FurtherRunWorker:
                 run = whole.decide()
             else:
                 run = replace(whole, program=replace(whole.program, stop_ns=patience.stop_ns)).decide()
-                if patience.follows_hang and self._seems_to_hang(run):
-                    run = whole.decide()
+                if run.was_cut_short:
+                    run = self._after_cut(run, whole, patience)
         work = sum(map(work_of_process, processes)) + work_of_check(run)
         return _MadeRun(run, work, round(time.monotonic() - began, 6))
 
-    def _seems_to_hang(self, run: GoTestRun) -> bool:
-        """Whether a run was cut short while it waited in a way that a longer run could prove to be a bug."""
-        if not run.was_cut_short or run.failure is not None:  # a broken rule says more than the hang after it
-            return False
-        has_stalled = run.check is not None and bool(run.check.stall)
-        return has_stalled or may_be_deadlocked(run.output, self.tests.package.root)
+    def _after_cut(self, short: GoTestRun, whole: SeedRuns, patience: Patience) -> GoTestRun:
+        """Return the run that counts in place of one that was cut short.
+
+        Only a whole run can prove a hang. Any other finding needs one, too, because the command that repeats it makes
+        the whole run, and that may end with another failure.
+        """
+        check = short.check
+        has_stalled = check is not None and bool(check.stall)
+        if has_stalled or may_be_deadlocked(short.output, self.tests.package.root):
+            return whole.decide() if patience.follows_hang else _without_findings(short)
+        has_finding = short.failure is not None or (check is not None and bool(check.wrong_steps))
+        return whole.decide() if has_finding else short
 
     @cached_property
     def _crashes(self) -> SaveCrashes:
         return SaveCrashes(self.tests.package, self.tests.should_stop)
+
+
+def _without_findings(run: GoTestRun) -> GoTestRun:
+    check = run.check and replace(run.check, broken_rule=None, wrong_steps=())
+    return replace(run, ending=None, check=check)
 
 
 class _MadeRun(NamedTuple):

@@ -31,7 +31,7 @@ class LabWorker:
         return replace(self, runs=replace(self.runs, tests=tests))
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
-        """Make one run."""
+        """Make the runs of one task."""
         return self.runs.make(task)
 
     def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
@@ -66,7 +66,7 @@ class LabWorkerClient:
         self._own = processes.make_worker(should_stop)
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
-        """Make one run."""
+        """Make the runs of one task."""
         if self._on_begin and task.test:
             self._on_begin(task.test.name)
         return self._call(partial(LabWorker.make, task=task))

@@ -16,6 +16,7 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
@@ -78,6 +79,7 @@ class FindingReport(TestReport):
     among: int = 0
     count: int = 1
     slow_places: bool = False
+    condition: Harshness | None = None
 
 
 class RunReport(msgspec.Struct):

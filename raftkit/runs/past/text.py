@@ -11,6 +11,7 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.finding_text import finding_rate
 from raftkit.report.ending import RunVerdict, count_texts, verdict_word
 from raftkit.report.failure.advised_commands import with_argument
@@ -234,7 +235,9 @@ def _test_text(run: SavedRun, test: TestReport, width: int | None) -> Iterator[s
 def _finding_text(
     run: SavedRun, finding: FindingReport, checked_runs: int, width: int | None
 ) -> Iterator[str]:
-    seed = f"seed {finding.seed}{' with slow places' if finding.slow_places else ''}"
+    seed = f"seed {finding.seed}"
+    if finding.condition or finding.slow_places:
+        seed += f" with {(finding.condition or Harshness.SLOW_PLACES).words}"
     rate = finding_rate(finding.count, finding.among or checked_runs, checked_runs)
     yield f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
     yield from _indented_failure(run, run.load_test(finding), width)

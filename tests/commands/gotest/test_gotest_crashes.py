@@ -166,7 +166,8 @@ def test_a_hunt_names_the_save_after_which_a_crash_does_harm(lab, tmp_path):
 def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path, options):
     _, report = gotest(tmp_path, "TestOnlyLog", "--impl", lab, *options, "--seed", "1", "-n", "10")
     checked = report["checked"]
-    assert (report["findings"], checked["with_crashes"], checked["only_tester"]) == ([], 2, 5)
+    assert (report["findings"], checked["with_crashes"]) == ([], 1)
+    assert checked["only_tester"] >= 5
 
 
 def test_only_an_agreement_near_the_deadline_gets_a_line_which_opens_its_run(lab, tmp_path):

@@ -169,7 +169,8 @@ def test_groups_with_one_line_are_one_defect_and_why_begins_with_it(progress):
         put(progress, structs.replace(failed, broke=FailureSignature(kind=kind, summary="x")))
     progress.write_run()
     lines = [line for line, _ in summary_lines(progress)]
-    assert lines[lines.index("start with 1") + 1] == "    2 ×  One: x"
+    assert lines[lines.index("start with 1") + 1] == "    1 ×  One: x"
+    assert ["also", "1", "×", "Other:", "x"] in map(str.split, lines)
     assert "2 defects, 5 failed runs" in lines
     assert SavedRun(progress.folder).selected_test == "Test1-103"
 

@@ -163,3 +163,17 @@ def test_no_run_follows_a_failure():
 def test_the_mode_can_leave_out_a_kind():
     assert {run.condition for run in Hunt(30, calm=True).run().runs()} == {None}
     assert {type(run) for run in Hunt(30, checks_rules=True).run().runs()} == {HarshRun}
+
+
+def test_a_plain_check_only_repeats_the_seed_that_has_passed():
+    further = Hunt(30, CHEAP, check_factor=1).run().further
+    checked = [
+        (seed, run.seed) for (_, seed), runs in further.items() for run in runs if run.condition is None
+    ]
+    assert len(checked) == len(set(checked)) > 5
+    assert all(seed == checked_seed for seed, checked_seed in checked)
+
+
+def test_with_harsh_no_run_is_checked_twice():
+    seeds = [run.seed for run in Hunt(10, CHEAP, check_factor=4, harsh=True).run().runs(TappedCheck)]
+    assert len(seeds) == len(set(seeds))

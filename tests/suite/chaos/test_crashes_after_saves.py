@@ -21,6 +21,7 @@ from raftkit.runner.purpose import FewerCrashes
 from raftkit.runner.setup.left_out import tests_for as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
 from raftkit.runs.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
+from raftkit.runs.batch.plan.further_runs import CrashRun
 from raftkit.runs.gotest.save_crashes import SaveCrashes
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
@@ -82,7 +83,11 @@ def test_a_crash_is_named_only_if_repeats_need_it(fails, crash):
     passed = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=1)
     failure = Failure(kind="Panic", summary="", evidence=Evidence(crashes=crashes))
     failed = replace(passed, verdict=Verdict.CRASHED, failure=failure)
-    found = with_crash(REQUEST, failed, lambda each: failed if fails(each.seed, each.crash_sites) else passed)
+
+    def run(request):
+        return failed if fails(request.seed, request.change and request.change.sites) else passed
+
+    found = with_crash(REQUEST, failed, run)
     assert found.failure.crash.endswith(crash) if crash else not found.failure.crash
 
 
@@ -95,7 +100,7 @@ def test_an_edition_without_an_atomic_save_is_not_asked_for_one():
 @pytest.mark.slow
 def test_a_hunt_says_if_it_cannot_run_the_raft(tmp_path):
     with closing(SaveCrashes(Package(tmp_path, tmp_path, "lab"), never_cancel)) as crashes:
-        check = crashes.check(WITHOUT_SNAPSHOTS, 1, Limits(), USUAL_MODE)
+        check = next(crashes.check(CrashRun(1, takes_snapshots=False), Limits(), USUAL_MODE))
     assert check.broke is None
     assert "cannot run this Raft" in CheckExtent(why_no_crashes=check.blind_spot).lines()[-1]
 

@@ -103,7 +103,7 @@ class FollowUps(Protocol):
 
 
 def other_seed(seed: int, number: int) -> int:
-    """Return the seed of one of several harsh runs that follow a seed. The first, number 0, has that seed itself.
+    """Return one of the seeds for the further runs of a seed. Number 0 is that seed itself.
 
     A seed has one set of slow places, so the others take seeds that the batch will not reach.
     """

@@ -25,7 +25,7 @@ from raftkit.runs.batch.plan.hunt_shares import (
     MOST_RUNS,
     SHORT_RUN_EVENTS,
     TURNS,
-    Turn,
+    HuntTurn,
 )
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, FEW_TESTS
 from raftkit.runs.batch.plan.seeds import DRAWN_BOUND
@@ -63,26 +63,27 @@ class HuntFollowUps:
         if self.leads_crashes:
             yield from self._crash_runs()
 
-    def _is_possible(self, turn: Turn, first: FirstRun) -> bool:
+    def _is_possible(self, turn: HuntTurn, first: FirstRun) -> bool:
         if turn.is_checked and self.mode.checks_rules:
             return False  # the first run of each seed is checked already
         if turn.condition is not None and self.mode.calm:
             return False
         return first.has_restarts or not turn.needs_restarts
 
-    def _runs_of(self, turn: Turn, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
+    def _runs_of(self, turn: HuntTurn, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
         cost = self._expected_cost(turn, first)
-        count = self._runs_due(turn, first, cost, self.place) - self._runs_due(
-            turn, first, cost, self.place - 1
-        )
-        count = min(count, MOST_RUNS)
+        due_with_this_seed = self._runs_due_through(self.place, turn, first, cost)
+        due_before_it = self._runs_due_through(self.place - 1, turn, first, cost)
+        # A plain check repeats the run that has passed. With another seed, it could fail the test outside the count.
+        most_runs = 1 if turn.condition is None else MOST_RUNS
+        count = min(due_with_this_seed - due_before_it, most_runs)
         for number in range(count):
             # The expected cost may be far too low, as for runs that flood the network.
             if sum(check.work for check in made if check.turn == turn.name) >= 2 * count * cost:
                 return
             yield self._run(turn, number, first, made)
 
-    def _expected_cost(self, turn: Turn, first: FirstRun) -> float:
+    def _expected_cost(self, turn: HuntTurn, first: FirstRun) -> float:
         if runs := self.earlier.runs[turn.name]:
             return max(self.earlier.work[turn.name] / runs, 1.0)
         return turn.usual_cost * self._mean_plain_work(first)
@@ -92,41 +93,56 @@ class HuntFollowUps:
             return self.earlier.plain_work / self.earlier.plain_runs
         return first.work
 
-    def _runs_due(self, turn: Turn, first: FirstRun, cost: float, place: int) -> int:
-        """Return how many runs of a turn this round has made up to the seed at a place, at the expected cost."""
-        start = round_of(self.place).start
-        if place < max(start, turn.first_place):
+    def _runs_due_through(self, last_place: int, turn: HuntTurn, first: FirstRun, cost: float) -> int:
+        """Return how many runs of a turn the seeds of this round can afford together, up to a place.
+
+        The other seeds of the round may not have run yet, so this is a forecast. If a turn earns 40 with each seed and
+        a run costs 100, it gives 0, 0, 1, 1, 2. The third and the fifth seed then get a run.
+        """
+        round_start = round_of(self.place).start
+        if last_place < max(round_start, turn.first_place):
             return 0
-        plain_work = self.earlier.plain_work + (place + 1 - start) * self._mean_plain_work(first)
-        unspent = self._earned(turn, plain_work, place) - self.earlier.work[turn.name]
-        at_least = 0 if self.earlier.runs[turn.name] else 1
-        return max(int(unspent / cost), at_least)
+        seeds_in_round = last_place + 1 - round_start
+        plain_work = self.earlier.plain_work + seeds_in_round * self._mean_plain_work(first)
+        allowed = max(self._share_of(turn, plain_work), self._advance_of(turn, last_place))
+        unspent = allowed - self.earlier.work[turn.name]
+        is_overdue = last_place >= turn.sure_place and not self.earlier.runs[turn.name]
+        return max(int(unspent / cost), 1 if is_overdue else 0)
 
-    def _earned(self, turn: Turn, plain_work: float, place: int) -> float:
-        """Return the work that a turn may have done when the seed at a place has ended."""
+    def _share_of(self, turn: HuntTurn, plain_work: float) -> float:
+        """Return the work that a turn has earned by so much plain work."""
         earned = turn.share * plain_work
-        # Whoever names few tests suspects them. Many tests share the advance and the early work of these few.
-        portion = FEW_TESTS / max(self.tests, FEW_TESTS)
-        early_work = EARLY_WORK * portion
-        if turn.later_share is not None and earned > early_work:
-            earned = early_work + (earned - early_work) * turn.later_share / turn.share
-        advance = turn.advance * max(portion, 1 / FEW_TESTS) * min(place + 1, EARLY_SEEDS) / EARLY_SEEDS
-        return max(earned, advance)
+        early_work = EARLY_WORK * self._portion
+        if turn.later_share is None or earned <= early_work:
+            return earned
+        return early_work + (earned - early_work) * turn.later_share / turn.share
 
-    def _run(self, turn: Turn, number: int, first: FirstRun, made: Sequence[CheckedRun]) -> FurtherRun:
+    def _advance_of(self, turn: HuntTurn, last_place: int) -> float:
+        """Return the work that a turn may do even if it has not earned it. The early seeds pay that out evenly."""
+        paid_out = min(last_place + 1, EARLY_SEEDS) / EARLY_SEEDS
+        return turn.advance * max(self._portion, 1 / FEW_TESTS) * paid_out
+
+    @property
+    def _portion(self) -> float:
+        """Whoever names few tests suspects them. Many tests share the early checks that those few would get."""
+        return FEW_TESTS / max(self.tests, FEW_TESTS)
+
+    def _run(self, turn: HuntTurn, number: int, first: FirstRun, made: Sequence[CheckedRun]) -> FurtherRun:
+        if turn.condition is None:
+            return TappedCheck(self.seed, self.mode.harshness(self.seed), turn=turn.name)
         is_hang_known = self.earlier.has_hang or any(
             check.broke and check.broke.kind == HANG for check in made
         )
         patience = Patience(SLOWER * first.lab_ns + LATER_NS, follows_hang=not is_hang_known)
-        if turn.condition is None:
-            return TappedCheck(other_seed(self.seed, number), self.mode.harshness(self.seed), turn=turn.name)
-        if turn.is_checked:
-            reads_fields = first.events <= SHORT_RUN_EVENTS
-            return TappedCheck(
-                other_seed(self.seed, number), turn.condition, reads_fields, patience, turn.name
+        if not turn.is_checked:
+            # The lower numbers are those of the checks, which should have other slow places than these runs.
+            return HarshRun(
+                other_seed(self.seed, MOST_RUNS + 1 + number), turn.condition, patience, turn.name
             )
-        # The first numbers are those of the checks, which should have other slow places than these runs.
-        return HarshRun(other_seed(self.seed, MOST_RUNS + number), turn.condition, patience, turn.name)
+        if self.mode.harsh:
+            number += 1  # the seed's own slow places are those of its first run, and of that run's check
+        reads_fields = first.events <= SHORT_RUN_EVENTS
+        return TappedCheck(other_seed(self.seed, number), turn.condition, reads_fields, patience, turn.name)
 
     def _crash_runs(self) -> Iterator[CrashRun | NoCrashRun]:
         if "Snapshot" in self.test and not self.earlier.has_snapshots:

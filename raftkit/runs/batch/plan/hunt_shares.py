@@ -1,4 +1,4 @@
-"""How a hunt shares out its work: one row for each kind of further run.
+"""How a hunt shares out its work: one row for each kind of further run of the lab's own test.
 
 Work is counted in events, of which about 100,000 take a second; see ``raftkit/runner/gotest/work.py``. The shares come
 from trials on published labs, and ``docs/reference/findings.md`` must follow a change.
@@ -15,14 +15,15 @@ from raftkit.model.harshness import Harshness
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Turn:
+class HuntTurn:
     """One kind of further run.
 
     Attributes:
         name: Its name in the journal.
         condition: None for no harsh condition.
         is_checked: Whether raftkit's rules judge it, and not only the tester.
-        first_place: The place of the first seed that it follows. Even the costliest test gets that one run.
+        first_place: The place of the first seed that it may follow.
+        sure_place: From this place on, it has had a run, even if the test is too costly for its share.
         share: Its work, in times the work of the plain runs.
         later_share: The same, once it has had ``EARLY_WORK``; None if the share stays.
         advance: The work that it may do after the early seeds at least. That buys many runs of a cheap test.
@@ -34,6 +35,7 @@ class Turn:
     condition: Harshness | None
     is_checked: bool = False
     first_place: int
+    sure_place: int
     share: float
     later_share: float | None = None
     advance: int
@@ -42,32 +44,56 @@ class Turn:
 
 
 TURNS = (
-    Turn(name="slow places", condition=Harshness.SLOW_PLACES, first_place=0, share=0.7, advance=60_000),
-    Turn(name="held calls", condition=Harshness.HELD_CALLS, first_place=1, share=0.2, advance=20_000),
-    Turn(name="slow messages", condition=Harshness.SLOW_MESSAGES, first_place=2, share=0.1, advance=20_000),
-    Turn(
-        name="crashes",
+    HuntTurn(
+        name="slow places",
+        condition=Harshness.SLOW_PLACES,
+        first_place=0,
+        sure_place=0,
+        share=0.7,
+        advance=60_000,
+    ),
+    HuntTurn(
+        name="held calls",
+        condition=Harshness.HELD_CALLS,
+        first_place=1,
+        sure_place=3,
+        share=0.2,
+        advance=20_000,
+    ),
+    HuntTurn(
+        name="slow messages",
+        condition=Harshness.SLOW_MESSAGES,
+        first_place=2,
+        sure_place=6,
+        share=0.1,
+        advance=20_000,
+    ),
+    HuntTurn(
+        name="pauses at crashes",
         condition=Harshness.CRASHES,
         first_place=1,
+        sure_place=7,
         share=0.15,
         advance=30_000,
         needs_restarts=True,
     ),
-    Turn(
+    HuntTurn(
         name="check",
         condition=None,
         is_checked=True,
         first_place=4,
+        sure_place=4,
         share=0.3,
         later_share=0.08,
         advance=60_000,
         usual_cost=12,
     ),
-    Turn(
+    HuntTurn(
         name="slow check",
         condition=Harshness.SLOW_PLACES,
         is_checked=True,
         first_place=3,
+        sure_place=9,
         share=0.5,
         later_share=0.15,
         advance=300_000,
@@ -84,6 +110,7 @@ MOST_RUNS = 8
 SHORT_RUN_EVENTS = 1_000
 """With slow places, a longer run has only its messages checked. Such runs must be many, since each has other places."""
 
+# The runs with a crash after each kind of save are tests of raftkit's own. They have fixed places, and no share.
 CRASH_RUN_PLACES = (6, 30)
 CRASH_RUNS_EVERY = 200
 """One run with a crash after each kind of save tries nearly all kinds, so a whole lab needs few."""

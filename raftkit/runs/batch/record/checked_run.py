@@ -1,4 +1,5 @@
-"""A further run that was made to check a test that passed; see ``raftkit/runs/batch/plan/further_runs.py``."""
+"""The record of a further run, also of one that only the tester has judged; see
+``raftkit/runs/batch/plan/further_runs.py``."""
 
 import msgspec
 

@@ -1,4 +1,4 @@
-"""A journal of many runs: one line of JSON for each, appended as soon as the run ends.
+"""A journal of many runs: one line of JSON for each, appended as soon as it and its further runs have ended.
 
 It is the only record, and a command that was killed resumes from it. The reader skips a line that the kill has cut
 off, so that run is made again.

@@ -75,8 +75,9 @@ class Findings:
 
     def __init__(self, folder: Path, spec: BatchSpec) -> None:
         self.folder, self._spec = folder, spec
-        self._first: dict[tuple[str, ...], FindingRun] = {}
-        self._places: dict[tuple[str, ...], tuple[int, ...]] = {}
+        self._best: dict[tuple[str, ...], FindingRun] = {}
+        """For each kind, the run in which it comes earliest, which is the cheapest to explain."""
+        self._first_seen: dict[tuple[str, ...], tuple[int, ...]] = {}
         """Where each kind was first seen. A better run for one kind so changes the rank of no other."""
         self._counts = Counter[frozenset[tuple[str, ...]]]()
         """How many runs have had exactly these kinds."""
@@ -100,9 +101,9 @@ class Findings:
             self._counts[frozenset(broke.key for broke in found)] += 1
             for rank, broke in enumerate(found):
                 run = self._as_failure(entry, check, broke, (number, rank))
-                self._places[broke.key] = min(self._places.get(broke.key, run.place), run.place)
-                self._first[broke.key] = min(
-                    self._first.get(broke.key, run), run, key=lambda each: (each.lateness, each.place)
+                self._first_seen[broke.key] = min(self._first_seen.get(broke.key, run.place), run.place)
+                self._best[broke.key] = min(
+                    self._best.get(broke.key, run), run, key=lambda each: (each.lateness, each.place)
                 )
 
     def _count(self, check: CheckedRun) -> None:
@@ -157,15 +158,15 @@ class Findings:
     def first_runs(self) -> list[FindingRun]:
         """Of each kind, the run in which it comes early; of several, the one that a hunt with one job makes first."""
         return [
-            self._first[kind]
-            for kind in sorted(self._places, key=self._places.__getitem__)[:GROUPS_IN_SUMMARY]
+            self._best[kind]
+            for kind in sorted(self._first_seen, key=self._first_seen.__getitem__)[:GROUPS_IN_SUMMARY]
         ]
 
     def fall_back_on(self, explained: Sequence[FindingRun]) -> None:
         """After Ctrl-C, show each kind by its last run that has a cause, and not by a better one that has none yet."""
         for run in explained:
             assert run.entry.broke is not None
-            self._first[run.entry.broke.key] = run
+            self._best[run.entry.broke.key] = run
 
     def summary(self, *, is_kept: bool) -> CheckSummary:
         """Return all of it for a report, which names folders only if they are kept."""

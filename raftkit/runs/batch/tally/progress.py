@@ -313,7 +313,7 @@ class RunProgress:
         else:
             report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
         if (extent := self.findings.extent).lines():
-            report["checked"] = extent
+            report["checked"] = extent.as_json()
             report["checked_runs"] = self.findings.runs
             report["findings"] = [finding_listing(each) for each in self.list_findings()]
         return encode_json(report | corrections) + b"\n"

@@ -10,6 +10,7 @@ import msgspec
 
 from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, Blame, Result, Verdict
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.finding_text import (
     beside_defects,
@@ -388,7 +389,8 @@ def _inconclusive(progress: RunProgress) -> Iterator[str]:
 def _excused(progress: RunProgress) -> Iterator[str]:
     seeds = {name: each.excused_seeds for name, each in progress.tally.tests.items() if each.excused_seeds}
     if seeds:
-        yield "inconclusive, because slow places can fail a correct lab in the same way:"
+        condition = progress.spec.mode.named_condition or Harshness.SLOW_PLACES
+        yield f"inconclusive, because {condition.words} can fail a correct lab in the same way:"
     for test, own in seeds.items():
         more = f" and {format_count(len(own) - LISTED_SEEDS)} more" if own[LISTED_SEEDS:] else ""
         listed = ", ".join(map(str, sorted(own)[:LISTED_SEEDS]))

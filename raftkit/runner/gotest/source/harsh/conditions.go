@@ -14,6 +14,7 @@ const shortestSlowTravel, longestSlowTravel = 500 * time.Microsecond, 5 * time.M
 func beginCondition(condition string) {
 	switch condition {
 	case "slow-messages":
+		hasSlowMessages = true
 		shortestTravel, longestTravel = shortestSlowTravel, longestSlowTravel
 	case "held-calls":
 		watchPlaces() // only to count each goroutine's locks

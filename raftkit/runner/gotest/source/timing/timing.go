@@ -56,7 +56,7 @@ func report(kind, text string) {
 // A harsh run can make these longer.
 var shortestTravel, longestTravel = 50 * time.Microsecond, 500 * time.Microsecond
 
-var hasTraffic bool
+var hasTraffic, hasSlowMessages bool
 
 // Travel takes the time of one request or reply. Without it, a client that asks again at once would stop the clock.
 func Travel() {
@@ -68,7 +68,7 @@ func Travel() {
 		if chance.Intn(2) == 0 {
 			time.Sleep(between(60*time.Microsecond, 140*time.Microsecond))
 		}
-	} else if isMeasuring {
+	} else if isMeasuring && !hasSlowMessages {
 		time.Sleep(between(30*time.Microsecond, 70*time.Microsecond))
 	} else {
 		time.Sleep(between(shortestTravel, longestTravel))
