@@ -1,4 +1,4 @@
-"""What a log line means: its topic, its level, and how its fields read. Worlds and views agree through this file.
+"""What a log line of a trace means: its topic, its level, and how its fields read.
 
 A *record* has a level or fields, and comes from a library or from a printed line of JSON. Any other line is text.
 """
@@ -9,50 +9,24 @@ from typing import Any
 
 import msgspec
 
+from raftkit.model.log_topics import (
+    LONGEST_VALUE,
+    MOST_ITEMS,
+    PRINTED,
+    level_named,
+    level_of_topic,
+    take_topic,
+)
 from raftkit.trace._events import Logged
 from raftkit.trace._writer import TraceBounds, shorten
 
-PRINTED = "PRNT"
-"""The topic of text."""
-LONGEST_LINE = 16_000
-"""Characters of a message or a printed line."""
-LOG_BOUNDS = TraceBounds(items=100, first_items=98, characters=8_000)
-LONGEST_TOPIC = 40
+LOG_BOUNDS = TraceBounds(items=MOST_ITEMS, first_items=MOST_ITEMS - 2, characters=LONGEST_VALUE)
 
-_LEVELS = {
-    **dict.fromkeys(("trace", "debug"), "debug"),
-    **dict.fromkeys(("info", "msg", "notice"), "info"),
-    **dict.fromkeys(("warn", "warning"), "warning"),
-    **dict.fromkeys(("err", "error", "exception", "failure"), "error"),
-    **dict.fromkeys(("critical", "fatal", "panic"), "critical"),
-}
-"""The names that the libraries use, and the one that raftkit gives."""
-_TOPIC_OF_LEVEL = {"debug": "TRCE", "info": "INFO", "warning": "WARN", "error": "ERRO", "critical": "ERRO"}
-_LEVEL_OF_TOPIC = {"TRCE": "debug", "INFO": "info", "WARN": "warning", "ERRO": "error"}
 _MESSAGE_KEYS = ("msg", "message", "event")
 _LEVEL_KEYS = ("level", "levelname", "severity")
 _DATE_KEYS = ("timestamp", "time", "asctime")
 _DATE = re.compile(r"'?\d{4}-\d\d-\d\d[T ]\d\d:")
 _NEEDS_QUOTES = re.compile(r"[\s=\"']|^$")
-
-
-def level_named(name: object) -> str | None:
-    """Return ``warning`` for ``WARN``, and for slog's ``WARN+2``; None for what is no level."""
-    return _LEVELS.get(re.sub(r"[+-]\d+$", "", name).lower()) if isinstance(name, str) else None
-
-
-def level_of_topic(topic: str) -> str | None:
-    """Return ``warning`` for WARN; None for a topic such as VOTE."""
-    return _LEVEL_OF_TOPIC.get(topic)
-
-
-def take_topic(fields: dict[str, Any], level: str | None) -> str:
-    """Return the topic of a record: that of its field ``topic``, which is then removed, or else that of its level."""
-    named = fields.get("topic")
-    if isinstance(named, str) and 0 < len(named) <= LONGEST_TOPIC and named.isprintable():
-        del fields["topic"]
-        return named.upper()
-    return _TOPIC_OF_LEVEL.get(level or "", "INFO")
 
 
 def printed_line(at_ns: int, server: int, text: str) -> Logged:
@@ -100,20 +74,13 @@ def topic_of(event: Logged) -> str:
 
 def level_of(event: Logged) -> str | None:
     """Text has no level, nor has a line such as ``log.vote(...)``."""
-    return level_named(event.fields.get("level")) or _LEVEL_OF_TOPIC.get(event.topic)
-
-
-def names_of_level(level: str | None) -> frozenset[str]:
-    """Return the words by which a filter may choose a level, in upper case."""
-    if level is None:
-        return frozenset()
-    return frozenset({level.upper(), _TOPIC_OF_LEVEL[level]})
+    return level_named(event.fields.get("level")) or level_of_topic(event.topic)
 
 
 def field_texts(event: Logged) -> dict[str, str]:
     """Return each field as its author would write it, without a level and a date that the line tells already."""
     texts = {name: event.shown.get(name) or _text_of(value) for name, value in event.fields.items()}
-    if "level" in texts and texts["level"] == _LEVEL_OF_TOPIC.get(event.topic):
+    if "level" in texts and texts["level"] == level_of_topic(event.topic):
         del texts["level"]
     for name in _DATE_KEYS:
         if _DATE.match(texts.get(name, "")):

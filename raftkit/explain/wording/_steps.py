@@ -9,6 +9,7 @@ from raftkit.explain.value_text import format_value, pairs
 from raftkit.explain.wording._sentence import Sentence, safe
 from raftkit.linearizability import without_padding
 from raftkit.model import MS, NEEDS
+from raftkit.model.log_topics import PRINTED
 from raftkit.model.slow_places import PlaceKind
 from raftkit.support.text import short_repr
 from raftkit.trace import (
@@ -53,7 +54,7 @@ from raftkit.trace import (
     UnknownEvent,
     Warned,
 )
-from raftkit.trace.log_lines import PRINTED, line_text, topic_of
+from raftkit.trace.log_lines import line_text, topic_of
 
 
 class Wording(NamedTuple):

@@ -2,6 +2,7 @@
 
 from raftkit.explain.value_text import format_value
 from raftkit.explain.wording import brief_text, safe
+from raftkit.model.log_topics import names_of_level
 from raftkit.report.log_view.go_logs import topics_in_text
 from raftkit.report.log_view.line import Line, LineStyle
 from raftkit.trace import (
@@ -46,7 +47,7 @@ from raftkit.trace import (
     UnknownEvent,
     Warned,
 )
-from raftkit.trace.log_lines import level_of, names_of_level, topic_of
+from raftkit.trace.log_lines import level_of, topic_of
 from raftkit.trace.messages import number
 
 _BAD_TOPICS = frozenset({"ERRO", "ERROR", "CRITICAL"})

@@ -5,11 +5,12 @@ from dataclasses import replace
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Result
+from raftkit.model.log_topics import PRINTED
 from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.request import LogEvent
 from raftkit.trace import Event, Logged
-from raftkit.trace.log_lines import PRINTED, field_texts
+from raftkit.trace.log_lines import field_texts
 
 OnLog = Callable[[LogEvent], None]
 

@@ -13,14 +13,14 @@ from typing import Any
 
 import msgspec
 
+from raftkit.model.log_topics import LONGEST_VALUE, MOST_ITEMS
 from raftkit.support.paths import is_harness_frame
-from raftkit.trace.log_lines import LOG_BOUNDS
 from raftkit.worlds.inline._tracebacks import presentable, safe_repr, safe_str, type_name
 
 _DEEPEST = 6
-_LONGEST = LOG_BOUNDS.characters - 100
+_LONGEST = LONGEST_VALUE - 100
 """The note on a cut must fit, too."""
-_MOST_ITEMS = LOG_BOUNDS.items - 1
+_MOST_ITEMS = MOST_ITEMS - 1
 _MOST_FRAMES = 20
 _BRACKETS: dict[type, str] = {list: "[{}]", tuple: "({})", set: "{{{}}}", deque: "deque([{}])"}
 

@@ -6,8 +6,8 @@ import msgspec
 
 from raftkit.contract import TOPICS
 from raftkit.model import schedules
+from raftkit.model.log_topics import LONGEST_LINE, PRINTED, level_named, level_of_topic, take_topic
 from raftkit.simulator import LogRecord
-from raftkit.trace.log_lines import LONGEST_LINE, PRINTED, level_named, level_of_topic, take_topic
 from raftkit.worlds.inline._log_values import exception_fields, exception_in, plain_fields
 from raftkit.worlds.inline._tracebacks import presentable, safe_repr, safe_str
 from raftkit.worlds.messages import LogLine

@@ -80,7 +80,7 @@ def commands(page: str, languages: tuple[str, ...] = ("sh", "console")) -> Itera
     """Yield the raftkit commands in the page's shell blocks."""
     for language, block in CODE.findall(PAGES[page]):
         for line in block.splitlines() if language in languages else ():
-            command = line.removeprefix("$ ").partition(" > ")[0].strip()
+            command = line.removeprefix("$ ").partition(" > ")[0].partition(" | ")[0].strip()
             if command.startswith("raftkit "):
                 yield command
 

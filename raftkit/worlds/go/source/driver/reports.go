@@ -16,7 +16,7 @@ const (
 	longestText = 8000
 )
 
-// longestLine is LONGEST_LINE of raftkit/trace/log_lines.py, from schedule 8 on.
+// longestLine is LONGEST_LINE of raftkit/model/log_topics.py, from schedule 8 on.
 func longestLine() int {
 	if logsAreFree() {
 		return 16000

@@ -1,0 +1,50 @@
+"""The topics, levels and sizes of log lines. An isolated world needs these, and must import nothing of the trace."""
+
+import re
+from typing import Any
+
+PRINTED = "PRNT"
+"""The topic of text."""
+LONGEST_LINE = 16_000
+"""Characters of a message or a printed line."""
+LONGEST_VALUE = 8_000
+MOST_ITEMS = 100
+"""Of a list in a field."""
+LONGEST_TOPIC = 40
+
+_LEVELS = {
+    **dict.fromkeys(("trace", "debug"), "debug"),
+    **dict.fromkeys(("info", "msg", "notice"), "info"),
+    **dict.fromkeys(("warn", "warning"), "warning"),
+    **dict.fromkeys(("err", "error", "exception", "failure"), "error"),
+    **dict.fromkeys(("critical", "fatal", "panic"), "critical"),
+}
+"""The names that the libraries use, and the one that raftkit gives."""
+_TOPIC_OF_LEVEL = {"debug": "TRCE", "info": "INFO", "warning": "WARN", "error": "ERRO", "critical": "ERRO"}
+_LEVEL_OF_TOPIC = {"TRCE": "debug", "INFO": "info", "WARN": "warning", "ERRO": "error"}
+
+
+def level_named(name: object) -> str | None:
+    """Return ``warning`` for ``WARN``, and for slog's ``WARN+2``; None for what is no level."""
+    return _LEVELS.get(re.sub(r"[+-]\d+$", "", name).lower()) if isinstance(name, str) else None
+
+
+def level_of_topic(topic: str) -> str | None:
+    """Return ``warning`` for WARN; None for a topic such as VOTE."""
+    return _LEVEL_OF_TOPIC.get(topic)
+
+
+def take_topic(fields: dict[str, Any], level: str | None) -> str:
+    """Return the topic of a record: that of its field ``topic``, which is then removed, or else that of its level."""
+    named = fields.get("topic")
+    if isinstance(named, str) and 0 < len(named) <= LONGEST_TOPIC and named.isprintable():
+        del fields["topic"]
+        return named.upper()
+    return _TOPIC_OF_LEVEL.get(level or "", "INFO")
+
+
+def names_of_level(level: str | None) -> frozenset[str]:
+    """Return the words by which a filter may choose a level, in upper case."""
+    if level is None:
+        return frozenset()
+    return frozenset({level.upper(), _TOPIC_OF_LEVEL[level]})
