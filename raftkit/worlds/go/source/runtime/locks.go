@@ -51,7 +51,7 @@ func raftkitAtUnlock(lock unsafe.Pointer) {
 }
 
 // The return addresses of the innermost frames. Frame pointers give them ten times as fast as callers does.
-type raftkitFrames [4]uintptr
+type raftkitFrames [3]uintptr
 
 // The takers of the latest calls.
 var raftkitLockCalls [509]struct {
@@ -95,10 +95,10 @@ func raftkitTakerAt(frame Frame) raftkitTaker {
 			return raftkitLoggerCode
 		}
 		// A log line may ask the persister. A size is only a number, but the order of the lock may guard saved bytes.
-		if raftkitIsOfPersister(frame, "RaftStateSize", "SnapshotSize") {
+		if raftkitIsOneOf(frame, "(*Persister).RaftStateSize", "(*Persister).SnapshotSize") {
 			return raftkitLoggerCode
 		}
-		if raftkitIsOfPersister(frame, "ReadRaftState", "ReadSnapshot") {
+		if raftkitIsOneOf(frame, "(*Persister).ReadRaftState", "(*Persister).ReadSnapshot") {
 			return raftkitOtherCode
 		}
 	}
@@ -112,9 +112,9 @@ func raftkitTakerAt(frame Frame) raftkitTaker {
 	return raftkitOtherCode
 }
 
-func raftkitIsOfPersister(frame Frame, methods ...string) bool {
+func raftkitIsOneOf(frame Frame, methods ...string) bool {
 	for _, method := range methods {
-		if raftkitEndsWith(frame.Function, ".(*Persister)."+method) {
+		if raftkitEndsWith(frame.Function, method) {
 			return true
 		}
 	}
