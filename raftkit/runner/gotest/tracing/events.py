@@ -8,6 +8,7 @@ from typing import Any
 from raftkit import trace as events
 from raftkit.cluster.network import NameTranslator
 from raftkit.explain.value_text import format_value
+from raftkit.model import log_topics
 from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.layout import Name, RunLayout
 from raftkit.runner.gotest.tracing.links import Links
@@ -319,7 +320,7 @@ class EventWriter:
 
     def _write_line(self, life: _Life, line: str) -> None:
         if line:
-            text = shorten(without_fake_date(line), log_lines.LONGEST_LINE)
+            text = shorten(without_fake_date(line), log_topics.LONGEST_LINE)
             self._trace.emit(log_lines.printed_line(self._now_ns, life.server, text))
 
     # -- Services
