@@ -60,7 +60,7 @@ BROKEN: dict[str, str | bytes] = {
     "asks": "name = input('Your name? ')\n" + WHOLE,
     "waits-for-ever": "import threading\nthreading.Event().wait()\n" + WHOLE,
     "ticks-for-ever": "import time\nwhile True: time.sleep(0.1)\n" + WHOLE,
-    "writes-a-log": "open('raft.log', 'w')\n" + WHOLE,
+    "writes-a-file": "open('raft.dat', 'w')\n" + WHOLE,
     "cannot-write": "import errno, os\nraise OSError(errno.EROFS, os.strerror(errno.EROFS), 'raft.log')\n"
     + WHOLE,
     "loops-for-ever": "while True: pass\n" + WHOLE,
