@@ -3,7 +3,7 @@
 Written by somebody who saves the service's own snapshots, and to whom the leader's is there already.
 """
 # breaks: safety | Raft §7, Figure 13: save the snapshot
-# caught: lab 1 TestSnapshotInstallUnCrash2D | oracles 1 TestSnapshotInstallUnCrash2D | storm 5 TestOldSnapshotStorm | chaos 1 TestCrashBetweenTwoSavesChaos
+# caught: lab 1 TestSnapshotInstallUnCrash2D | oracles 1 TestSnapshotInstallUnCrash2D | storm 6 TestSnapshotCrashStorm | chaos 1 TestCrashBetweenTwoSavesChaos
 
 from reference import ApplyMsg, Log
 from reference import Raft as Reference

@@ -3,7 +3,7 @@
 Written by somebody who takes what is not known to be committed for worthless. It may be committed, and this server has not heard of it.
 """
 # breaks: safety | Raft §5.3, Figure 2: AppendEntries, rules 2 and 3
-# caught: lab 1 TestUnreliableChurn2C | oracles 1 TestUnreliableChurn2C | storm 13 TestLateMessagesStorm | chaos 1 TestPartialPartitionChaos
+# caught: lab 1 TestUnreliableChurn2C | oracles 1 TestUnreliableChurn2C | storm 1 TestCrashStorm | chaos 1 TestPartialPartitionChaos
 
 from reference import AppendEntriesArgs, AppendEntriesReply
 from reference import Raft as Reference

@@ -4,7 +4,7 @@ Written by somebody whose disk is slow, and who has heard that nobody should wai
 after its own copy was written, and what another thread writes then may lack what was answered for.
 """
 # breaks: safety | Raft §5.1, Figure 2: persistent state is updated before a server answers
-# caught: lab 3 TestSnapshotAllCrash2D | oracles 3 TestSnapshotAllCrash2D | storm 13 TestSnapshotCrashStorm | chaos 4 TestBadDisksChaos
+# caught: lab 3 TestSnapshotAllCrash2D | oracles 3 TestSnapshotAllCrash2D | storm - | chaos 4 TestBadDisksChaos
 
 from collections.abc import Callable
 from typing import Any
