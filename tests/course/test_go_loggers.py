@@ -68,6 +68,38 @@ func (l *Log) Last() int {
 	DPrintf("last")
 	return len(l.entries)
 }
+
+func (l *ReplicatedLog) Add(entry int) {
+	l.mu.Lock()
+	l.entries = append(l.entries, entry)
+	l.mu.Unlock()
+}
+
+func (rf *Raft) deliver(msg ApplyMsg) {
+	rf.applyMu.Lock()
+	DPrintf("applies")
+	rf.applyCh <- msg
+	rf.applyMu.Unlock()
+}
+
+func (rf *Raft) save() {
+	rf.saveMu.Lock()
+	DPrintf("saves")
+	rf.persist()
+	rf.saveMu.Unlock()
+}
+
+func (rf *Raft) show() {
+	rf.log.mu.Lock()
+	DPrintf("%v", rf.log.entries)
+	rf.log.mu.Unlock()
+}
+
+func (rf *Raft) tell() {
+	rf.tellMu.Lock() // logger
+	DPrintf("%v", rf.lastIndex())
+	rf.tellMu.Unlock()
+}
 """
 
 

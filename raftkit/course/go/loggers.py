@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from raftkit.course.go.syntax import GoDeclaration, GoFile, GoName
 from raftkit.course.syntax_tree import Form
+from raftkit.model.logger_names import is_logger_name
 
 _PRINTS = re.compile(
     r"(F?[pP]rint|Fatal|Panic)(f|ln)?|(Debug|Info|Warn|Trace|Msg|Log)(f|w|ln|Context|Attrs)?|Output"
@@ -21,8 +22,6 @@ _PRINTS = re.compile(
 """The last names of the functions of ``fmt``, ``log``, ``slog`` and similar libraries."""
 _WRITES = frozenset({"Write", "WriteString", "Error", "Errorf", "Encode"})
 """These print only in a function that looks like a logger for another reason."""
-_LOGGER_NAME = re.compile(r"(?i).*(logger|logging|debug|trace|print|dump|dlog|log_?file|stdout|stderr).*")
-"""``log`` alone is no sign: that is what a Raft calls its entries."""
 _LOG_FUNCTION_NAME = re.compile(r"(?i)(log|info|warn|error)(f|ln)?")
 _HARMLESS_PACKAGES = frozenset({"filepath", "fmt", "log", "os", "runtime", "slog", "strconv", "strings"})
 _HARMLESS_CALLS = re.compile(r"time\.(Now|Since)|len|u?int(32|64)?|float64|string|\.\w+")
@@ -132,9 +131,7 @@ def _is_logger(function: _Function, logger_names: set[str]) -> bool:
 
 
 def _looks_like_logger(function: _Function) -> bool:
-    has_name = _LOGGER_NAME.fullmatch(function.declaration.name) or _LOG_FUNCTION_NAME.fullmatch(
-        function.last_name
-    )
+    has_name = is_logger_name(function.declaration.name) or _LOG_FUNCTION_NAME.fullmatch(function.last_name)
     return bool(has_name) or any(
         _ANY_VALUES.fullmatch(field.type) for field in function.declaration.parameters
     )
@@ -145,11 +142,14 @@ def _does_nothing_else(function: _Function, logger_names: set[str]) -> bool:
         return False
     if "<-" in function.file.code[function.declaration.body : function.declaration.end]:
         return False
-    return all(
+    return all(_is_harmless(call, logger_names) for call in function.calls)
+
+
+def _is_harmless(call: GoName, logger_names: set[str]) -> bool:
+    return (
         _prints(call.last, logger_names)
         or call.name.partition(".")[0] in _HARMLESS_PACKAGES
-        or _HARMLESS_CALLS.fullmatch(call.name)
-        for call in function.calls
+        or bool(_HARMLESS_CALLS.fullmatch(call.name))
     )
 
 
@@ -193,8 +193,10 @@ def _end(function: _Function, lock: GoName) -> int | None:
 def _is_log_lock(lock: str, sections: list[_Section], logger_names: set[str]) -> bool:
     if all(section.end is None for section in sections):
         return False  # a helper such as rf.lock(), or a mutex that logs who takes it
-    if _LOGGER_NAME.fullmatch(lock):
+    if is_logger_name(lock):
         return True
+    if lock.count(".") > 1:
+        return False  # rf.log.mu is Log.mu elsewhere
     return all(_only_logs(section, logger_names) for section in sections)
 
 
@@ -202,7 +204,7 @@ def _only_logs(section: _Section, logger_names: set[str]) -> bool:
     function, lock, end = section
     if end is None:
         return False
-    if function.last_name in logger_names or _LOGGER_NAME.fullmatch(function.last_name):
+    if function.last_name in logger_names or is_logger_name(function.last_name):
         return True  # also SetDebug and closeLogFile
     if _is_in_local_variable(section):
         return False  # rf.mu in Make is Raft.mu elsewhere
@@ -210,7 +212,15 @@ def _only_logs(section: _Section, logger_names: set[str]) -> bool:
     returns_guarded_value = function.gives_result and end == function.declaration.end
     if returns_guarded_value or any(_changes_field(name) for name in names):
         return False
-    return any(name.is_called and _prints(name.last, logger_names) for name in names)
+    calls = [name for name in names if name.is_called and name.last not in _UNLOCKS.values()]
+    if (
+        not any(_prints(call.last, logger_names) for call in calls)
+        or "<-" in function.file.code[lock.end : end]
+    ):
+        return False
+    prints = list(_log_statements(function.file, logger_names))
+    others = [function.file.line_at(call.start) for call in calls if not _is_harmless(call, logger_names)]
+    return all(any(each.first <= line <= each.last for each in prints) for line in others)
 
 
 def _is_in_local_variable(section: _Section) -> bool:

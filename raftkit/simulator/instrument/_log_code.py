@@ -9,12 +9,14 @@ import ast
 import re
 from collections.abc import Iterator
 
+from raftkit.model.logger_names import is_logger_name
+
 _LIBRARIES = frozenset({"logging", "loguru", "pprint", "structlog"})
 _LEVELS = frozenset({"debug", "info", "warn", "warning", "error", "exception", "critical", "fatal"})
-_LOGGER_NAME = re.compile(r"(?i).*(logger|logging|debug|trace|print|dlog|log_?file|stdout|stderr).*")
-"""``log`` alone is no sign: that is what a Raft calls its entries."""
 _LOG_FUNCTION_NAME = re.compile(r"(?i)_*(logf?|log_(line|message|msg|event)|info|warn|warning|error)")
 _LOG_PATH = re.compile(r"(?i)\blogs\b|\.log\b|log_?(dir|file|path)")
+_LIST_METHODS = frozenset({"append", "clear", "extend", "insert", "pop"})
+"""A function may call its entries ``log``, although its module has a logger of that name."""
 _FILE_CALLS = frozenset({"open", "makedirs", "mkdir"})
 _HARMLESS_CALLS = frozenset({
     "current_thread", "dict", "dumps", "enumerate", "float", "format", "get", "get_ident", "getenv", "int",
@@ -93,18 +95,20 @@ class LogCode:
         if not isinstance(node, ast.Call):
             return False
         path = dotted(node).split(".")
+        if path[-1] in _LIST_METHODS:
+            return False
         if any(".".join(path[:length]) in self._loggers for length in range(1, len(path) + 1)):
             return True
         if path[-1] in _FILE_CALLS:
             return bool(_LOG_PATH.search(ast.unparse(node)))
         if path[-1] in _LEVELS and node.args:
             return True
-        if len(path) > 1 and _LOGGER_NAME.fullmatch(path[-2]):  # sys.stderr.write, or a logger from elsewhere
+        if len(path) > 1 and is_logger_name(path[-2]):  # sys.stderr.write, or a logger from elsewhere
             return True
         return any(function.name == path[-1] for function in self.functions)
 
     def _is_logger(self, function: ast.FunctionDef) -> bool:
-        has_name = bool(_LOGGER_NAME.fullmatch(function.name) or _LOG_FUNCTION_NAME.fullmatch(function.name))
+        has_name = bool(is_logger_name(function.name) or _LOG_FUNCTION_NAME.fullmatch(function.name))
         if not has_name and not all(
             self._only_logs(statement, in_logger=True) for statement in function.body
         ):
@@ -130,7 +134,7 @@ class LogCode:
             ):
                 return True
             case ast.Assign(targets=[target], value=value) if _makes_lock(value):
-                return bool(_LOGGER_NAME.fullmatch(_last_name(target)))
+                return is_logger_name(_last_name(target))
             case (
                 ast.Assign(targets=[ast.Name()], value=value) | ast.AugAssign(target=ast.Name(), value=value)
             ):
@@ -141,10 +145,7 @@ class LogCode:
                 heads, body = [head], [*statement.body, *statement.orelse]
             case ast.With(items=items):
                 heads, body = [item.context_expr for item in items], statement.body
-                if all(
-                    _LOGGER_NAME.fullmatch(_last_name(head)) and not isinstance(head, ast.Call)
-                    for head in heads
-                ):
+                if all(is_logger_name(_last_name(head)) and not isinstance(head, ast.Call) for head in heads):
                     return True  # with print_lock
             case ast.Try(handlers=[]):
                 heads, body = [], [*statement.body, *statement.finalbody]
@@ -183,9 +184,7 @@ class LogCode:
     def _find_lock_makers(self, tree: ast.AST) -> Iterator[ast.Call]:
         """A lock is a logger's by its name or that of its class, or if only log statements use it."""
         classes = [node for node in self._nodes if isinstance(node, ast.ClassDef)]
-        of_loggers = {
-            node for cls in classes if _LOGGER_NAME.fullmatch(cls.name) for node in _statements_in(cls)
-        }
+        of_loggers = {node for cls in classes if is_logger_name(cls.name) for node in _statements_in(cls)}
         in_logs = {part for statement in self.statements for part in ast.walk(statement)}
         names_in_logs = set(map(_last_name, in_logs))
         for node in self._nodes:
@@ -195,7 +194,7 @@ class LogCode:
                 continue
             name = _last_name(node.targets[0] if isinstance(node, ast.Assign) else node.target)
             serves_only_logs = name in names_in_logs and in_logs.issuperset(_uses(name, tree))
-            if node in of_loggers or _LOGGER_NAME.fullmatch(name) or serves_only_logs:
+            if node in of_loggers or is_logger_name(name) or serves_only_logs:
                 yield node.value
 
 
@@ -216,7 +215,11 @@ def _statements_in(node: ast.AST) -> Iterator[ast.stmt]:
 
 
 def _makes_lock(node: ast.AST) -> bool:
-    return isinstance(node, ast.Call) and _last_name(node) in ("Lock", "RLock") and not node.args
+    return (
+        isinstance(node, ast.Call)
+        and _last_name(node) in ("Lock", "RLock")
+        and not (node.args or node.keywords)
+    )
 
 
 def _uses(name: str, scope: ast.AST) -> list[ast.AST]:

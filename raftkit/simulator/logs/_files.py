@@ -23,11 +23,12 @@ _TEXT_SUFFIXES = ("", ".log", ".txt", ".out", ".jsonl")
 
 
 def _names_log(path: object) -> bool:
-    """Only the last two parts count: the whole project may lie in a folder with such a name."""
+    """Of an absolute path, only the last two parts count: the whole project may lie in a folder with such a name."""
     name = os.fspath(path) if isinstance(path, os.PathLike) else path
     if not isinstance(name, str) or Path(name).suffix not in _TEXT_SUFFIXES:
         return False
-    return bool(_LOG_PATH.search("/".join(Path(name).parts[-2:])))
+    parts = Path(name).parts
+    return bool(_LOG_PATH.search("/".join(parts[-2:] if Path(name).is_absolute() else parts)))
 
 
 class _OpenedLog(LogFile):
