@@ -57,7 +57,7 @@ RESTARTS = [AGREE, "restart: all", AGREE.replace("101", "102")]
     "files that are only output": (NEVER_LOADS, "", NO_SAVING),
     "a file without state": (NEVER_LOADS | {"self.me = me": "self.me = me; open('starts', 'a').close(); open('starts').close()"}, "", NO_SAVING),
     "a look at a package's version": (NEVER_LOADS | {"import json": "import json, importlib.metadata as m; m.version('grpcio')"}, "", NO_SAVING),
-    "declared, and never loaded": (NEVER_LOADS, "saves = True", "VotedTwice"),
+    "declared, and never loaded": (NEVER_LOADS, "saves = True", "ElectionSafetyViolated"),
     "declared to be missing": ({}, "saves = False", NO_SAVING),
     "loaded if a folder exists": (IN_A_FOLDER, "", PASSES),
     "only the log is loaded": (IN_A_FOLDER | {LOAD: "_, _, self.log = json.load"}, "", "VotedTwice"),

@@ -125,7 +125,7 @@ def constructs(tmp_path_factory: pytest.TempPathFactory) -> Watched:
             start, f"\trf.writeFields()\n\trf.runStatements()\n\tunformatted(1, new(int), nil)\n{start}"
         )
     )
-    watched = watch(package.parents[1], "TestPersist12C", folder)
+    watched = watch(package.parents[1], "TestPersist22C", folder)
     assert watched.result.verdict is Verdict.PASSED
     return watched
 
