@@ -26,6 +26,8 @@ from raftkit.runs.batch.views.reporters import PageReporter
 from raftkit.runs.gotest.further_worker import finding_beside_steps
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
+FIRST_CHECKED = 4
+"""The seed of its first checked run, which has slow places."""
 
 
 def in_go(test):
@@ -107,7 +109,7 @@ def test_a_finding_has_its_line_and_fails_nothing(hunt):
         done.returncode,
         report["counts"]["passed"],
     ) == (0, 10)
-    assert (finding["failure"]["kind"], finding["seed"]) == ("CommittedWithoutMajority", 1)
+    assert (finding["failure"]["kind"], finding["seed"]) == ("CommittedWithoutMajority", FIRST_CHECKED)
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
     line, runs = finding["failure"]["code"]["line"], report["checked"]["runs"]
     assert (
@@ -123,7 +125,7 @@ def test_a_finding_opens_like_a_failure_and_a_fix_ends_it(lab, hunt):
     assert "CommittedWithoutMajority" in said("why", "hunt")
     assert "report.html" in said("timeline", "hunt")
     assert "\nREPEATED" in said("replay", "hunt")
-    assert "PASSES NOW" in said("replay", "hunt", "--impl", str(LAB))
+    assert f"passes with seed {FIRST_CHECKED}" in said("replay", "hunt", "--impl", str(LAB))
     done, report = gotest(lab, *shlex.split(hunt[1]["findings"][0]["repeat"])[2:])
     assert (done.returncode, report["tests"][0]["failure"]["kind"]) == (1, "CommittedWithoutMajority")
 
@@ -136,7 +138,9 @@ def test_runs_shows_a_finding(lab, hunt):
     assert "PASS" in row
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
-    assert f"seed 1  in {finding['count']} of {hunt[1]['checked']['runs']} checked runs" in shown
+    assert (
+        f"seed {FIRST_CHECKED}  in {finding['count']} of {hunt[1]['checked']['runs']} checked runs" in shown
+    )
     assert finding["repeat"] in shown
 
 
@@ -183,7 +187,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     done, report = gotest(tmp_path, *HUNT, "--impl", str(LAB))
     checked = report["checked"]
     assert (report["findings"], checked["in_part"]) == ([], 0)
-    assert checked["runs"] > checked["with_slow_places"] >= 12
+    assert checked["runs"] > checked["with_slow_places"] >= 5
     rules = checked["rules"]
     assert (
         f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} runs" in done.stdout

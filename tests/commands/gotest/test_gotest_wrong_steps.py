@@ -89,7 +89,8 @@ def test_the_trace_of_a_finding_ends_soon_after_its_step_unless_its_schedule_is_
 
     test = ("gotest", "TestReElection2A", "--seed", "1", "--calm")
     run_raftkit(*test, "-n", "10", "-j", "2", "-o", "hunt", cwd=lab)
-    assert seconds_after_step(lab / "hunt/TestReElection2A-1+checked+vote_cleared") < 1.1
+    (finding,) = lab.glob("hunt/TestReElection2A-*+vote_cleared")
+    assert seconds_after_step(finding) < 1.1
     assert "\nREPEATED" in run_raftkit("replay", "hunt", cwd=lab).stdout
     assert "The recording ends at" in run_raftkit("why", "hunt", "--field", "votedFor", cwd=lab).stdout
     run_raftkit(*test, "--oracles", "all", "--schedule", "6", "-o", "old", cwd=lab)

@@ -51,7 +51,8 @@ func hasPlaces(frame runtime.Frame) bool {
 
 func onHeld(place int, operation string, pause int64, isInGap bool, site string) {
 	harsh.heldUntil = max(harsh.heldUntil, now()+time.Duration(pause))
-	if last := slow.last; last != nil && int64(place) == last.place {
+	// All held calls share one place, so the moment counts, too.
+	if last := slow.last; last != nil && int64(place) == last.place && last.hasBegun(int64(now()-testBegan)) {
 		testing.RaftkitNote("last pause", site)
 	}
 	if runtime.RaftkitOnHeld != nil {

@@ -50,6 +50,8 @@ func (p *slowPlace) draw(below int64) int64 {
 // A lastPause is a LastPause of raftkit/model/slow_places.py.
 type lastPause struct{ at, place, percent, othersUntil int64 }
 
+func (last *lastPause) hasBegun(moment int64) bool { return moment > last.at-slowMillisecond/1000 }
+
 var slow struct {
 	seed        uint64
 	places      int
@@ -104,7 +106,7 @@ func hold(place *slowPlace, site *slowSite, pause int64, moment int64, isInGap b
 		if moment > last.othersUntil || isItsPlace && moment > last.at {
 			return 0
 		}
-		if isItsPlace && moment > last.at-slowMillisecond/1000 {
+		if isItsPlace && last.hasBegun(moment) {
 			pause = pause * last.percent / 100
 			if slow.aimed != nil {
 				pause = max(pause, 1) // or its goroutine would be held at its next place, in the same moment
