@@ -111,9 +111,9 @@ def test_a_finding_has_its_line_and_fails_nothing(hunt):
     ) == (0, 10)
     assert (finding["failure"]["kind"], finding["seed"]) == ("CommittedWithoutMajority", FIRST_CHECKED)
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
-    line, runs = finding["failure"]["code"]["line"], report["checked"]["runs"]
+    line, runs = finding["failure"]["code"]["line"], finding["among"]
     assert (
-        f"(replication.go:{line}). This happened in {finding['count']} of {runs} checked runs." in last_screen
+        f"(replication.go:{line}). This happened in {finding['count']} of {runs} further runs." in last_screen
     )
 
 
@@ -139,7 +139,7 @@ def test_runs_shows_a_finding(lab, hunt):
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
     assert (
-        f"seed {FIRST_CHECKED}  in {finding['count']} of {hunt[1]['checked']['runs']} checked runs" in shown
+        f"seed {FIRST_CHECKED}  in {finding['count']} of {finding['among']} further runs" in shown
     )
     assert finding["repeat"] in shown
 
@@ -190,7 +190,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     assert checked["runs"] > checked["with_slow_places"] >= 5
     rules = checked["rules"]
     assert (
-        f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} runs" in done.stdout
+        f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} run" in done.stdout
     )
     assert f"and the messages of {checked['runs'] - checked['with_fields']} more" in done.stdout
 
