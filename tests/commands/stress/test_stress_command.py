@@ -74,7 +74,7 @@ def test_what_cannot_be_plugged_in_is_refused(lab, raftkit):
 
 
 def test_bisect_says_what_was_fixed_and_what_broke(lab, raftkit):
-    lab("if request.seed % 2 and request.network_salt % 2 == 0:", f"    {FAIL}")
+    lab("if request.seed % 2 and request.conditions.network_salt % 2 == 0:", f"    {FAIL}")
     lab("if request.seed == 4 and 'Second' in request.test:", f"    {FAIL}", file="new.py")
     done = raftkit(
         *("bisect", "raft.py", "new.py", "2A.yaml", "--seeds", "1..10", "--neighbourhood", "4"),
