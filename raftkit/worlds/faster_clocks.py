@@ -16,6 +16,7 @@ from raftkit.worlds.messages import (
     HeldAtPlace,
     Idle,
     LockHeld,
+    LogLine,
     ServerRaised,
     SetClock,
     SetSlowPlaces,
@@ -88,6 +89,8 @@ class FasterClocks:
         return ns if ns in (-1, NEVER) else -(-ns // self.factor)
 
     def _output(self, output: ToHarness) -> ToHarness:
+        if isinstance(output, LogLine) and output.at_ns is not None:
+            return structs.replace(output, at_ns=self._outside(output.at_ns))
         if isinstance(output, LockHeld):
             return structs.replace(output, waited_ns=self._outside(output.waited_ns))
         if isinstance(output, HeldAtPlace):

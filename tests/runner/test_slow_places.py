@@ -303,7 +303,7 @@ def test_a_pause_before_a_candidate_leads_is_shown_as_a_stale_check(tmp_path):
     lab = shutil.copytree(IMPLS / "go" / "2022", tmp_path / "lab")
     file = lab / "src" / "raft" / "election.go"
     file.write_text(file.read_text().replace("\t\trf.lead()", "\n".join(gap)))
-    failure, _ = examined_failure(locate(str(lab)).spec, tmp_path, "TestLateMessagesStorm", seed=5)
+    failure, _ = examined_failure(locate(str(lab)).spec, tmp_path, "TestLateMessagesStorm", seed=12)
     assert failure.code.basis is CodeBasis.STALE
     assert [line.text.strip() for line in failure.code.lines[1:]] == gap
     assert failure.code.line == failure.code.lines[-1].line

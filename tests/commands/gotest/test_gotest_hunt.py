@@ -138,9 +138,7 @@ def test_runs_shows_a_finding(lab, hunt):
     assert "PASS" in row
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
-    assert (
-        f"seed {FIRST_CHECKED}  in {finding['count']} of {finding['among']} further runs" in shown
-    )
+    assert f"seed {FIRST_CHECKED}  in {finding['count']} of {finding['among']} further runs" in shown
     assert finding["repeat"] in shown
 
 
@@ -189,9 +187,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     assert (report["findings"], checked["in_part"]) == ([], 0)
     assert checked["runs"] > checked["with_slow_places"] >= 5
     rules = checked["rules"]
-    assert (
-        f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} run" in done.stdout
-    )
+    assert f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} run" in done.stdout
     assert f"and the messages of {checked['runs'] - checked['with_fields']} more" in done.stdout
 
 
