@@ -23,7 +23,7 @@ from raftkit.simulator._preemption import INTERRUPTED
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
 from raftkit.simulator._sys_modules import current_space
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
-from raftkit.simulator.logs import LogRecord
+from raftkit.simulator.logs import LogRecord, lead_pathlib_to_logs
 from raftkit.simulator.stdlib._fakes import EPOCH_SECONDS, Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
 
@@ -61,6 +61,7 @@ __all__ = [
     "instrumented",
     "is_importing",
     "is_in_network_package",
+    "lead_pathlib_to_logs",
     "leaked_task_count",
     "make_locks",
     "random_stream",

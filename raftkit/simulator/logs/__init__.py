@@ -4,7 +4,8 @@
 locks of loggers, and ``_files`` their files. ``instrument/_log_code.py`` finds the user's own code that only logs.
 """
 
+from raftkit.simulator.logs._files import lead_pathlib_to_logs
 from raftkit.simulator.logs._libraries import ServerLogging, is_log_library
 from raftkit.simulator.logs._records import LogRecord
 
-__all__ = ["LogRecord", "ServerLogging", "is_log_library"]
+__all__ = ["LogRecord", "ServerLogging", "is_log_library", "lead_pathlib_to_logs"]
