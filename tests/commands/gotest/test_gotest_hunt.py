@@ -138,7 +138,10 @@ def test_runs_shows_a_finding(lab, hunt):
     assert "PASS" in row
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
-    assert f"seed {FIRST_CHECKED}  in {finding['count']} of {finding['among']} further runs" in shown
+    assert (
+        f"seed {FIRST_CHECKED} with slow places  in {finding['count']} of {finding['among']} further runs"
+        in shown
+    )
     assert finding["repeat"] in shown
 
 
