@@ -84,7 +84,7 @@ def test_three_habits_are_named_and_leave_the_trace_alone(
     apart: bool, run: Run, careless: Path, tmp_path: Path
 ) -> None:
     """Seeds that were recorded before raftkit looked for these must repeat."""
-    result = run(careless, "TestSnapshotInstall2D", mode=replace(USUAL_MODE, apart=apart))
+    result = run(careless, "TestSnapshotInstall2D", seed=2, mode=replace(USUAL_MODE, apart=apart))
     assert result.verdict is Verdict.PASSED, result.failure
     locks = [text for text in result.warnings if "holds a lock" in text]
     assert re.fullmatch(
@@ -102,7 +102,7 @@ def test_three_habits_are_named_and_leave_the_trace_alone(
 
 
 def test_kept_entries_fail_a_test_on_request(run: Run, careless: Path) -> None:
-    result = run(careless, "TestSnapshotInstall2D", mode=replace(USUAL_MODE, fail_on_remarks=True))
+    result = run(careless, "TestSnapshotInstall2D", seed=2, mode=replace(USUAL_MODE, fail_on_remarks=True))
     assert (result.verdict, result.failure.kind) == (Verdict.FAILED, "EntriesKept")
 
 
