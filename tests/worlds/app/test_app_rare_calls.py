@@ -134,7 +134,7 @@ def test_an_http_server_answers_until_its_shutdown(child, tmp_path, name):
 def test_flasks_logger_is_each_servers_own(child, tmp_path):
     code = """
         import logging
-        logging.basicConfig(format=f"S{me} %(message)s")
+        logging.getLogger("node").addFilter(lambda record: print(f"S{me}", record.getMessage()))
         flask.Flask("node").logger.warning("ready")
         server.serve_forever()
     """
