@@ -55,7 +55,7 @@ class ServerLogging:
         return kind()
 
     @cached_property
-    def library_builtins(self) -> dict[str, Any]:
+    def builtins_of_libraries(self) -> dict[str, Any]:
         """The objects of a library take no serial numbers, which order the server's sets of threads and tasks."""
         return self._space.builtins | {
             "__import__": self._import,
