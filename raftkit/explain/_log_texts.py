@@ -11,9 +11,3 @@ def entry_text(call: Call, index: int) -> str:
     if (command := field(entry, "command")) is None:
         return f"index {index}"
     return f"index {index} (command {short_repr(command)}, term {number(entry, 'term')})"
-
-
-def log_text(end: tuple[int, int]) -> str:
-    """Describe a log by the term and the index of its last entry."""
-    term, index = end
-    return f"a log that ends at index {index} of term {term}" if index else "an empty log"

@@ -1,5 +1,6 @@
 """For each kind of failure: which finders are asked for its cause, and which wrong steps can have led to it."""
 
+from dataclasses import replace
 from itertools import islice
 
 from raftkit.explain.cause import Cause, FailureContext, Finder
@@ -150,6 +151,17 @@ HARMS = {
 """Which wrong steps of an instrumented run can lead to a kind, where its traits do not tell."""
 
 
+_CONVICTING = Trait.SAFETY | Trait.AT_EVENT | Trait.OWN_STEP | Trait.RAISED
+_PLAIN_FACTS = (
+    *_MISPLACED,
+    applying.never_applied,
+    reads.index_of_entry,
+    threads.lock_over_call,
+    threads.deadlock,
+)
+"""These prove their causes even for a test that has only waited in vain, or counted too many requests."""
+
+
 def harm_of(failure: Failure) -> Harm:
     """Return which sorts of wrong steps can have led to a failure. A wrong vote, for one, cannot explain a flood."""
     kind, rule = failure.kind, rule_of(failure.kind)
@@ -166,11 +178,16 @@ def harm_of(failure: Failure) -> Harm:
 
 
 def find_cause(context: FailureContext) -> Cause:
-    """Return the first cause that the trace proves."""
+    """Return the first cause whose events the trace has.
+
+    If a check has convicted a step, the finders trace that very step. Otherwise they look for patterns, and give hints.
+    """
+    kind = context.failure.kind
+    is_convicted = has_trait(kind, _CONVICTING) and not has_trait(kind, Trait.TRAFFIC)
     for finder in _finders_for(context):
         for cause in islice(finder(context), MOST_PROPOSALS):
             if cause.is_proved(context.history):
-                return cause
+                return replace(cause, is_hint=not (is_convicted or cause.is_bare or finder in _PLAIN_FACTS))
     return NO_CAUSE
 
 

@@ -94,6 +94,8 @@ class Cause:
         evidence: Lines of the trace by which the failure shows.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 if that is not the trouble.
         is_final: Whether no later finder is asked.
+        is_hint: Whether it is concluded from a pattern, such as a long silence, and so need not be why the test failed.
+        witness: As in ``Failure``.
     """
 
     name: str
@@ -122,6 +124,8 @@ class Cause:
     findings: Sequence[UnrelatedStep] = ()
     is_final: bool = False
     clock_factor: int = 0
+    is_hint: bool = False
+    witness: str = ""
 
     @property
     def events(self) -> list[Event]:

@@ -12,6 +12,7 @@ from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
     from raftkit.field_rules.recording.history import History
+    from raftkit.trace.copies import Copies
 
 
 class FileFaults(Protocol):
@@ -62,6 +63,7 @@ class FailedRun:
         failure: That of the result, as the finders so far have explained it.
         recorded: The servers' statements and fields.
         go_package: The files of the Raft, if it is a Go lab.
+        copies: Starts copies of the recorded servers, as witnesses.
     """
 
     result: Result
@@ -70,3 +72,4 @@ class FailedRun:
     recorded: "History | None" = None
     go_package: list[GoFile] | None = None
     variations: Variations | None = None
+    copies: "Copies | None" = None

@@ -18,7 +18,7 @@ from raftkit.explain.go_words import result_in_go
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
-from raftkit.model import NO_STATEMENT, WRONG_STEP, BareCause, Explanation, Failure, Result, Verdict
+from raftkit.model import NO_STATEMENT, WRONG_STEP, BareCause, Code, Explanation, Failure, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from raftkit.explain.instrumented.states import ServerState
     from raftkit.field_rules.recording.history import History
     from raftkit.field_rules.recording.records import Recording
+    from raftkit.trace.copies import Copies
 
 
 def _wrong_step(run: FailedRun) -> Cause | None:
@@ -35,7 +36,7 @@ def _wrong_step(run: FailedRun) -> Cause | None:
         return None
     from raftkit.explain.instrumented.conclusion import wrong_step  # only an instrumented run needs the rules
 
-    return wrong_step(run.failure, run.recorded)
+    return wrong_step(run.failure, run.recorded, run.copies)
 
 
 FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
@@ -59,6 +60,7 @@ def explain(
     *,
     go_package: list[GoFile] | None = None,
     variations: Variations | None = None,
+    copies: "Copies | None" = None,
 ) -> tuple[Result, list["ServerState"]]:
     """Return a result with the cause, the line and the advice of its failure; and the servers' states, if recorded.
 
@@ -78,7 +80,7 @@ def explain(
 
             recorded = History(without_asides(recording), history)
             states = states_of(recorded)
-        result = _explained(FailedRun(result, failure, history, recorded, go_package, variations))
+        result = _explained(FailedRun(result, failure, history, recorded, go_package, variations, copies))
         # The report of a race has its own lines.
         if recorded and result.failure and not result.failure.code and result.failure.kind != "DataRace":
             result = replace(
@@ -158,7 +160,15 @@ def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
         return _with_new_cause(failure, history, cause, known, look="")
     text = ". ".join(filter(None, (known.broken_by, cause.text)))
     known = _with_other_steps(replace(known, broken_by=text), cause)
-    return replace(failure, code=cause.code, advice=cause.advice or failure.advice, explanation=known)
+    if cause.text and (known.is_hint or not known.cause):  # a function on the way is not written yet
+        known = replace(known, is_proved=not cause.is_hint)
+    code = _as_shown(cause.code, is_hint=known.is_hint)
+    return replace(failure, code=code, advice=cause.advice or failure.advice, explanation=known)
+
+
+def _as_shown(code: Code | None, *, is_hint: bool) -> Code | None:
+    """A hint keeps its excerpt, but gives the defect no name."""
+    return replace(code, headline="", is_hint=True) if code and is_hint else code
 
 
 def _with_first_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
@@ -200,6 +210,7 @@ def _with_new_cause(
         waits=cause.waits,
         is_final=cause.is_final,
         clock_factor=cause.clock_factor,
+        is_proved=not cause.is_hint if cause.name else None,
     )
     return replace(
         failure,
@@ -208,7 +219,8 @@ def _with_new_cause(
         advice=cause.advice,
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=_with_other_steps(explanation, cause),
-        code=cause.code,
+        code=_as_shown(cause.code, is_hint=cause.is_hint),
+        witness=cause.witness or failure.witness,
     )
 
 

@@ -1,5 +1,7 @@
 """Words a wrong step that a check of fields has found as a failure, so that all reports can show it."""
 
+from dataclasses import replace
+
 from raftkit.explain.cause import Cause
 from raftkit.explain.instrumented.conclusion import cause_of_step
 from raftkit.field_rules.check import find_reported_step
@@ -18,6 +20,7 @@ def failure_of_step(wrong: WrongStep) -> Failure:
         summary=f"server {place.server} {wrong.breach.words}",
         observed=wrong.text,
         servers=(place.server,),
+        witness=wrong.witness,
         evidence=Evidence(rule_broken_ns=place.at_ns),
     )
 
@@ -25,4 +28,4 @@ def failure_of_step(wrong: WrongStep) -> Failure:
 def find_step_again(failure: Failure, history: History) -> Cause | None:
     """Return the step of such a failure as its cause, with its line."""
     wrong = find_reported_step(history, failure)
-    return cause_of_step(failure, history, wrong, ()) if wrong else None
+    return cause_of_step(failure, history, replace(wrong, witness=failure.witness), ()) if wrong else None

@@ -5,28 +5,28 @@ its saved state in a thread. A match index may begin at the commit index, or at 
 flag or an object, and a vote may be any name of its candidate.
 
 A ``matchIndex`` is judged only if a commit reads it, and a ``votedFor`` only if a condition does. A saved snapshot is
-known to be new only if its size has changed.
+known to be new only if its size has changed. A step on a log, a save or a leader needs one of the ``witnesses/``.
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from raftkit.field_rules.copies import StartCopy, restored_state
 from raftkit.field_rules.recording.doubts import Doubt, find_doubts
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import Certainty, FieldRule, RunSort
 from raftkit.field_rules.rules import FIELD_RULES
+from raftkit.field_rules.witnesses import Witnesses, is_suspicion
 from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.model import Failure
 from raftkit.support.text import listed
 from raftkit.trace import Event
+from raftkit.trace.copies import Copies
 from raftkit.trace.run_history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in FIELD_RULES if rule.certainty is not Certainty.HINT)
-MOST_COPIES = 8
-"""For one rule in one run."""
+
 _SUBJECTS: dict[RunSort | Field, str] = {
     Field.TERM: "the term",
     Field.VOTE: "the vote",
@@ -52,16 +52,15 @@ class FieldCheck:
     rules: tuple[str, ...]
 
 
-def check_fields(
-    recording: Recording, events: Sequence[Event], start_copy: StartCopy | None = None
-) -> FieldCheck:
+def check_fields(recording: Recording, events: Sequence[Event], copies: Copies | None = None) -> FieldCheck:
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
     doubts = find_doubts(history)
+    witnesses = Witnesses(history, copies)
     firsts = [
         (wrong, rule)
         for rule in CHECKED_RULES
-        if (wrong := _first_proved(history, _suspects(history, rule, doubts), start_copy))
+        if (wrong := _first_proved(_suspects(history, rule, doubts), witnesses))
     ]
     # The first wrong step of the run counts, and those of other kinds that cannot follow from it.
     by_kind: dict[str, WrongStep] = {}
@@ -90,24 +89,13 @@ def _suspects(history: History, rule: FieldRule, doubts: Mapping[Field, Doubt]) 
     return sorted(sure, key=lambda wrong: wrong.at.position)
 
 
-def _first_proved(history: History, steps: list[WrongStep], start_copy: StartCopy | None) -> WrongStep | None:
-    """Return the first step that needs no trial, or fails it. One copy decides for all steps of the same code."""
-    cleared: dict[object, bool] = {}
+def _first_proved(steps: list[WrongStep], witnesses: Witnesses) -> WrongStep | None:
+    """Return the first step that needs no witness, or has one."""
     for wrong in steps:
-        if (trial := wrong.trial) is None:
+        if not is_suspicion(wrong):
             return wrong
-        # A lost vote may come back as 0, which only for S0 looks like a vote for itself, or for that candidate.
-        is_vote = Field.VOTE in wrong.rests_on
-        has_zero = is_vote and 0 in (wrong.at.server, wrong.step.place.state.vote)
-        kind = wrong.step.place.stack, trial.is_plain, has_zero
-        if start_copy and kind not in cleared and len(cleared) < MOST_COPIES:
-            state = restored_state(history, trial.disk, start_copy)
-            is_lost = trial.is_lost(state) if state else None
-            if is_lost:
-                return wrong
-            cleared[kind] = is_lost is False
-        if trial.is_plain and not cleared.get(kind):
-            return wrong
+        if witness := witnesses.testimony(wrong):
+            return replace(wrong, witness=witness)
     return None
 
 

@@ -66,7 +66,8 @@ class FieldRule:
         """Yield the wrong steps. A server with a new disk is not judged, because it has rightly forgotten all."""
         for wrong in self.search(history):
             if not any(wipe < wrong.at.line for wipe in history.trace.wipes(wrong.at.server)):
-                yield replace(wrong, rests_on=(*self.needs, *wrong.rests_on))
+                may_be_safe = wrong.may_be_safe or self.certainty is Certainty.HINT
+                yield replace(wrong, rests_on=(*self.needs, *wrong.rests_on), may_be_safe=may_be_safe)
 
 
 def rule(

@@ -11,7 +11,9 @@ from raftkit.field_rules.recording.life import Place, TraceMark
 from raftkit.field_rules.recording.variables import Field, State
 from raftkit.model import LATE_INDEX_NS, MS, SECOND, BugPattern
 from raftkit.model.paper_rules import PaperRule
+from raftkit.model.promise import Promise
 from raftkit.support.text import listed
+from raftkit.trace import RpcReplied, RpcSent
 
 STALL_NS = 450 * MS
 """A step that only delays is blamed if the delays of its kind add up to this. Sound designs delay steps, too."""
@@ -105,16 +107,10 @@ class Omitted:
 
 @dataclass(frozen=True, slots=True)
 class SaveTrial:
-    """The experiment that a step about saving needs: to start a copy from the disk of a save, or of a start.
+    """The experiment that a step about saving needs: does the disk at a ``line`` of the trace keep a promise?"""
 
-    Attributes:
-        is_lost: Whether the copy's variables prove the step; None if they do not tell.
-        is_plain: Whether the step is proved even if no copy can be started, because no save can have had the value.
-    """
-
-    disk: TraceMark
-    is_lost: Callable[[State], bool | None]
-    is_plain: bool = False
+    promise: Promise
+    line: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,6 +129,8 @@ class WrongStep:
         may_be_safe: Whether a safe design can take this very step. Then it is only a hint, whatever its rule proves.
         lost: The variable that the server's next restart has lost because of it.
         rests_on: The variables whose reading it relies on. Its rule adds those that it always needs.
+        led_term: The term that the server has led without the right to.
+        witness: What has confirmed it, once a check has asked.
     """
 
     breach: Breach
@@ -151,15 +149,17 @@ class WrongStep:
     lost: Field | None = None
     rests_on: tuple[Field, ...] = ()
     trial: SaveTrial | None = None
+    led_term: int | None = None
+    witness: str = ""
 
     def is_borne_out(self, doubts: Mapping[Field, Doubt]) -> bool:
         """Whether the run confirms the readings on which it rests, up to this step."""
         return all(self.step.place.position < doubts[each].since for each in self.rests_on if each in doubts)
 
     @property
-    def needs_copy(self) -> bool:
-        """Whether it is a mere suspicion until a server has been started from what was saved."""
-        return self.trial is not None and not self.trial.is_plain
+    def is_message(self) -> bool:
+        """Whether the step is a request or a reply, and not a write or a save."""
+        return isinstance(self.step, Taken) and self.step.place.shows(RpcSent, RpcReplied)
 
     @property
     def is_sure(self) -> bool:

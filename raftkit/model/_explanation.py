@@ -151,12 +151,13 @@ class Explanation:
         call: Above Raft, the call that failed.
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
-        hints: Those of these sentences that come from a rule on fields. Unless such a step is a finding, too, it may be
-            safe or follow from another one.
+        hints: Those of these sentences that are only suspicions of a rule on fields. Only the full report has them.
         findings: The other mistakes of the run, each with its line. No chain leads to them from the failure.
         unrelated: The first of the findings. Results up to version 1.3.0 have only this one.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.
         is_final: Whether each wrong step that an instrumented run could find would only follow from this cause.
+        is_proved: False if ``cause`` and ``broken_by`` are concluded from a pattern, such as a long silence. A report
+            calls that a hint. It is None without a cause, and in results up to version 1.5.0.
     """
 
     source: str
@@ -180,6 +181,12 @@ class Explanation:
     clock_factor: int = 0
     hints: tuple[str, ...] = ()
     findings: "tuple[UnrelatedStep, ...]" = ()
+    is_proved: bool | None = None
+
+    @property
+    def is_hint(self) -> bool:
+        """Whether it tells only what was observed, which need not be why the test has failed."""
+        return self.is_proved is False
 
     @property
     def all_findings(self) -> "tuple[UnrelatedStep, ...]":
@@ -270,6 +277,8 @@ class Code:
             shows ``lines``.
         in_full: The same for ``raftkit why``: all these lines, and the whole function.
         caller: For a crash in an accessor such as ``termAt``, the nearest line outside of such functions.
+        led_by: The condition or the computation that has led to a wrong write, reply or save, if it is another line.
+        is_hint: Whether the line belongs to a hint. Then no step is proved to be wrong, whatever the ``basis``.
     """
 
     file: str
@@ -283,6 +292,14 @@ class Code:
     excerpt: tuple[SourceLine, ...] = ()
     in_full: tuple[SourceLine, ...] = ()
     caller: SourceLine | None = None
+    led_by: SourceLine | None = None
+    is_hint: bool = False
+
+    @property
+    def line_to_mend(self) -> tuple[str, int]:
+        """The file and line that a fix most likely changes. Different bugs can end in the same write."""
+        place = self.led_by or self
+        return place.file, place.line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -292,6 +309,7 @@ class UnrelatedStep:
     Attributes:
         cause: The name of its kind, as in ``Explanation``.
         text: Which server did what, and when.
+        witness: As in ``Failure``.
     """
 
     cause: str
@@ -299,6 +317,7 @@ class UnrelatedStep:
     advice: str
     code: Code
     fields: "tuple[FieldFact, ...]" = ()
+    witness: str = ""
 
 
 MOST_FIELD_FACTS = 3

@@ -58,6 +58,7 @@ class Failure:
         pause: The pause at a slow place that it needs, if repeats have shown one.
         crash: The same for a crash after a save, as a sentence.
         last_output: The last lines that were printed before a crash or an exit.
+        witness: What has confirmed a suspicion about a log, a save or a leader, as a sentence; mostly empty.
     """
 
     kind: str
@@ -83,6 +84,7 @@ class Failure:
     pause: NeededPause | None = None
     crash: str = ""
     last_output: tuple[str, ...] = ()
+    witness: str = ""
 
     @property
     def title(self) -> str:

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from raftkit.model._explanation import ThreadPlace
+from raftkit.model.promise import Promise
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,6 +146,7 @@ class Evidence:
         crashes: Those that ``crash_at_each_operation`` has made after saves.
         checked_until_ns: For a wrong step in a test of the lab, up to when the rules on fields have read the run.
         rule_broken_ns: When an oracle objected, if that has failed a test of the course. The test went on.
+        promise: What an oracle misses in a server's saves.
     """
 
     exception: RaisedException | None = None
@@ -174,6 +176,7 @@ class Evidence:
     rule_broken_ns: int | None = None
     checked_until_ns: int | None = None
     locked_out_at: str = ""
+    promise: Promise | None = None
 
 
 NO_EVIDENCE = Evidence()

@@ -3,8 +3,8 @@
 A recorded run must repeat, so raftkit keeps the old behaviour beside the new. Code asks for a row by its name, as in
 ``schedules.SLOW_PLACES.is_in(mode.schedule)``, and never compares the numbers. A released schedule gets no new row.
 
-A change gets a row only if a recorded run would otherwise not repeat. A corrected judgement needs none, and holds under
-every schedule.
+A change gets a row only if a recorded run would otherwise not repeat. A corrected judgement needs none, unless the
+run would then end at another place.
 """
 
 from dataclasses import dataclass
@@ -181,3 +181,8 @@ HELD_CALLS = ScheduleChange(8)
 """Some runs with slow places, and some further runs of a hunt, hold calls before their arguments are encoded."""
 HUNT_TURNS = ScheduleChange(8)
 """A hunt shares its work out among plain, harsh and checked runs, by what these have really done."""
+UNPLACED_PAYLOADS = ScheduleChange(8)
+"""A request with a payload that raftkit cannot place, such as a snapshot's bytes, says nothing about indexes.
+Nor does one without a field for entries, until some request has had that field."""
+MISSED_SAVES_TRIED = ScheduleChange(8)
+"""An oracle that misses a save asks a copy of the server before it fails a test."""

@@ -138,6 +138,7 @@ def _as_own_failure(record: ReportedResult, step: UnrelatedStep) -> ReportedResu
         code=step.code,
         advice=step.advice,
         fields=step.fields,
+        witness=step.witness,
     )
     result = replace(record.result, failure=failure, drawn="")
     return ReportedResult(result=result, repeat=record.repeat, implementation=record.implementation)
@@ -188,7 +189,7 @@ def _leads_through(code: Code, other: Code) -> bool:
     """
     are_unproved = code.basis is other.basis is CodeBasis.PATH
     lines = (*code.lines, *code.excerpt) if are_unproved else code.lines
-    return any((line.file, line.line) == (other.file, other.line) for line in lines)
+    return any((line.file, line.line) == other.line_to_mend for line in lines)
 
 
 def _caller(code: Code) -> tuple[str, ...]:
@@ -210,7 +211,8 @@ def defect_key(record: ReportedResult) -> tuple[str, ...]:
     if code and code.basis in (CodeBasis.UNWRITTEN, CodeBasis.PATH):
         return PurePath(code.file).name, code.function
     if code:
-        return PurePath(code.file).name, str(code.line), *_caller(code)
+        file, line = code.line_to_mend
+        return PurePath(file).name, str(line), *_caller(code)
     if frames := own_frames(failure):
         if failure.kind == "BusyLoop" and frames[0].file.endswith(".go"):
             return _check(failure)  # its line is a sample, and differs from run to run

@@ -1,9 +1,10 @@
 """Runs a test until a try counts, and explains its failure. This is what a runner child does for a request.
 
-Mostly the first try counts. A try is dropped for one of two reasons:
+Mostly the first try counts. A try is dropped for one of three reasons:
 
 1. A message has field names that raftkit does not know. A side run learns what they mean, and the test begins again.
 2. The try had slow places, and failed in a way that slowness can excuse. The test begins again without them.
+3. An oracle has missed a save, but a copy of the server does not confirm that. The test begins again.
 """
 
 import os
@@ -17,8 +18,10 @@ from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.instruments.choose import choose_instruments
 from raftkit.runner.instruments.instrument import Instrument
+from raftkit.runner.instruments.missed_saves import MissedSaves
 from raftkit.runner.instruments.server_output import OnLog, ServerOutput
 from raftkit.runner.judging.first_blame import with_first_blame
+from raftkit.runner.judging.missed_saves import SaveExcused
 from raftkit.runner.purpose import Continuation, ForDebugger, ForDebugging, ForRecording
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import EndedRun, run_test
@@ -69,11 +72,14 @@ def _try_until_one_counts(
 ) -> tuple[RunRequest, EndedRun]:
     """Return the try that counts, with the request that repeats it at once."""
     output = ServerOutput(on_log, test.servers)
+    missed_saves = MissedSaves()
     while True:
         try:
-            return request, run_test(
-                request, test, choose_instruments(request, test, lessons, output, *given)
-            )
+            instruments = choose_instruments(request, test, lessons, missed_saves, output, *given)
+            return request, run_test(request, test, instruments)
+        except SaveExcused as excuse:
+            _remove_trace(request)
+            missed_saves.excused[excuse.kind] = excuse.is_kept
         except NotLearned as unknown:
             _remove_trace(request)
             lessons.learn(unknown.test)

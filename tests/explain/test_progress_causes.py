@@ -322,3 +322,13 @@ def test_a_leader_that_goes_back_one_entry_at_a_time_is_slow(step: int, name: st
     for count in range(20):
         story.refuse(0, 1, 1, (300 - step * count, 1))
     assert story.cause("NotCaughtUp").cause == name
+
+
+def test_requests_that_leave_before_any_refusal_has_come_back_are_no_loop() -> None:
+    story = Story()
+    calls = [story.wait(100).send_append(0, 1, 1, (8, 1), ()) for _ in range(5)]
+    for call in calls:
+        story.answer(story.reply(story.deliver(call), term=1, success=False))
+    assert story.cause("NotCaughtUp").cause != "repeated_exchange"
+    told = refusing(Story(), (8, 1)).cause("NotCaughtUp")
+    assert (told.cause, told.is_proved) == ("repeated_exchange", False)

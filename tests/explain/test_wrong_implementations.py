@@ -179,7 +179,7 @@ def test_a_flood_of_rpcs(tmp_path):
     seen = told(tmp_path, MUTANTS / "calls_without_pause.py", "TestInitialElection2A")
 
     assert seen.result.failure.kind == "RpcFlood"
-    assert re.search(r"cause      From t=\S+ on, S\d sent S\d [\d,]+ AppendEntries", seen.console)
+    assert re.search(r"hint       From t=\S+ on, S\d sent S\d [\d,]+ AppendEntries", seen.console)
     assert len(seen.moments) == 2
     for moment in seen.moments:
         assert re.fullmatch(

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from raftkit.contract import locate
 from raftkit.field_rules.check import FieldCheck, check_fields
-from raftkit.field_rules.copies import StartCopy
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Limits, Result, RunMode
@@ -33,10 +32,10 @@ class FieldRun:
     result: Result
     recording: Recording
     events: list[Event]
-    start_copy: StartCopy | None
+    copies: SavedDisks
 
     def check(self) -> FieldCheck:
-        return check_fields(self.recording, self.events, self.start_copy)
+        return check_fields(self.recording, self.events, self.copies)
 
     def mistakes(self) -> list[str]:
         return [step.name for step in self.check().steps]
@@ -58,9 +57,7 @@ def run_with_fields(
     )
     collector = RecordCollector(ForCheck() if fields_only else ForExplanation(), keeps_events=True)
     disks = SavedDisks()
-    return FieldRun(
-        *record(request, collector, disks), collector.events, disks.start_copy if fields_only else None
-    )
+    return FieldRun(*record(request, collector, disks), collector.events, disks)
 
 
 def raft_of(source: str | dict[str, str], folder: Path) -> Path:

@@ -4,7 +4,7 @@ import pytest
 from field_runs import raft_of, run_with_fields
 
 from raftkit.field_rules.recording.variables import Field, State
-from raftkit.field_rules.rules import logs, saving, snapshots
+from raftkit.field_rules.rules import logs, saved_snapshots, saving, snapshots
 from raftkit.field_rules.wrong_step import Flaw
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir
@@ -191,7 +191,8 @@ def test_an_unsafe_twin_is_a_finding(mistake, edits, tmp_path):
 
 
 @pytest.mark.slow
-def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path):
+def test_a_torn_save_whose_copy_has_all_entries_stays_a_suspicion(tmp_path):
+    """The log still covers the service's own snapshot. Only a crash at that save, as in the suite `saves`, does harm."""
     edits = {
         "self.log = self.log.compacted(index)\n                self._save(snapshot)": """self.covered = index
                 self._save(snapshot)
@@ -199,7 +200,8 @@ def test_a_noted_index_of_a_snapshot_excuses_nothing_unless_it_is_saved(tmp_path
                 self._save()"""
     }
     run = run_with_fields(raft_of(edits, tmp_path), "TestEntriesBehindSnapshotChaos", oracles=OracleSet.LAB)
-    assert run.mistakes() == ["saved_before_cut"]
+    assert any(saved_snapshots.torn_saves(run.history()))
+    assert run.mistakes() == []
 
 
 @pytest.mark.slow

@@ -1,5 +1,7 @@
 """What was saved is tried with a copy. Without one, only a plain fact makes a finding."""
 
+from unittest.mock import Mock
+
 import pytest
 from field_runs import raft_of, run_with_fields
 
@@ -40,11 +42,11 @@ def test_a_finding_needs_a_copy_or_a_plain_fact(edits, room, mistakes, tmp_path,
 def test_one_copy_clears_all_steps_of_the_same_code(design, copies):
     run, started = run_with_fields(impls_dir() / design, "TestBasicAgree2B"), []
 
-    def start_copy(disk):
-        started.append(run.start_copy(disk))
+    def ask(*question):
+        started.append(run.copies.ask(*question))
         return started[-1]
 
-    assert check_fields(run.recording, run.events, start_copy).steps == ()
+    assert check_fields(run.recording, run.events, Mock(ask=ask)).steps == ()
     assert (len(started), all(started)) == (copies, True)
 
 

@@ -184,11 +184,11 @@ def test_each_finding_of_a_failed_run_has_one_report() -> None:
     assert [each.failure.code.line for each in findings_in(defects, [in_passed_run])] == [50, 90]
 
 
-@pytest.mark.parametrize(("cause", "is_shown"), [("S0 did it", False), ("", True)])
-def test_a_step_that_may_be_safe_is_on_the_screen_only_without_a_cause(cause: str, is_shown: bool) -> None:
+@pytest.mark.parametrize("cause", ["S0 did it", ""])
+def test_a_suspicion_stands_only_in_the_full_report(cause: str) -> None:
     told = replace(UNKNOWN, broken_by=cause, also_seen=("S1 did that",), hints=("S1 did that",))
     record = failed("A2B", explanation=told)
-    assert ("  also    S1 did that" in printed([record], height=40)) is is_shown
+    assert "S1 did that" not in printed([record], height=40)
     assert "S1 did that" in failure_text(record)
 
 

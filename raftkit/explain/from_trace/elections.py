@@ -6,7 +6,6 @@ A server asks for votes, the others answer and grant them, a majority makes it t
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftkit.explain._log_texts import log_text
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, no_event, no_request, who
 from raftkit.explain.from_trace._calls import last_answers
 from raftkit.explain.from_trace.candidacies import (
@@ -20,6 +19,7 @@ from raftkit.explain.from_trace.candidacies import (
 from raftkit.explain.from_trace.terms import old_term_accepted
 from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
 from raftkit.explain.from_trace.votes import claims_to_lead, first_claims
+from raftkit.field_rules.texts import log_text
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import islice
+from math import inf
 from typing import NamedTuple
 
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
@@ -62,7 +63,16 @@ class _Stall:
 
     @cached_property
     def _counts(self) -> Counter[str]:
-        return Counter(map(_exchange_text, self.futile + self.heartbeats))
+        """A request repeats an exchange only if its leader had got that exchange's reply before."""
+        counts = Counter[str]()
+        answered_ns: dict[str, int] = {}
+        for handling in sorted(self.futile + self.heartbeats, key=lambda each: each.call.sent_ns):
+            text, call = _exchange_text(handling), handling.call
+            if text not in counts or answered_ns.get(text, inf) <= call.sent_ns:
+                counts[text] += 1
+            if call.answer:
+                answered_ns[text] = min(call.answer.at_ns, answered_ns.get(text, call.answer.at_ns))
+        return counts
 
     def times(self, handling: Handling) -> int:
         """Return how often the same request got the same reply. Two exchanges are the same if they read the same."""

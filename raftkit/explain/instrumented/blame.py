@@ -1,5 +1,6 @@
 """Asks all rules about a failed run, and sorts their wrong steps into the cause and the others."""
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
 
@@ -10,10 +11,10 @@ from raftkit.explain.instrumented.chain import Chains, lately_ns
 from raftkit.explain.instrumented.delays.threads import held_locks, swallowed_errors
 from raftkit.explain.instrumented.lines import Origin
 from raftkit.explain.instrumented.missing_await import find_await_behind, missing_awaits
+from raftkit.explain.instrumented.proof import StepProof
 from raftkit.explain.instrumented.rule_order import RULES
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.check import CHECKED_RULES
-from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.doubts import Doubt, find_doubts
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.variables import Field
@@ -41,16 +42,16 @@ class WrongSteps:
     mistakes: list[WrongStep]
 
 
-def wrong_steps(history: History, failure: Failure, shown: Origin | None) -> WrongSteps:
+def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof: StepProof) -> WrongSteps:
     """Return the wrong steps of a run. ``shown`` is the statement at which the failure itself has shown."""
     has_service = failure.blame is not None  # only a test of a service says which layer is to blame
     rules = (rule for rule in RULES if not rule.obstacle(history, has_service=has_service))
     by_rule = {rule: [*islice(rule(history), MOST_STEPS)] for rule in rules}
     harm, doubts = harm_of(failure), find_doubts(history)
     for rule in by_rule.keys() & CHECKED_RULES:
-        by_rule[rule] = [each for each in by_rule[rule] if _may_be_cause(each, harm, doubts)]
+        by_rule[rule] = [each for each in by_rule[rule] if _is_read_right(each, doubts)]
     errors = [each for each in by_rule.pop(swallowed_errors) if each.harm & harm]
-    chains = Chains(history, failure, [*by_rule.values()])
+    chains = Chains(history, failure, [*by_rule.values()], proof.may_be_blamed)
 
     step = next(reversed(chains.from_failure(shown)), None)
     cause = step and (find_error_behind(history, step, errors) or find_await_behind(history, step) or step)
@@ -62,22 +63,33 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None) -> Wro
     told = {each.breach for each in (step, cause) if each}
     others = [each for each in (*harmful, *errors, *of_asyncio) if each.breach not in told]
     sure = (each for rule in CHECKED_RULES for each in by_rule.get(rule, ()) if each.is_sure)
-    proved = [each for each in sure if each.is_borne_out(doubts) and not each.needs_copy]
+    proved = [each for each in sure if each.is_borne_out(doubts)]
+    proved = [*_with_witnesses(proved, proof)]
     proved += (
         each for each in by_rule[held_locks] if each.delay_ns and each.breach is Breach.LOCK_NOT_RELEASED
     )
-    return WrongSteps(chains, cause, _in_order(others), _own_mistakes(chains, proved, step))
+    return WrongSteps(
+        chains, cause and proof.as_cause(cause), _in_order(others), _own_mistakes(chains, proved, step)
+    )
 
 
-def _may_be_cause(wrong: WrongStep, harm: Harm, doubts: dict[Field, Doubt]) -> bool:
-    """A failure is evidence, too. So a reading counts until it is contradicted, and a lost vote needs no other copy."""
-    if wrong.needs_copy and not (wrong.only and wrong.only & harm):
-        return False
+def _with_witnesses(steps: list[WrongStep], proof: StepProof) -> Iterator[WrongStep]:
+    """Yield for each kind and statement the first step that needs no witness, or has one."""
+    found = set()
+    for wrong in _in_order(steps):
+        code = wrong.breach, wrong.step.place.stack[:2]
+        if code not in found and (confirmed := proof.confirmed(wrong)):
+            found.add(code)
+            yield confirmed
+
+
+def _is_read_right(wrong: WrongStep, doubts: dict[Field, Doubt]) -> bool:
+    """A failure is evidence, too. So a reading counts until it is contradicted."""
     is_misread = any(
         doubts[each].contradicted < wrong.at.position for each in wrong.rests_on if each in doubts
     )
     # A wrong request is itself what contradicts a reading, and the harmful one need not be the first.
-    return not (wrong.is_sure and is_misread) or wrong.breach is Breach.WRONG_REQUEST
+    return not is_misread or wrong.breach is Breach.WRONG_REQUEST
 
 
 def _own_mistakes(chains: Chains, steps: list[WrongStep], cause: WrongStep | None) -> list[WrongStep]:

@@ -5,7 +5,8 @@
 3. the write of a wrong value that the failure's own step depends on;
 4. the cause from the trace, with the line of the failure's own step.
 
-Each other mistake of the run is a finding, with its own line and advice.
+It is only a hint unless ``proof.py`` says otherwise. Each other proved mistake of the run is a finding, with its own
+line and advice.
 """
 
 from collections.abc import Collection, Iterator
@@ -20,6 +21,7 @@ from raftkit.explain.instrumented.inputs import wrong_input
 from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.explain.instrumented.missing_await import find_leading_to, missing_awaits
 from raftkit.explain.instrumented.own_step import SHORT_TIMEOUT, own_step
+from raftkit.explain.instrumented.proof import StepProof, is_hint
 from raftkit.explain.instrumented.snapshot_sender import with_remedy
 from raftkit.explain.instrumented.stale import find_stale_read, with_stale_read
 from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
@@ -31,10 +33,12 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import TraceMark, Write
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.applying import refused_snapshot
+from raftkit.field_rules.witnesses import is_suspicion
 from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
 from raftkit.model import WRONG_STEP, BugPattern, Code, CodeBasis, Failure, UnrelatedStep, remedies
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
+from raftkit.trace.copies import Copies
 
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
@@ -42,12 +46,13 @@ MOST_MISTAKES = 50
 """Each excerpt searches the recording. A lab has a few wrong statements, but a forged recording can have hundreds."""
 
 
-def wrong_step(failure: Failure, history: History) -> Cause:
+def wrong_step(failure: Failure, history: History, copies: Copies | None) -> Cause:
     """Return the cause, the line and the advice that an instrumented run shows."""
     own = own_step(history, failure)
     shown = origin_of(history, own) if own else None  # the statement at which the failure itself has shown
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
-    steps = wrong_steps(history, failure, shown)
+    proof = StepProof(history, failure, copies)
+    steps = wrong_steps(history, failure, shown, proof)
     if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
         cause = _unless_never_run(failure, history, unwritten, steps.cause)
         # While ``persist`` is empty, each missing save only says that again.
@@ -56,18 +61,18 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     uses = (shown,) if shown and crash_inputs else ()
     if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
         # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
-        finding = UnrelatedStep(cause="open_to_do", **to_do._asdict())
+        finding = UnrelatedStep(cause="open_to_do", text=to_do.text, advice=to_do.advice, code=to_do.code)
         cause = Cause("", (), "", code=shown.code(""), place=shown.step.place, findings=[finding])
     else:
-        cause = _best_cause(failure, history, steps, shown, uses)
+        cause = _best_cause(failure, history, steps, shown, uses, proof)
     others = _not_told_yet(steps.others, cause, failure)[:MOST_OTHERS]
     # Beside a cause, a delay mostly follows from it. Without one, it is the best lead to what the test has missed.
     stalls = [] if cause.name else _not_told_yet(steps.chains.stalls()[:1], cause, failure)
     return replace(
         cause,
-        also_seen=[each.text for each in others],
+        also_seen=[*dict.fromkeys(each.text for each in (*stalls, *others))],
         hints=[each.text for each in others if each.delay_ns is None],
-        findings=[*cause.findings, *_findings(failure, history, cause, [*stalls, *steps.mistakes])],
+        findings=[*cause.findings, *_findings(failure, history, cause, steps.mistakes)],
     )
 
 
@@ -114,7 +119,12 @@ def _findings(
                 history, Failure(kind=WRONG_STEP, summary="", code=own.code), own.place
             )
             yield UnrelatedStep(
-                cause=own.name, text=own.text, advice=own.advice, code=own.code, fields=fields
+                cause=own.name,
+                text=own.text,
+                advice=own.advice,
+                code=own.code,
+                fields=fields,
+                witness=own.witness,
             )
 
 
@@ -142,6 +152,7 @@ def _best_cause(
     steps: WrongSteps,
     shown: Origin | None,
     uses: tuple[Origin, ...],
+    proof: StepProof,
 ) -> Cause:
     """Return the cause for a rule's step; or else for a wrong input of the failure's own step; or only that line."""
     wrong = steps.cause
@@ -152,6 +163,8 @@ def _best_cause(
         wrong = refused_snapshot(history, failure.servers[0], failure.index)
     if wrong is None and shown and (wrong := wrong_input(history, shown, failure.kind)):
         wrong = _with_source(steps.chains, history, wrong)
+        if not uses:  # only a crash at that value shows that it has done harm
+            wrong = proof.as_cause(replace(wrong, may_be_safe=True))
     if wrong:
         return cause_of_step(failure, history, wrong, uses)
     if (
@@ -167,10 +180,12 @@ def _best_cause(
             text=text,
             code=code,
             place=shown.step.place,
+            is_hint=True,
         )
         return _as_pattern(cause, pattern, remedies.BUILD_AS_LEADER)
     if shown and (stale := find_stale_read(history, shown, None)):
-        return with_stale_read(history, _at_step(failure, history, shown.step), stale)
+        cause = with_stale_read(history, _at_step(failure, history, shown.step), stale)
+        return replace(cause, is_hint=not has_trait(failure.kind, Trait.SAFETY | Trait.RAISED))
     return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
 
 
@@ -215,6 +230,7 @@ def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
 
 def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tuple[Origin, ...]) -> Cause:
     """Return a step as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
+    is_only_hint, witness = is_hint(wrong), wrong.witness
     wrong = with_remedy(history, wrong)
     origin = origin_of(history, wrong.step, _inputs(wrong))
     if origin and (mixed := request_of_two_terms(wrong, origin.use.statement.position)):
@@ -239,7 +255,12 @@ def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tu
         rule=wrong.rule or wrong.breach.rule,
         wrong_field=wrong.wrong_field,
         code=_excerpt(history, wrong, origin, uses) if origin else None,
+        is_hint=is_only_hint,
+        witness=witness,
     )
+    # The source has no statement for that step. But a suspicion may have taken an unused field for the variable.
+    if cause.code and cause.code.basis is CodeBasis.UNWRITTEN and not is_suspicion(wrong):
+        cause = replace(cause, is_hint=False)
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
     return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
 
@@ -294,9 +315,12 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
     """Point a cause at an empty function or an open To do on its way. A crash is shown where it is, all the same."""
     if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
         return replace(cause, place=origin.step.place) if origin else cause
-    return replace(
-        cause, text=". ".join(filter(None, (cause.text, stub.text))), advice=stub.advice, code=stub.code
-    )
+    text = ". ".join(filter(None, (cause.text, stub.text)))
+    if origin and cause.name and not (cause.is_hint or stub.is_due):
+        return replace(
+            cause, text=text, place=origin.step.place
+        )  # a guess must not take a proved step's excerpt
+    return replace(cause, text=text, advice=stub.advice, code=stub.code, is_hint=not stub.is_due)
 
 
 def _inputs(wrong: WrongStep) -> Inputs:

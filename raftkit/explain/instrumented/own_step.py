@@ -9,7 +9,6 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.from_trace.applying import FOREIGN_SNAPSHOT
-from raftkit.explain.from_trace.contradictions import find_contradiction
 from raftkit.explain.instrumented.lines.log_start import find_half_move
 from raftkit.explain.unwritten import NO_ENTRIES
 from raftkit.field_rules.recording.execution import Execution
@@ -18,6 +17,7 @@ from raftkit.field_rules.recording.life import END, Life, Place
 from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field, State
 from raftkit.field_rules.rules.requests import ENTRIES, PREV_TERM
+from raftkit.field_rules.witnesses.contradictions import find_contradiction
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Explanation, Failure
 from raftkit.model import paper_rules as paper

@@ -25,11 +25,16 @@ _ASIDE = "log$|print|debug|trace|^kill|^(un)?lock$|^string$"
 
 
 class Stub(NamedTuple):
-    """The function's head, a sentence for the cause, and what to do."""
+    """The function's head, a sentence for the cause, and what to do.
+
+    Attributes:
+        is_due: Whether the failure surely needs it: it is a To do on the way, or has returned the wrong value.
+    """
 
     code: Code
     text: str
     advice: str
+    is_due: bool = True
 
 
 class _ToDo(NamedTuple):
@@ -44,12 +49,14 @@ class _ToDo(NamedTuple):
 def find_stub(history: History, origin: Origin | None) -> Stub | None:
     """Return the stub that lies on the way to a step. Where no line is proved, any To do that is due comes next."""
     program, due = history.program, _due_to_dos(history)
+    # A To do that no statement leads to may have nothing to do with the failure.
+    unconnected = [stub._replace(is_due=False) for stub in due]
     if origin is None:
-        return next(iter(due), None)
+        return next(iter(unconnected), None)
     is_proved = origin.basis is CodeBasis.RULE
     way = [origin.use.site.function, *origin.called, *(() if is_proved else origin.functions)]
     way.sort(key=lambda name: name in program.functions)  # first those without any statement
-    elsewhere = () if is_proved else due
+    elsewhere = () if is_proved else unconnected
     hollow = filter(None, (_hollow(program, name, is_proved=is_proved) for name in origin.called))
     return next(chain(_in_functions(due, way), elsewhere, hollow), None)
 
@@ -78,7 +85,7 @@ def _due_to_dos(history: History) -> list[Stub]:
 
 
 def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
-    """Return a function as a stub if it does nothing but lock, unlock, and perhaps return a constant."""
+    """Return a function as a stub if it has no statement, or does nothing but lock, unlock and return a constant."""
     declared = [each for each in program.declarations if each[0] == name]
     may_be_empty = mentions(
         "|".join((_ASIDE, *SAVING_FUNCTIONS)), [name]
@@ -90,12 +97,16 @@ def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
         return None  # the statements of a nested function count as those of the function around it
     sites = [program.sites[number] for number in program.functions.get(name, ())]
     body = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
+    if sites and not body:
+        return None  # its whole job may be to lock, or to unlock
     if not (words := _hollow_text(body, is_proved=is_proved)):
         return None
     code = unwritten_code(
         program, name, file, sorted({line, *(site.line for site in body)}), line, f"{name} {words}"
     )
-    return Stub(code, f"On the way, the server calls {name}, which {words}", f"write {name}")
+    return Stub(
+        code, f"On the way, the server calls {name}, which {words}", f"write {name}", is_due=is_proved
+    )
 
 
 def _hollow_text(body: list[Site], *, is_proved: bool) -> str:

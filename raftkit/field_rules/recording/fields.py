@@ -375,14 +375,17 @@ class FieldReading:
         for path in filter(self._may_be_log, self._shapes):
             has_dummy = self._has_dummy(path)
             # The indexes count from a field, from the index in the first entry, or from 0.
-            bases = sorted(
-                self.named_like(Field.BASE, int), key=partial(self._offsets_from_first_entry, path)
-            )
+            bases = sorted(self.named_like(Field.BASE, int), key=self._is_constant)
+            bases.sort(key=partial(self._offsets_from_first_entry, path))
             sources = [*bases, path, ""]
             for source, shift in product(sources, (0, 1, -1) if has_dummy else (1, 0, 2)):
                 later_ways = after_a_snapshot(source, shift, has_dummy)
                 for later in later_ways if snapshots else later_ways[:1]:
                     yield LogPositions(path, source, shift, has_dummy, *later)
+
+    def _is_constant(self, path: str) -> bool:
+        """Whether a field never changes. A lab may have an unused ``snapshotIndex`` beside the log's real start."""
+        return len({sample.values[path] for sample in self._samples if path in sample.values}) < 2
 
     def _offsets_from_first_entry(self, log: str, path: str) -> int:
         """Count the different distances between a field and the index in the log's first entry.

@@ -63,7 +63,7 @@ class History:
         layout: Which field of the implementation is which variable of Figure 2.
         lives: The incarnations of all servers. ``changes``, ``received`` and ``emitted`` merge their lists.
         unread_cut: The write and the snapshot's index from which on no log can be read, if there is such a write.
-        reads_votes: False if the servers may have voted in replies that cannot be read.
+        reads_votes: False until a reply has shown how this Raft votes. Without any, votes may travel unseen.
     """
 
     def __init__(self, recording: Recording, trace: RunHistory) -> None:
@@ -107,8 +107,7 @@ class History:
             if reply.is_yes:
                 voters = self._votes[reply.call.term, reply.call.source]
                 voters.setdefault(reply.place.server, reply.place.position)
-        reply_count = sum(mark.shows(RpcReplied) for mark in self.emitted)
-        self.reads_votes = any(self.replies(VOTE)) or reply_count == len([*self.replies(*MessageKind)])
+        self.reads_votes = self.quorum.size == 1 or any(self.replies(VOTE))
 
     def _infer_entries(self) -> None:
         """Fill in the entries of requests that carry some, but in a form that cannot be read."""
@@ -124,7 +123,7 @@ class History:
         if Field.BASE in self.layout.paths:
             return None
         for at, change in enumerate(self.changes):
-            if (index := cut_without_new_start(change)) is None:
+            if (index := _snapshot_before_cut(change)) is None:
                 continue
             for later in self.changes[at:]:
                 later.before, later.after = replace(later.before, log=None), replace(later.after, log=None)
@@ -330,6 +329,18 @@ def cut_without_new_start(change: Writes) -> int | None:
     got = change.write_of(Field.LOG).message_at_hand()
     if got and type(got.event) is SnapshotTaken and got.event.index > old.base:
         return got.event.index
+    return None
+
+
+def _snapshot_before_cut(change: Writes) -> int | None:
+    """The same for a cut in any thread: it may be for the last snapshot that the server has got."""
+    old, new = change.before.log, change.after.log
+    if old is None or new is None or old.base != new.base or new.last >= old.last:
+        return None
+    write = change.write_of(Field.LOG)
+    for got in reversed(write.life.received_between(0, write.at_ns)):
+        if type(got.event) is SnapshotTaken:
+            return got.event.index if got.event.index > old.base else None
     return None
 
 

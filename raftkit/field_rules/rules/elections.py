@@ -33,9 +33,9 @@ def unelected_leaders(history: History) -> Iterator[WrongStep]:
             continue  # the server rightly leads, and only the number that it names is wrong
         is_elected = history.quorum.is_majority(history.voters(act.server, term, act.position))
         if not is_elected and (wrong := _how_it_came_to_lead(history, act, term)):
-            yield wrong
+            yield replace(wrong, led_term=term)
         elif is_elected and (write := _term_taken_as_leader(history, act, term)):
-            yield replace(_stayed_leader(write, term), may_be_safe=True)
+            yield replace(_stayed_leader(write, term), may_be_safe=True, led_term=term)
 
 
 def _term_taken_as_leader(history: History, act: TraceMark, term: int) -> Write | None:
@@ -74,7 +74,8 @@ def _how_it_came_to_lead(history: History, act: TraceMark, term: int) -> WrongSt
         return _elected_without_majority(history, promotion.write_of(Field.ROLE), term)
     if roles and roles[0] and roles[0] != LEADER:  # it has stepped down, if only just after it took the term
         return _acted_as_leader(act, term, roles[0], has_led=True)
-    return _stayed_leader(term_write, term) if term_write else None
+    has_unknown_role = bool(roles) and roles[0] is None
+    return _stayed_leader(term_write, term) if term_write and not has_unknown_role else None
 
 
 def last_promotion(place: Place) -> Writes | None:

@@ -172,7 +172,7 @@ def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Wro
             text = (
                 f"{did}{_request_clause(write)}. It does not lead, and no other server has had such an entry"
             )
-            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write), entries=entries)
+            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write), entries=entries, led_term=term)
     return None
 
 

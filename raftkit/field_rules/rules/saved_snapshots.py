@@ -2,19 +2,19 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
 from itertools import dropwhile
 
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field, State
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.logs import log_changes, snapshot_index
 from raftkit.field_rules.rules.saving import is_save
 from raftkit.field_rules.wrong_step import Flaw, Omitted, SaveTrial, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS
+from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
 
 
@@ -78,8 +78,12 @@ def torn_saves(history: History) -> Iterator[WrongStep]:
             f"{save.who} saved a snapshot up to index {new.base} {save.when}, with a log that still began after "
             f"index {old.base}. It cut the log only afterwards, so a restart could find two that do not belong together"
         )
-        step, trial = _save_and_later_cut(history, save), SaveTrial(save, partial(_is_behind, new.base))
-        yield WrongStep(Breach.SAVED_BEFORE_CUT, text, step, has_effect=False, trial=trial)
+        # A server that knows where its snapshot ends can finish the cut at a restart. Then its copy has that entry.
+        promise = Promise(kind=PromiseKind.ENTRY, server=save.server, term=new.base_term or 0, index=new.base)
+        step = _save_and_later_cut(history, save)
+        yield WrongStep(
+            Breach.SAVED_BEFORE_CUT, text, step, has_effect=False, trial=SaveTrial(promise, save.line)
+        )
 
 
 def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark | None:
@@ -104,11 +108,6 @@ def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark
             if event.snapshot_bytes != next(filter(None, (each.snapshot_bytes for each in earlier)), None):
                 return save
     return None
-
-
-def _is_behind(index: int, restored: State) -> bool | None:
-    """Whether a restarted server does not know where its snapshot ends. If it does, it can finish the cut."""
-    return (restored.log.base < index - 1 and (restored.applied or 0) < index) if restored.log else None
 
 
 def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
 
 from raftkit.field_rules.breaches import SAVES, Breach
 from raftkit.field_rules.harm import Harm
@@ -14,6 +13,7 @@ from raftkit.field_rules.recording.variables import NOBODY, OF_THE_LOG, Field, S
 from raftkit.field_rules.rule import Certainty, RunSort, rule
 from raftkit.field_rules.rules.votes import cannot_count
 from raftkit.field_rules.wrong_step import Flaw, Omitted, SaveTrial, Taken, WrongStep
+from raftkit.model.promise import Promise, PromiseKind
 from raftkit.support.text import listed
 from raftkit.trace import Persisted
 from raftkit.trace.calls import PaperCall
@@ -74,8 +74,20 @@ def _not_saved(history: History, place: TraceMark, disk: TraceMark) -> WrongStep
         _unsaved_write(place, call, disk.state, write),
         may_be_safe=not _is_promise(history, place, call),
         rests_on=(write.variable,),
-        trial=SaveTrial(disk, partial(_lacks_promise, history, place, call, write.variable), is_plain),
+        trial=SaveTrial(_promise_of(place, call, write.variable, is_plain=is_plain), place.line),
     )
+
+
+def _promise_of(place: TraceMark, call: PaperCall, variable: Field, *, is_plain: bool = False) -> Promise:
+    """Return what a message promises about a variable."""
+    promise = Promise(kind=PromiseKind.TERM, server=place.server, term=call.term, is_plainly_unsaved=is_plain)
+    if variable is Field.TERM:
+        return promise
+    if variable is Field.VOTE:
+        return replace(promise, kind=PromiseKind.VOTE, candidate=call.source)
+    index, log = _promised_index(place, call), place.state.log
+    term = log.term_at(index) if log else None
+    return replace(promise, kind=PromiseKind.ENTRY, index=index, term=term or 0)
 
 
 def _lacks_promise(
@@ -179,6 +191,7 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
         text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
+        promise = _broken_promise(history, before, restart.life, variable)
         yield WrongStep(
             Breach.NOT_RESTORED,
             text,
@@ -186,36 +199,40 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
             only=harm,
             lost=variable,
             rests_on=(Field.LOG if variable in OF_THE_LOG else variable,),
-            may_be_safe=not _breaks_promise(history, before, restart.life, variable),
+            may_be_safe=promise is None,
+            trial=SaveTrial(promise, restart.line) if promise else None,
         )
     if (disk := save or before.born) is None:
         return
     for place in before.emitted[before.emitted.index(disk) :]:
         wrong = _not_saved(history, place, disk)
-        if wrong and wrong.trial and wrong.trial.is_lost(now):  # this restart is the trial
+        if wrong and place.call and _lacks_promise(history, place, place.call, wrong.rests_on[0], now):
             text = f"{wrong.text}. It restarted {restart.when} without it"
-            yield replace(wrong, text=text, only=None, lost=wrong.rests_on[0], trial=None)
+            yield replace(wrong, text=text, only=None, lost=wrong.rests_on[0])
 
 
-def _breaks_promise(history: History, before: Life, after: Life, variable: Field) -> bool:
-    """Whether a restarted server serves others without what it had promised them in its last term.
+def _broken_promise(history: History, before: Life, after: Life, variable: Field) -> Promise | None:
+    """Return what a server had promised others in its last term, and lacks when it serves them after a restart.
 
     The fields at a save are not always what it holds: a thread may save, without the lock, what it has encoded before.
     """
     last, now = before.state_at(END), after.first
-    promises = [
-        call
-        for place in before.emitted
-        if (call := place.replied) and call.term == last.term and _is_promise(history, place, call)
-    ]
     if after.first_output is None:
-        return False
-    if variable is Field.TERM:
-        return any((now.term or 0) < call.term for call in promises)
-    if variable is Field.VOTE:
-        is_free_again = Field.VOTE in history.variables and (now.term, now.vote) == (last.term, NOBODY)
-        return is_free_again and any(call.is_vote_request for call in promises)
-    return any(now.log and call.is_append and now.log.last < call.covered_index for call in promises)
+        return None
+    is_free_again = Field.VOTE in history.variables and (now.term, now.vote) == (last.term, NOBODY)
+    for place in reversed(before.emitted):
+        call = place.replied
+        if call is None or call.term != last.term or not _is_promise(history, place, call):
+            continue
+        if variable is Field.TERM:
+            is_broken = now.term is not None and now.term < call.term
+        elif variable is Field.VOTE:
+            is_broken = is_free_again and call.is_vote_request
+        else:
+            is_broken = now.log is not None and call.is_append and now.log.last < call.covered_index
+        if is_broken:
+            return _promise_of(place, call, variable)
+    return None
 
 
 def _differences(history: History, saved: State, now: State) -> Iterator[tuple[Field, str]]:

@@ -43,9 +43,8 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         yield WrongStep(
             Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write, flaw=Flaw.VALUE)
         )
-    elif new.last > max(
-        old.last, new.base
-    ):  # it has dropped too few entries, so the rest have higher indexes now
+    elif new.last > max(old.last, new.base) and not _may_have_got(history, write, new.last):
+        # It has dropped too few entries, so the rest have higher indexes now.
         text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
         moved = range(new.base + 1, new.last + 1)
         yield WrongStep(
@@ -60,6 +59,14 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         yield WrongStep(
             Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice, may_be_safe=not _is_sent(write, new)
         )
+
+
+def _may_have_got(history: History, write: Write, index: int) -> bool:
+    """Whether a request may have brought an index. Some leaders send the rest of their log with the snapshot."""
+    calls = (history.trace.delivered_call(got.event) for got in write.life.received_between(0, write.at_ns))
+    return any(
+        call is not None and call.carries(index) is not False and not call.may_be_heartbeat for call in calls
+    )
 
 
 def _is_sent(write: Write, log: Log) -> bool:

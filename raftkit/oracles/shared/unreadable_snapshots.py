@@ -1,4 +1,4 @@
-"""Notices an InstallSnapshot whose fields cannot be read, and names the checks that skip it.
+"""Notices a snapshot whose place in the log cannot be read, and names the checks that skip it.
 
 Unlike an unreadable AppendEntries, it casts no doubt on what the oracles conclude from the other messages.
 """
@@ -6,8 +6,9 @@ Unlike an unreadable AppendEntries, it casts no doubt on what the oracles conclu
 from collections.abc import Callable, Collection
 
 from raftkit.model import NotJudged
+from raftkit.oracles.shared.record import Record
 from raftkit.trace import Event, RpcSent
-from raftkit.trace.messages import MessageKind, key_of, kind_of, number
+from raftkit.trace.messages import MessageKind, key_of, kind_of, number, unplaced_payload
 
 _OF_MEMBERS = ("one_change", "members_from_log")
 _OF_LOGS = ("commit_safety", "promises_kept", *_OF_MEMBERS)
@@ -26,6 +27,7 @@ _READERS = {
     "last_included_term": _OF_MEMBERS,
 }
 """The oracles that conclude less without each field."""
+_READERS_OF_ENTRIES = (*_OF_HELD_ENTRIES, "leader_completeness", *_OF_LOGS)
 
 
 class UnreadableSnapshots:
@@ -66,3 +68,34 @@ class UnreadableSnapshots:
             missing=tuple(name for name in self._unread if type(args) is dict and key_of(args, name) is None),
         )
         return (skipped,)
+
+
+class UnplacedPayloads:
+    """Follows the requests, until an AppendEntries has data that raftkit cannot place."""
+
+    reads = (RpcSent,)
+
+    def __init__(self, oracles: Collection[str], record: Record) -> None:
+        self._oracles = tuple(name for name in oracles if name in _READERS_OF_ENTRIES)
+        self._record = record
+        self._key: object = None
+        self.on_done: Callable[[], None] = lambda: None
+
+    def __call__(self, event: Event) -> None:
+        """Look at one request."""
+        assert type(event) is RpcSent
+        call = self._record.calls[event.call]
+        if call.may_bring_data and call.is_append:
+            self._key = unplaced_payload(event.args)
+            self.on_done()
+
+    @property
+    def not_judged(self) -> tuple[NotJudged, ...]:
+        """What the oracles could not judge."""
+        if self._key is None or not self._oracles:
+            return ()
+        instead = (
+            f"an AppendEntries has bytes in {self._key!s:.40}, and raftkit cannot tell where they belong"
+        )
+        what = "an AppendEntries with only entries; or with a snapshot that ends at prev_log_index"
+        return (NotJudged(what=what, instead=instead, oracles=self._oracles),)

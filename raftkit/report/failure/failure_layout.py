@@ -95,11 +95,19 @@ def cause_rows(record: ReportedResult) -> list[tuple[str, str]]:
     rows = (
         *call_rows(failure),
         ("blame", blame_text(record)),
-        ("seen" if is_bare or is_symptom(failure) else "cause", cause),
+        ("seen" if is_bare else cause_label(failure), cause),
+        ("witness", failure.witness),
         ("crash", failure.crash),
         ("pause", failure.pause.text if failure.pause else ""),
     )
     return [(label, text) for label, text in rows if text]
+
+
+def cause_label(failure: Failure) -> str:
+    """Return how much the explanation's sentence says: ``cause`` is only for what is proved."""
+    if is_symptom(failure):
+        return "seen"
+    return "hint" if failure.explanation and failure.explanation.is_hint else "cause"
 
 
 def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
@@ -129,6 +137,7 @@ def _findings(record: ReportedResult, room: int, width: int | None) -> list[str]
         lines += [
             "  finding: a mistake that is not known to lead to this failure",
             _row("step", _prose(step.text, room)),
+            *([_row("witness", _prose(step.witness, room))] if step.witness else []),
             *code_lines(step.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width),
             *fact_lines(
                 step.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room, record.implementation
@@ -151,7 +160,7 @@ def noticed_elsewhere(failure: Failure) -> str:
     """Return a sentence to follow the cause, if a check has convicted one server and the cause is about others."""
     causing = failure.explanation.servers if failure.explanation and failure.explanation.broken_by else ()
     is_convicted = len(failure.servers) == 1 and has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
-    if not (causing and is_convicted) or failure.servers[0] in causing:
+    if not (causing and is_convicted) or cause_label(failure) == "hint" or failure.servers[0] in causing:
         return ""
     return f". That is the wrong step; a check failed later, on S{failure.servers[0]}"
 

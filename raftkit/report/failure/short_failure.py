@@ -33,6 +33,7 @@ from raftkit.report.failure.crash_rows import code_of, last_words, own_frames, s
 from raftkit.report.failure.failure_layout import (
     NOT_IN_COURSE,
     blame_text,
+    cause_label,
     code_lines,
     deferred_line,
     noticed_elsewhere,
@@ -40,7 +41,7 @@ from raftkit.report.failure.failure_layout import (
 )
 from raftkit.report.failure.field_facts import fact_lines, telling_facts
 from raftkit.report.failure.needs import needs_row
-from raftkit.report.failure.service_rows import call_rows, has_telling_blame, is_symptom
+from raftkit.report.failure.service_rows import call_rows, has_telling_blame
 from raftkit.report.failure.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult, faster_rows
@@ -133,8 +134,8 @@ def short_report(
 
 
 def _also_seen(failure: Failure) -> list[str]:
-    """A step that is no finding may be safe, or follow from the cause. It is a lead only where no cause is known."""
-    hints = failure.explanation.hints if failure.explanation and cause_of(failure)[0] == "cause" else ()
+    """A step that is no finding may be safe or misread, so only the full report has it."""
+    hints = failure.explanation.hints if failure.explanation else ()
     return [text for text in other_steps(failure) if text not in hints]
 
 
@@ -192,6 +193,7 @@ class _Rows:
             yield from self.text(name, text, detail.prose)
         yield from self.text("cause", NO_CAUSE if says_if_none and lacks_cause(failure) else "")
         yield from self.text(*cause_of(failure), detail.cause)
+        yield from self.text("witness", failure.witness, detail.prose)
         yield from self.text("crash", failure.crash, detail.prose)
         yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)
 
@@ -200,6 +202,7 @@ class _Rows:
         detail, finding = self.detail, shown_finding(failure)
         if finding:
             yield from self.text("finding", f"{NOT_THE_CAUSE}: {finding.text}", detail.cause)
+            yield from self.text("witness", finding.witness, detail.prose)
         shown = finding or failure
         code = shown.code and around_marked(shown.code, detail.source)
         yield from code_lines(code, self.spec, self.label("code"), self.width)
@@ -318,7 +321,7 @@ def _room(width: int | None) -> int:
 
 
 def cause_of(failure: Failure) -> tuple[str, str]:
-    """Return ``cause`` and the event to blame; or ``seen`` and what was seen, if no event can be blamed."""
+    """Return ``cause`` or ``hint``, and the event to blame; or ``seen`` and what was seen, if there is none."""
     label, text = _cause_of(failure)
     return label, short_server_names(text)
 
@@ -329,7 +332,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
         if failure.kind == UNRELATED:
             return "step", blamed
         if (bare := explanation.bare_cause) is None:
-            return "seen" if is_symptom(failure) else "cause", blamed + noticed_elsewhere(failure)
+            return cause_label(failure), blamed + noticed_elsewhere(failure)
         if has_trait(failure.kind, Trait.NAMES_STEP):
             return "cause", failure.observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest

@@ -35,8 +35,10 @@ BASIS_WORDS = {
     CodeBasis.WAIT: "it waits here",
     CodeBasis.PATH: "the exact line is unknown",
 }
+HINT_WORDS = "it was observed here"
+"""In place of the words for a proved step."""
 _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
-"""Only the line of a proved step gets ``>``. No run can prove where missing code belongs."""
+"""Only the line of a proved step gets ``>``, and that of a hint ``?``. No run can prove where missing code belongs."""
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")
@@ -64,8 +66,13 @@ class ListingRow:
 def code_place(code: Code) -> str:
     """Return ``raft.py:212 in on_reply (the wrong step happened here)``."""
     function = f" in {shorten(code.function, LONGEST_TEXT)}" if code.function else ""
-    basis = f" ({BASIS_WORDS[code.basis]})" if code.basis else ""
+    words = HINT_WORDS if _mark(code) == "?" else code.basis and BASIS_WORDS[code.basis]
+    basis = f" ({words})" if words else ""
     return sanitize_line(f"{code.file}:{code.line}{function}{basis}")
+
+
+def _mark(code: Code) -> str:
+    return _MARKS.get(code.basis or CodeBasis.RULE, "?" if code.is_hint else ">")
 
 
 def around_marked(code: Code, most: int) -> Code:
@@ -115,6 +122,7 @@ def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: P
         lines=moved(code.lines[:MOST_LINES]),
         excerpt=moved(code.excerpt),
         in_full=moved(code.in_full),
+        led_by=code.led_by and moved((code.led_by,))[0],
     )
 
 
@@ -138,7 +146,7 @@ def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRo
         if place and not 0 < line.line - lines[place - 1].line <= 1 + line.blank_above:
             yield ListingRow(text=GAP)
         is_place = (line.file, line.line) == (code.file, code.line)
-        mark = _MARKS.get(code.basis or CodeBasis.RULE, ">") if is_place else " "
+        mark = _mark(code) if is_place else " "
         is_skipped = line.has_run is False and mark == " "
         begins_skip = is_skipped and not (place and lines[place - 1].has_run is False)
         yield ListingRow(

@@ -35,6 +35,8 @@ def report_json(record: ReportedResult, severity: str) -> dict[str, Any]:
     return {
         "headline": headline(record),
         "cause": "" if label == "seen" else text,
+        "cause_is_proved": label in ("cause", "step") and bool(text),
+        "witness": record.failure.witness,
         "seen": text if label == "seen" else "",
         "advice": (shown_finding(record.failure) or record.failure).advice,
         "repeat": record.repeat,

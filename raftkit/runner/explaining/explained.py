@@ -22,6 +22,7 @@ from raftkit.trace import Event, read_trace
 if TYPE_CHECKING:
     from raftkit.explain.failed_run import Variations
     from raftkit.field_rules.recording.records import Recording
+    from raftkit.trace.copies import Copies
 
 _fork_of = once_for_each_lab(fork_of)
 
@@ -32,6 +33,7 @@ def explained(
     variations: "Variations | None" = None,
     recording: "Recording | None" = None,
     events: list[Event] | None = None,
+    copies: "Copies | None" = None,
 ) -> Result:
     """Return a result with the explanation of its failure. The states of a recording are written beside the trace."""
     failure, package = result.failure, go_package(request.location, request.mode)
@@ -60,7 +62,12 @@ def explained(
                 result, failure=with_service_fields(failure, recording, RunHistory(events), result.trace_file)
             )
         result, states = explain(
-            result, events, recording, go_package=package, variations=variations if events else None
+            result,
+            events,
+            recording,
+            go_package=package,
+            variations=variations if events else None,
+            copies=copies,
         )
         if recording is not None:
             from raftkit.explain.instrumented.recorded_changes import changes_of

@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING, Any
 from raftkit.errors import RaftkitError
 from raftkit.model import SECOND, Failure, RunMode, SideFailure
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
+from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun, RunProgram
 from raftkit.support.explaining_limits import AFTER_STEP_NS
 
 if TYPE_CHECKING:
     from raftkit.runner.gotest.tracing.tap_reader import TapReader
+    from raftkit.runner.gotest.tracing.taps import Tap
 
 
 @dataclass(frozen=True)
@@ -33,18 +34,18 @@ class RuleChecker:
         """Give a run to the oracles, and to the rules on fields if it has recorded those.
 
         Args:
-            run_program: Starts a copy of a server from its disk, if a rule asks for one.
+            run_program: Starts a copy of a server from its disk, if a suspicion needs that witness.
             seeks_stall: Whether to look, too, for something that was overdue at the end.
         """
-        from raftkit.runner.gotest.tracing.rule_check import check_rules  # slow to import
+        # These are slow to import.
+        from raftkit.runner.gotest.tracing.copies import taps_of
+        from raftkit.runner.gotest.tracing.rule_check import check_rules
 
-        def repeat(**changes: Any) -> ProcessResult:
-            return run_program(replace(tapped.program, **changes)).ended
+        def rerun(**changes: Any) -> "list[Tap]":
+            return taps_of(run_program(replace(tapped.program, **changes)).ended)
 
         sources = self.program.sources if tapped.program.records_fields else None
-        return check_rules(
-            self._reader, tapped.ended, seeks_stall=seeks_stall, sources=sources, repeat=repeat
-        )
+        return check_rules(self._reader, tapped.ended, rerun, seeks_stall=seeks_stall, sources=sources)
 
     def find_step_at(
         self, found_ns: int, kind: str, whole: GoTestRun, run_program: RunProgram

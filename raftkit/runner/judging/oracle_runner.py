@@ -33,7 +33,7 @@ from raftkit.oracles import (
 )
 from raftkit.oracles.rpc_flood import RpcFlood
 from raftkit.oracles.shared.unclear_ballots import UnclearBallots
-from raftkit.oracles.shared.unreadable_snapshots import UnreadableSnapshots
+from raftkit.oracles.shared.unreadable_snapshots import UnplacedPayloads, UnreadableSnapshots
 from raftkit.runner.request import GO_TEST_REMARKS
 from raftkit.suite import Test
 from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
@@ -100,6 +100,8 @@ class OracleRunner:
         self._snapshots = UnreadableSnapshots(needs)
         if schedules.UNREADABLE_SNAPSHOTS.is_in(schedule):
             self._subscribe(self._snapshots)
+        self._payloads = UnplacedPayloads(needs, self.record)
+        self._subscribe(self._payloads)
         self.facts = RequiredEvents(test.must_happen, quorum, test.voters)
         self._excuses = RequiredEvents(test.excuses, quorum, test.voters)
         for listener in (self._unreadable, self.facts, self._excuses):
@@ -223,12 +225,24 @@ class OracleRunner:
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
         """The messages that oracles could not read, and the oracles that gave up."""
-        return self.blind_spots + self._snapshots.not_judged
+        return self.blind_spots + self._snapshots.not_judged + self._untried_saves
+
+    @property
+    def _untried_saves(self) -> tuple[NotJudged, ...]:
+        return tuple(
+            NotJudged(
+                what="a RequestVote with the paper's fields, which raftkit can send to a copy of the server",
+                instead=f"a {kind} may have been saved before its request came, and no copy has told",
+                oracles=("saved_first",),
+            )
+            for kind, is_kept in self.record.excused.items()
+            if not is_kept
+        )
 
     @property
     def blind_spots(self) -> tuple[NotJudged, ...]:
         """The part of ``not_judged`` that may hide an election or a commit, so that the run proves no stall."""
-        unseen = self._unreadable.not_judged + self._unclear.not_judged
+        unseen = self._unreadable.not_judged + self._unclear.not_judged + self._payloads.not_judged
         known = {name for one in unseen for name in one.oracles}
         return unseen + tuple(
             NotJudged(what="only messages that raftkit can read", instead=oracle.gave_up, oracles=(name,))

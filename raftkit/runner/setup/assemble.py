@@ -77,21 +77,13 @@ def assemble_side_run(
     test: Test,
     seed: str,
     trace: Trace,
-    on_simulation: OnSimulation | None = None,
     *,
     needs_log: bool = True,
 ) -> RaftGroup:
-    """Return the group for a side run: the test's servers on a reliable network, with ordinary services.
-
-    Args:
-        on_simulation: That of a collector, if the side run is to be recorded like the request's own run.
-    """
-    if on_simulation is None:
-        # It must end as it did beside the first run, so it gets no debugger, probes or recorder.
-        request = request.varied(request.change)
+    """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
+    # It must end as it did beside the first run, so it gets no debugger, probes or recorder.
+    request = request.varied(request.change)
     simulation = Simulation(make_world(request, test, seed), seed)
-    if on_simulation is not None:
-        on_simulation(simulation, trace)
     options = ClusterOptions(
         servers=test.servers,
         voters=test.voters,

@@ -25,7 +25,7 @@ def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
     except InvalidRecording:
         return FieldsChecked(blind_spot="the recording of the fields cannot be read")
     with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
-        check = check_fields(recording, events, disks.start_copy)
+        check = check_fields(recording, events, disks)
     return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out, len(check.rules))
 
 

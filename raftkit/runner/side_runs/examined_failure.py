@@ -14,6 +14,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.collector import RecordCollector
 from raftkit.runner.side_runs.instrumented_run import record, record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
+from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.support.explaining_limits import AFTER_STEP_NS, MOST_FIELD_EVENTS
 from raftkit.trace import read_trace
 
@@ -30,14 +31,15 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
     )
     request = replace(request, purpose=purpose, trace_file="")
     collector = RecordCollector(purpose)
+    disks = SavedDisks()
     try:
         if result.failure.kind == WRONG_STEP:
             return _examine_step(request, purpose, result)
-        again, recording = record(request, collector)
+        again, recording = record(request, collector, disks)
     except InvalidRecording:
         return without_line(result, "left a recording that cannot be read")
     is_same_run = again.trace_digest == result.trace_digest or collector.digest.matches(result.trace_file)
-    return explained(result, request, recording=recording) if is_same_run else again
+    return explained(result, request, recording=recording, copies=disks) if is_same_run else again
 
 
 def _examine_step(request: RunRequest, purpose: ForExplanation, result: Result) -> Result:

@@ -48,12 +48,17 @@ class Success:
 
 
 class Promises(TakesByKind):
-    """Remembers the last promises of a run that can be tried."""
+    """Remembers the last promises of a run that can be tried.
+
+    Attributes:
+        ballot: The method and the arguments of a real RequestVote, once one has arrived.
+    """
 
     def __init__(self, group: RaftGroup, record: Record) -> None:
         self._group = group
         self._cluster = group.cluster
         self._record = record
+        self.ballot: tuple[str, bytes] | None = None
         self._votes: deque[Vote] = deque(maxlen=TRIED)
         self._successes: deque[Success] = deque(maxlen=TRIED)
         self._newest: dict[int, Success] = {}  # of each follower
@@ -70,6 +75,7 @@ class Promises(TakesByKind):
             self._on_append(event, call, call.append)
         elif call.ballot is not None:
             handled = self._cluster.network.handled(event.call)
+            self.ballot = self.ballot or handled
             self._asked[event.call] = self._cluster.saved(event.target), *handled
 
     def _on_replied(self, event: RpcReplied) -> None:

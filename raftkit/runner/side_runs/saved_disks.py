@@ -1,36 +1,35 @@
-"""Keeps what the servers of a checked run save, so that a rule on fields can have a copy started from any save."""
+"""Starts copies of a test's servers from what these have saved, and hands them requests for votes."""
 
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Sequence
 from contextlib import closing
 from functools import partial
+from typing import Any
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group import RaftGroup
-from raftkit.contract import locate
-from raftkit.field_rules.copies import COPY_NS
-from raftkit.field_rules.recording.life import TraceMark
-from raftkit.field_rules.recording.records import Recording
+from raftkit.model import MS
 from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
-from raftkit.runner.purpose import ForCheck
-from raftkit.runner.side_runs.collector import RecordCollector
-from raftkit.runner.side_runs.recording_parts import InvalidRecording
-from raftkit.runner.side_runs.restarted_copy import RestartedCopy
+from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.runner.simulated_run import SimulatedRun
-from raftkit.trace import Event, Persisted, ServerCreated
+from raftkit.trace import Event, Persisted, RpcReplied, RpcSent, ServerCreated
+from raftkit.trace.copies import Numbers
 
 MOST_BYTES = 64 << 20
 """Of all saves together. Later ones are not kept."""
+QUICK_LOOK_NS = MS
+"""All questions should have their answers before the copy's own election timeout."""
 
 
 class SavedDisks(Instrument):
-    """The state and the snapshot of a server after each save and each start, by the line of that event."""
-
-    def __init__(self) -> None:
-        self._disks: dict[int, tuple[bytes, bytes]] = {}
-        self._bytes = 0
+    """Keeps the state and the snapshot of each server after each save and each start."""
 
     def listen(self, group: RaftGroup, record: Record) -> None:
-        self._disks.clear()  # those of an earlier try
+        self._disks: dict[int, list[tuple[int, Disk | None]]] = defaultdict(
+            list
+        )  # by server, each with its line
         self._bytes = 0
         group.cluster.trace.subscribe(partial(self._keep, group.cluster), Persisted, ServerCreated)
 
@@ -40,29 +39,56 @@ class SavedDisks(Instrument):
     def _keep(self, cluster: Cluster, event: Event) -> None:
         assert isinstance(event, Persisted | ServerCreated)
         self._bytes += event.state_bytes + (event.snapshot_bytes or 0)
-        if self._bytes <= MOST_BYTES:
-            self._disks[cluster.trace.lines] = cluster.disk(event.server)
+        disk = (*cluster.disk(event.server), None) if self._bytes <= MOST_BYTES else None
+        self._disks[event.server].append((cluster.trace.lines, disk))
 
-    def start_copy(self, mark: TraceMark) -> tuple[Recording, list[Event]] | None:
-        """Record a copy that starts from the disk which its server had at a mark; None if that cannot be done."""
-        disk = self._disks.get(mark.line)
-        if disk is None:
-            return None
-        run = self._run
-        collector = RecordCollector(ForCheck(), keeps_events=True)
-        reader = run.oracle_runner.record.reader
-        copy = RestartedCopy(run.request, run.test, run.group, reader, collector.on_simulation)
+    def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
+        """Return the replies of a copy that starts from the disk which a server had at a line of the trace."""
+        disks = self._disks[server]
+        count = bisect_right(disks, line, key=lambda each: each[0])
+        disk = disks[count - 1][1] if count else None
+        return [] if disk is None else _replies(self._run, server, disk, requests)
 
-        def begin() -> None:
-            copy.start(mark.server, (*disk, None))
-            copy.cluster.sleep(COPY_NS)
-            copy.is_over = True
 
-        with closing(copy.trace):
-            copy.run(begin)
-        raft = locate(run.request.implementation).raft
-        try:
-            recording = collector.parts.assemble(raft, run.test.servers, run.request.mode.clock_factor)
-        except InvalidRecording:
-            return None
-        return recording, collector.events
+class LastDisks:
+    """The disks at the end of a run. An oracle ends the run before its server saves again."""
+
+    def __init__(self, run: SimulatedRun) -> None:
+        self._run = run
+
+    def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
+        """Return the replies of a copy that starts from a server's disk."""
+        return _replies(self._run, server, self._run.cluster.saved(server), requests)
+
+
+def _replies(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numbers]) -> list[Any]:
+    ballot = run.promises.ballot
+    if ballot is None or run.edition.is_app:  # an app's request is bytes on a connection
+        return []
+    copy = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
+    sender = next(other for other in range(run.test.servers) if other != server)
+    replies: list[Any] = []
+
+    def on_replied(event: Event) -> None:
+        assert isinstance(event, RpcReplied)
+        replies.append(event.reply)
+
+    def has_answered(count: int) -> bool:
+        return len(replies) == count
+
+    def begin() -> None:
+        copy.start(server, disk)
+        for count, numbers in enumerate(requests, 1):
+            copy.cluster.network.hand_in(sender, server, *ballot, numbers)
+            copy.wait(partial(has_answered, count), look_ns=QUICK_LOOK_NS)
+            if not has_answered(count):
+                break
+        copy.is_over = True
+
+    copy.trace.subscribe(on_replied, RpcReplied)
+    own_requests: list[Event] = []
+    copy.trace.subscribe(own_requests.append, RpcSent)
+    with closing(copy.trace):
+        copy.run(begin)
+    # A copy that stands for election at once has a new term and a vote, whatever its disk had.
+    return [] if own_requests else replies

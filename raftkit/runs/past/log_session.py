@@ -134,7 +134,8 @@ def _wrong_step(source: str, wanted: LogFilter) -> Line | None:
             )
     if at_ns is None or (wanted.to_ns is not None and wanted.to_ns < at_ns):
         return None
-    return Line(at_ns, "TEST", sanitize_line(f"{WRONG_STEP}  {known.broken_by}"), LineStyle.FAILURE)
+    label = "hint" if known.is_hint else WRONG_STEP
+    return Line(at_ns, "TEST", sanitize_line(f"{label}  {known.broken_by}"), LineStyle.FAILURE)
 
 
 def _with_line(added: Line, lines: Lines) -> Lines:

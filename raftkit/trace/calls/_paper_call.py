@@ -53,7 +53,7 @@ def as_paper_call(call: Call, *, has_commands: bool) -> PaperCall | None:
     Args:
         has_commands: Whether any leader of the run accepts a command.
     """
-    if call.kind is None or call.term is None or call.proves_nothing:
+    if call.kind is None or call.term is None or call.proves_nothing or call.may_bring_data:
         return None
     args = call.request.args
     index, term = (messages.prefixed_number(args, meaning) for meaning in _NAMED_ENTRY[call.kind])

@@ -208,6 +208,8 @@ class ProgramWorld:
             case FailSave(after=after):
                 self._saves_left = after
             case DeliverRequest(source=source, method=method, args=args):
+                if message.numbers:
+                    args = msgspec.msgpack.encode(msgspec.msgpack.decode(args) | message.numbers)
                 self._request = message
                 self._tell(
                     said.RequestEvent(time=self._time, source=source, method=method, args=msgspec.Raw(args))

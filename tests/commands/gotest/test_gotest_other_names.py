@@ -49,7 +49,7 @@ def test_an_unreadable_snapshot_is_named_and_costs_no_proof(monkeypatch):
     assert objection(tapped(*run, taps.GetStateReturned(0, 2, 1, True))) == "ElectionSafetyViolated"
     monkeypatch.setattr(rule_check, "find_stall", lambda events: "stuck")
     check = rule_check.check_rules(
-        Mock(read_checked=lambda *_: tapped(*run)), Mock(lab_ns=60 * SECOND), seeks_stall=True
+        Mock(read_checked=lambda *_: tapped(*run)), Mock(lab_ns=60 * SECOND), Mock(), seeks_stall=True
     )
     assert (check.stall, "commit_safety" in check.blind_spot) == ("stuck", True)
 

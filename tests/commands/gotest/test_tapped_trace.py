@@ -203,7 +203,7 @@ def test_taps_that_cannot_be_read_are_neither_clean_nor_a_finding(tmp_path, writ
         code=0, strike="", output=tmp_path / "output", lab_ns=0, wall_seconds=0, cpu_seconds=0
     )
     reader = TapReader(Package(tmp_path, tmp_path, "raft"), RunMode(), Limits())
-    check = check_rules(reader, ended, seeks_stall=True)
+    check = check_rules(reader, ended, lambda **_: [], seeks_stall=True)
     assert (check.broken_rule, check.stall, bool(check.blind_spot)) == (None, "", True)
 
 

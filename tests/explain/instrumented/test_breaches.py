@@ -9,7 +9,6 @@ import pytest
 from watching import REFERENCE, edited, watch
 
 from raftkit.field_rules.breaches import Breach
-from raftkit.report.failure.short_failure import shown_finding
 
 
 @dataclass(frozen=True)
@@ -68,9 +67,12 @@ BUGS = {
         "chaos/partitions::TestLostElectionChaos",
     ),
     Breach.ACTED_AS_LEADER: Bug(
-        "self.current_term, self.role == LEADER", "self.current_term, self.role != CANDIDATE"
+        "self.current_term, self.role == LEADER",
+        "self.current_term, self.role != CANDIDATE and self.current_term > 0",
     ),
-    Breach.ELECTED_WITHOUT_MAJORITY: Bug("2 * len(self._votes) >", "4 * len(self._votes) >", "TestOldLeader"),
+    Breach.ELECTED_WITHOUT_MAJORITY: Bug(
+        "2 * len(self._votes) >", "4 * len(self._votes) >", "2A::TestManyElections2A"
+    ),
     Breach.WIN_IGNORED: Bug("2 * len(self._votes) >", "len(self._votes) >"),
     Breach.VOTED_TWICE: Bug(
         " and self.voted_for in (None, args.candidate_id)", "", "2A::TestManyElections2A"
@@ -234,7 +236,9 @@ def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_p
     failure = watch(edited(tmp_path, *bug.given, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
     told = failure.explanation
     if breach is Breach.CANDIDATE_WENT_ON:  # it is a delay, and its test fails by a check, not by a timeout
-        told = failure = shown_finding(failure)
+        assert "stayed a candidate" in told.also_seen[0]
+        assert told.findings == ()
+        return
     assert told.cause == breach.name.lower(), told
     assert bool(failure.advice) == (breach not in WITHOUT_ADVICE)
     function, line = bug.place()

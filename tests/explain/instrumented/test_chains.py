@@ -75,17 +75,18 @@ def test_a_next_index_that_stays_behind_does_not_hold_up_a_follower_that_has_all
     assert blamed(tmp_path, "TestAgree", *RESENDS, NO_WAKE).explanation.cause == "not_applied"
 
 
-def test_a_delay_is_the_cause_of_a_timeout_and_else_a_finding(tmp_path):
+def test_a_delay_is_the_cause_of_a_timeout_and_never_a_finding(tmp_path):
     run = watch(edited(tmp_path, NO_WAKE), "TestAgree", tmp_path)
     timeout = run.blamed()
     assert (timeout.explanation.cause, timeout.advice) == ("not_applied", "")
+    assert (timeout.explanation.is_proved, timeout.code.is_hint, timeout.code.headline) == (False, True, "")
     assert "kill" not in [link.function for each in timeout.explanation.waits for link in each.chain]
     for variant in ("", WRONG_VALUE):
         check = Failure(
             kind="CheckFailed", summary="", variant=variant, explanation=Explanation(source="", rule="")
         )
         told = replace(run, result=replace(run.result, failure=check)).blamed().explanation
-        assert (told.cause, [each.cause for each in told.findings]) == ("", ["not_applied"])
+        assert (told.cause, told.findings, told.also_seen) == ("", (), (timeout.explanation.broken_by,))
 
 
 def test_a_wrong_value_is_not_the_cause_of_a_hang(tmp_path):

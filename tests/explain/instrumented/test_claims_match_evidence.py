@@ -154,7 +154,7 @@ def test_an_index_that_a_loop_has_chosen_is_not_blamed_on_the_caller(tmp_path: P
         tmp_path, "2B::TestFailNoAgree2B", ("rf.isMajority(count) {", "rf.isMajority(count + 1) {")
     )
     assert {"if rf.isMajority(count + 1) {", "rf.commitIndex = index"} <= set(shown(failure))
-    assert failure.code.function == "matches"
+    assert (failure.code.function, failure.code.led_by.function) == ("commitUpTo", "matches")
 
 
 @slow
@@ -294,9 +294,10 @@ def test_an_entry_with_the_snapshots_index_is_the_dummy(own_index: int | None, l
 
 
 @slow
-def test_a_request_that_alone_counts_from_zero_is_wrong(tmp_path: Path) -> None:
+def test_a_request_that_alone_counts_from_zero_is_suspected(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "TestAgree", ("LastLogIndex: last,", "LastLogIndex: last - 1,"))
-    assert failure.explanation.cause == "wrong_request"
+    assert (failure.explanation.cause, failure.explanation.is_proved) == ("vote_refused", False)
+    assert any("names -1 as its last index" in text for text in failure.explanation.hints)
 
 
 # -- a field that a Raft does not use is not to blame ------------------------------

@@ -1,4 +1,4 @@
-"""A seeded sample of generated bugs. The last screen must not show fewer places, or mark more wrong lines."""
+"""A seeded sample of generated bugs. The last screen must not show fewer places, or blame more wrong lines."""
 
 import ast
 from collections import Counter
@@ -8,6 +8,7 @@ from importlib import import_module
 import pytest
 from watching import watch
 
+from raftkit.model import CodeBasis
 from raftkit.report import ReportedResult
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.screen.last_screen import COLUMNS, ROWS, shrunk
@@ -34,10 +35,10 @@ def lines_in_loops(file):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("file", "shown", "right_marks", "wrong_marks"),
+    ("file", "shown", "right_lines", "wrong_lines"),
     [("bench/ordinary_raft.py", 10, 1, 2), ("impls/reference_asyncio/raft.py", 5, 0, 0)],
 )
-def test_the_counts_do_not_fall(file, shown, right_marks, wrong_marks, tmp_path, monkeypatch):
+def test_the_counts_do_not_fall(file, shown, right_lines, wrong_lines, tmp_path, monkeypatch):
     """A change to one of these Rafts changes its draw. Then count again, with the explainer as it was."""
     monkeypatch.syspath_prepend(ROOT / "bench")
     bugs, judge = (
@@ -52,8 +53,14 @@ def test_the_counts_do_not_fall(file, shown, right_marks, wrong_marks, tmp_path,
         run = watch(raft, "TestInstallAndRestart", raft.parent)
         if run.result.failure:
             screen = last_screen(run)
-            counts.update(judgement := judge(screen, bug), failed=1)
-            print(bug, judgement, screen, sep="\n")
+            # The mark is on the wrong write or reply. The planted line is mostly the one that has led there.
+            code = run.blamed().code
+            blames = bool(code) and code.basis in (CodeBasis.RULE, CodeBasis.STALE)
+            is_right = blames and abs(code.line_to_mend[1] - bug.line) <= 2
+            counts.update(
+                is_shown=judge(screen, bug)["is_shown"], is_right=is_right, is_wrong=blames and not is_right
+            )
+            print(bug, screen, sep="\n")
     assert counts["is_shown"] >= shown, counts
-    assert counts["is_mark_right"] >= right_marks, counts
-    assert counts["has_mark"] - counts["is_mark_right"] <= wrong_marks, counts
+    assert counts["is_right"] >= right_lines, counts
+    assert counts["is_wrong"] <= wrong_lines, counts

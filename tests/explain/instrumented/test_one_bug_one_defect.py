@@ -102,7 +102,9 @@ def test_a_deposed_leader_is_one_defect_whichever_request_it_builds(tmp_path: Pa
 
 
 def test_a_follower_that_has_never_led_is_no_deposed_leader(tmp_path: Path) -> None:
-    failure = blamed(tmp_path, "TestAgree", ("self.role == LEADER\n", "self.role != CANDIDATE\n"))
+    failure = blamed(
+        tmp_path, "TestAgree", ("self.role == LEADER\n", "self.role != CANDIDATE and self.current_term > 0\n")
+    )
     assert (failure.explanation.cause, failure.code.pattern) == ("acted_as_leader", None)
 
 

@@ -27,7 +27,10 @@ def blamed(folder, test, *edits, seed=1):
             id="argument",
         ),
         pytest.param(
-            "if 2 * len(self._votes) >", "if 4 * len(self._votes) >", "TestOldLeader", id="condition"
+            "if 2 * len(self._votes) >",
+            "if 4 * len(self._votes) >",
+            "2B::TestFailNoAgree2B",
+            id="condition",
         ),
         pytest.param(
             "args = AppendEntriesArgs(self.current_term, self._me, prev, prev_term, entries, self.commit_index)",

@@ -72,11 +72,12 @@ def test_the_only_condition_that_reads_the_rules_inputs_is_marked(tmp_path):
     assert marked(failure).startswith("is_free =")
 
 
-def test_a_missing_test_marks_none_of_the_correct_ones(tmp_path):
+def test_a_missing_test_marks_the_reply_and_blames_none_of_the_correct_ones(tmp_path):
     failure = blamed(
         tmp_path, "2A::TestManyElections2A", (" and self.voted_for in (None, args.candidate_id)", "")
     )
-    assert (failure.code.basis, failure.code.function, marks(failure)) == (CodeBasis.PATH, "request_vote", [])
+    assert (failure.code.led_by, failure.code.function, marks(failure)) == (None, "request_vote", [">"])
+    assert marked(failure) == "return RequestVoteReply(self.current_term, is_granted)"
     assert "is_free = args.term == self.current_term" in shown(failure)
 
 
@@ -161,7 +162,9 @@ def test_an_empty_helper_on_the_way_is_named(tmp_path):
         ("        self._restore()\n", "        self._restore()\n        self._election_at = 0\n"),
         ("wait(rest if", "wait(0.01 if"),
     )
-    assert (failure.code.basis, failure.code.headline) == (CodeBasis.UNWRITTEN, "_postpone_election is empty")
+    assert (failure.code.basis, failure.code.function) == (CodeBasis.UNWRITTEN, "_postpone_election")
+    assert failure.explanation.broken_by.endswith("calls _postpone_election, which is empty")
+    assert (failure.explanation.is_proved, failure.code.headline) == (False, "")
 
 
 def test_a_helper_that_returns_a_constant_is_named(tmp_path):
@@ -171,7 +174,8 @@ def test_a_helper_that_returns_a_constant_is_named(tmp_path):
         ("(args.last_log_term, args.last_log_index) >= ours", "self._is_complete(args)"),
     )
     failure = blamed(tmp_path, "TestShortStorm", *edits)
-    assert failure.code.headline == "_is_complete always returns True"
+    assert failure.explanation.broken_by.endswith("calls _is_complete, which always returns True")
+    assert failure.explanation.is_proved
 
 
 def test_a_get_state_that_never_says_leader_is_marked_without_a_log(tmp_path):
@@ -259,7 +263,7 @@ def test_an_empty_log_that_ends_at_minus_one_is_not_outdated(tmp_path):
     assert not [text for text in accusations(run.history()) if text.startswith("VOTED_FOR_OUTDATED_LOG")]
 
 
-def test_a_guard_that_would_have_said_yes_too_is_not_marked(tmp_path):
+def test_a_guard_that_would_have_said_yes_too_is_not_blamed(tmp_path):
     helper = """    def _is_free(self, args):
         if self.voted_for is None:
             return True
@@ -271,21 +275,17 @@ def test_a_guard_that_would_have_said_yes_too_is_not_marked(tmp_path):
         ("self.voted_for in (None, args.candidate_id)", "self._is_free(args)"),
     )
     failure = blamed(tmp_path, "2A::TestManyElections2A", *edits)
-    assert (failure.explanation.cause, marks(failure)) == ("voted_twice", [])
+    assert (failure.explanation.cause, failure.code.led_by) == ("voted_twice", None)
 
 
 @pytest.mark.parametrize(
-    ("crashes", "cause"),
-    [
-        ("self.log.entries[len(self.log.entries)]", "exception"),
-        ("1 // self.log.entries[-1].term", "wrong_entry"),
-    ],
+    "crashes", ["self.log.entries[len(self.log.entries)]", "1 // self.log.entries[-1].term"]
 )
-def test_an_entry_with_a_wrong_term_causes_only_a_crash_that_reads_its_term(tmp_path, crashes, cause):
+def test_a_crash_is_no_witness_for_an_entry_with_a_wrong_term(tmp_path, crashes):
     appends = "self.log.append([Entry(self.current_term, command)])"
     failure = blamed(tmp_path, "TestAgree", (appends, f"self.log.append([Entry(0, command)]); {crashes}"))
-    assert failure.explanation.cause == cause
-    assert any("term 0" in text for text in failure.explanation.also_seen) == (cause == "exception")
+    assert failure.explanation.cause == "exception"
+    assert any("term 0" in text for text in failure.explanation.hints)
 
 
 def test_empty_heartbeats_beside_refused_entries_withhold_nothing(tmp_path):

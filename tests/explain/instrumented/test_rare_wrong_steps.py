@@ -19,9 +19,7 @@ def test_a_log_that_is_cut_without_a_new_start_is_not_said_to_be_uncut(tmp_path)
     edit = "self.log = self.log.compacted(index)\n", f"{cut}\n"
     run = watch(edited(tmp_path, edit), "TestSnapshot", tmp_path)
     failure = run.blamed()
-    assert failure.explanation.cause == "wrong_compaction"
-    assert "and did not change base_index" in failure.explanation.broken_by
-    assert marked(failure) == cut
+    assert any("and did not change base_index" in text for text in failure.explanation.hints)
     assert not [text for text in accusations(run.history()) if "did not shorten" in text]
 
 

@@ -63,7 +63,7 @@ def test_each_form_of_a_gap_shows_the_check_and_the_change(tmp_path, start, chec
     assert around_marked(failure.code, 2).lines[0].text.strip() == check
     assert words in failure.explanation.broken_by
     assert ("role", "_observe_term") in [(fact.name, fact.function) for fact in failure.fields]
-    assert failure.advice.endswith(f"again just before line {failure.code.line}")
+    assert failure.advice.endswith(f"again just before line {failure.code.line_to_mend[1]}")
 
 
 def test_a_wrong_check_after_the_gap_is_not_called_stale(tmp_path):

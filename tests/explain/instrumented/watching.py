@@ -18,6 +18,7 @@ from raftkit.field_rules.wrong_step import STALL_NS
 from raftkit.model import Failure, Limits, Result, RunMode
 from raftkit.runner import RunRequest
 from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Event, read_trace
 from raftkit.trace.run_history import RunHistory
@@ -32,6 +33,7 @@ class WatchedRun:
     result: Result
     events: list[Event]
     recording: Recording
+    copies: SavedDisks | None = None
 
     def history(self) -> History:
         return History(self.recording, RunHistory(self.events))
@@ -39,7 +41,7 @@ class WatchedRun:
     def blamed(self) -> Failure:
         """Return the run's failure as ``blame`` explains it."""
         assert self.result.failure, f"the run has not failed: {self.result.verdict}"
-        return explain(self.result, self.events, self.recording)[0].failure
+        return explain(self.result, self.events, self.recording, copies=self.copies)[0].failure
 
 
 def watch(
@@ -57,8 +59,9 @@ def watch(
         mode=RunMode(**{"schedule": 3, **mode}),
         trace_file=str(trace_file),
     )
-    result, recording = record(request)
-    return WatchedRun(result, list(read_trace(trace_file)), recording)
+    disks = SavedDisks()
+    result, recording = record(request, None, disks)
+    return WatchedRun(result, list(read_trace(trace_file)), recording, disks)
 
 
 def edited(folder: Path, *edits: tuple[str, str]) -> Path:
@@ -90,16 +93,20 @@ def go_lab(folder: Path, *edits: tuple[str, str]) -> Path:
 
 
 def marked(failure: Failure) -> str:
-    """Return the source of the line that ``>`` marks."""
+    """Return the source of the line to mend: the marked one, or the condition or computation that has led to it."""
     code = failure.code
-    return next(each.text for each in code.lines if (each.file, each.line) == (code.file, code.line)).strip()
+    return next(each.text for each in code.lines if (each.file, each.line) == code.line_to_mend).strip()
+
+
+def _needs_copy(wrong) -> bool:
+    return wrong.trial is not None and not wrong.trial.promise.is_plainly_unsaved and wrong.lost is None
 
 
 def accusations(history: History) -> list[str]:
     """Return what could be blamed for some failure: forbidden steps, and delays that add up to a standstill."""
     texts = []
     for rule in RULES:
-        findings, delays = [each for each in rule(history) if not each.needs_copy], Counter[Breach]()
+        findings, delays = [each for each in rule(history) if not _needs_copy(each)], Counter[Breach]()
         for each in findings:
             delays[each.breach] += each.delay_ns or 0
         texts += [

@@ -42,3 +42,13 @@ def test_the_page_has_the_chosen_names(tmp_path: Path, monkeypatch: pytest.Monke
     page = (tmp_path / "students/ann/report.html").read_text()
     assert "raftkit test TestPersist13C " in page
     assert "TestPersist12C" not in page
+
+
+def test_a_run_that_was_not_examined_inherits_no_cause(tmp_path: Path) -> None:
+    examined = failing("TestPersist12C", "A", 7)
+    alike = graded("TestPersist22C", "2C", 0.0, 10.0, (failed(1, examined.runs[0].broke),))
+    bob = student("Bob", "bob", examined, alike)
+    (problem,) = student_problems(bob)
+    assert (problem.tests, problem.unexamined_tests) == ({"TestPersist12C": 1}, {"TestPersist22C": 1})
+    write_student_page(bob, "Lab 2", tmp_path)
+    assert "were not examined" in (tmp_path / "students/bob/report.html").read_text()

@@ -1,6 +1,6 @@
 """Finds the wrong step nearest to a failure, and goes back from there."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from raftkit.explain.by_kind import WRONG_VALUE, harm_of
 from raftkit.explain.instrumented.chain._damage import damage_of
@@ -27,11 +27,22 @@ from raftkit.model.failure_kinds import Trait, has_trait
 class Chains:
     """The links between the wrong steps of one run, which are given rule by rule, and its failure.
 
+    Args:
+        may_be_blamed: Whether a step may be a link. It is asked only about steps that would be one, since it may start
+            a copy of a server.
+
     Attributes:
         forbidden: The steps that are more than delays, the earliest first.
     """
 
-    def __init__(self, history: History, failure: Failure, by_rule: Sequence[list[WrongStep]]) -> None:
+    def __init__(
+        self,
+        history: History,
+        failure: Failure,
+        by_rule: Sequence[list[WrongStep]],
+        may_be_blamed: Callable[[WrongStep], bool],
+    ) -> None:
+        self._may_be_blamed = may_be_blamed
         self._history, self._failure, harm = history, failure, harm_of(failure)
         self._by_rule = [[each for each in steps if each.harm & harm] for steps in by_rule]
         stuck_threads = harm & Harm.THREADS  # for a deadlock, a held lock is more than a delay
@@ -50,7 +61,8 @@ class Chains:
 
     def from_failure(self, shown: Origin | None) -> list[WrongStep]:
         """Return the steps that lead to the failure, its cause last. ``shown`` is the failure's own statement."""
-        return next(filter(self._explains_traces_cause, map(self.back_from, self._nearest(shown))), [])
+        chains = map(self.back_from, filter(self._may_be_blamed, self._nearest(shown)))
+        return next(filter(self._explains_traces_cause, chains), [])
 
     def stalls(self) -> list[WrongStep]:
         """Return the first long delay of each rule, whether or not it explains the failure."""
@@ -61,11 +73,15 @@ class Chains:
         """Return the step that has spoiled something on which this one depends."""
         # Where two rules describe one mistake, the one that speaks of this failure's harm says it better.
         earlier = (each for each in (*self._suspects, *self._harmless) if _is_before(each, wrong))
-        return next(self._spoiling(read_by_step(self._history, wrong), earlier), None)
+        sources = self._spoiling(read_by_step(self._history, wrong), earlier)
+        return next(
+            (each for each in sources if _can_mislead(each, wrong) and self._may_be_blamed(each)), None
+        )
 
     def find_source_of_fields(self, place: Place, names: Collection[str]) -> WrongStep | None:
         """The same for a statement that depends on the fields with these names."""
-        return next(self._spoiling(read_by_statement(self._history, place, names)), None)
+        sources = self._spoiling(read_by_statement(self._history, place, names))
+        return next(filter(self._may_be_blamed, sources), None)
 
     def back_from(self, step: WrongStep) -> list[WrongStep]:
         """Return a step, and those from which it follows."""
@@ -144,6 +160,13 @@ def _is_before(source: WrongStep, effect: WrongStep) -> bool:
     if effect.delay_ns is not None and source.delay_ns is None:
         return source.at.position <= effect.step.place.position
     return source.at.position < effect.at.position
+
+
+def _can_mislead(source: WrongStep, effect: WrongStep) -> bool:
+    """A wrong ``last_log_term`` does not excuse a second vote: no rule on terms or on one vote reads that field."""
+    if source.breach is not Breach.WRONG_REQUEST or source.harm & Harm.VOTES:
+        return True
+    return not effect.breach.harm & Harm.VOTES
 
 
 def _reads_wrong_part(crash: Origin, wrong: WrongStep) -> bool:

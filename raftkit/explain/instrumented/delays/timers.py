@@ -94,7 +94,7 @@ def _silences(began: Write, end_ns: int, peer: int, call_ends: dict[int, int]) -
         for mark in began.life.emitted_between(began.at_ns, end_ns)
         if type(mark.event) is RpcSent and mark.event.target == peer
     ]
-    if requests and began.state.role == CANDIDATE:
+    if began.state.role == CANDIDATE and (requests or _has_asked_before(began, peer)):
         return  # asking once is enough
     longest_ns = STALL_NS if requests else SHORTEST_TIMEOUT_NS  # the first request is due at once
     starts: list[tuple[Place, int]] = [(began, began.at_ns), *requests]
@@ -102,6 +102,12 @@ def _silences(began: Write, end_ns: int, peer: int, call_ends: dict[int, int]) -
     for (last, from_ns), until_ns in zip(starts, next_requests_ns, strict=True):
         if until_ns - from_ns > longest_ns:
             yield _Silence(last, peer, from_ns, until_ns)
+
+
+def _has_asked_before(began: Write, peer: int) -> bool:
+    """Whether a candidate has sent its request of this term before it has noted its role."""
+    sent = (mark.sent for mark in began.life.emitted_between(0, began.at_ns))
+    return any(call and (call.target, call.term) == (peer, began.state.term) for call in sent)
 
 
 def _awaited_request(began: Write, silence: _Silence, call_ends: dict[int, int]) -> TraceMark | None:

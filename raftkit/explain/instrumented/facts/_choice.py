@@ -103,7 +103,8 @@ def _fields_at_step(
         return [_before_mark(fields, field, failure.code) for field in found if _is_telling(fields, field)]
 
     of_lines, of_check = at_step(read), at_step(checked_paths(history, failure))
-    of_lines.sort(key=lambda field: field not in of_check)
+    # ``read`` begins with the marked line's field, which the reader will ask about first.
+    of_lines[1:] = sorted(of_lines[1:], key=lambda field: field not in of_check)
     # Almost each handler tests the term and the role, or the timer. These come early only if the check is about them.
     usual = {history.layout.likely_path(Field.TERM), history.layout.likely_path(Field.ROLE)}
     if not is_overdue(failure.kind):

@@ -115,8 +115,9 @@ class Excerpt:
         """Return the nearest lines with their ranks, in reading order."""
         chosen = [(self._code.file, self._code.line)]
         chosen += self._rest_of_statement(chosen[0], chosen)
-        if (caller := self._code.caller) and (caller.file, caller.line) not in chosen:
-            chosen.append((caller.file, caller.line))
+        for line in filter(None, (self._code.caller, self._code.led_by)):
+            if (key := (line.file, line.line)) not in chosen:
+                chosen += [key, *self._rest_of_statement(key, [*chosen, key])]
         while len(chosen) < MOST_EXCERPT_LINES and (left := self._distances.keys() - chosen):
             best = min(left, key=lambda key: (self._distances[key] + self._new_pieces(key, chosen), key))
             chosen += [*self._missing_heads([*chosen, best]), best]

@@ -100,7 +100,12 @@ def _source_names(history: History, place: Place, inputs: Inputs) -> set[str]:
 
 
 class Origin:
-    """The statement to blame, and how it led to the step."""
+    """The statement to blame, and how it led to the step.
+
+    Attributes:
+        use: The statement to blame. It may be a condition or a computation long before the step.
+        marked: The statement that a report marks: the recorded one that has made the wrong write, reply or save.
+    """
 
     def __init__(
         self,
@@ -115,6 +120,8 @@ class Origin:
         self.flow, self._execution, self._path, self._inputs = flow, flow.execution, trail.path, inputs
         self.step, self.use = step, trail.path[-1]
         self._is_proved = trail.is_proved
+        # A step that was not taken has no recorded line, so there the line to blame has the mark.
+        self.marked = trail.made_by if trail.made_by and missing is None else self.use
 
     @cached_property
     def basis(self) -> CodeBasis:
@@ -207,6 +214,7 @@ class Origin:
     def _related(self) -> Iterator[ValueUse]:
         """Yield the statements to show, the most telling first. The excerpt takes as many as fit."""
         flow, step = self.flow, self.step
+        yield self.marked
         yield self.use
         yield from self._caller_of_accessor
         yield from self._way_from_step()
@@ -288,21 +296,30 @@ class Origin:
 
     def code(self, headline: str, extra: tuple["Origin", ...] = ()) -> Code:
         """Return the excerpt. ``extra`` are the statements, of any server, at which the step has shown."""
-        site = self.use.site
+        site = self.marked.site
+        # The rule has proved a forbidden step, even if no single condition before it can be blamed.
+        is_forbidden = self.step.flaw is Flaw.DECISION and self._missing is None
         code = Code(
             file=site.file,
-            line=self._numbers(self.use)[0],
+            line=self._numbers(self.marked)[0],
             function=site.function,
             lines=_in_reading_order(self._lines_that_fit(extra)),
-            basis=self.basis,
+            basis=CodeBasis.RULE if is_forbidden else self.basis,
             headline=headline,
-            moment=self.moment_of(self.use.statement),
+            moment=self.moment_of(self.marked.statement),
+            led_by=self._led_by(),
             caller=next((line for use in self._caller_of_accessor for line in self._lines(use)), None),
         )
         raised = {number for _, each in self._history.records_of(None, Caught) for number in each.stack}
         excerpt = Excerpt(self.flow.program, code, [*self._leads(extra)], {*raised, *self.step.place.stack})
         lines = excerpt.ranked_lines()
         return replace(code, excerpt=lines, in_full=excerpt.whole_function(lines))
+
+    def _led_by(self) -> SourceLine | None:
+        """Return the line to blame, if that is proved, and is not the marked one."""
+        blamed, marked = next(self._lines(self.use)), next(self._lines(self.marked))
+        is_elsewhere = (blamed.file, blamed.line) != (marked.file, marked.line)
+        return blamed if is_elsewhere and self.basis is CodeBasis.RULE else None
 
     def _leads(self, extra: tuple["Origin", ...]) -> Iterator[Lead]:
         """Yield the statements around which the excerpt grows."""
@@ -321,10 +338,10 @@ class Origin:
 
     def _lines_that_fit(self, extra: tuple["Origin", ...]) -> list[tuple[tuple[int, int], SourceLine]]:
         """Return the lines of the most telling statements, each with its rank. A statement fits whole or not at all."""
-        blamed, *related = [(self, use) for use in self._related()]
+        marked, blamed, *related = [(self, use) for use in self._related()]
         effects = [(other, use) for other in extra for use in (other._path[0], other.use)]
         shown: dict[tuple[str, int], tuple[tuple[int, int], SourceLine]] = {}
-        for origin, use in (blamed, *effects, *related):
+        for origin, use in (marked, blamed, *effects, *related):
             new = {(line.file, line.line): (origin._order(use, extra), line) for line in origin._lines(use)}
             if len(shown.keys() | new.keys()) <= MOST_LINES:
                 shown = new | shown  # a line keeps the values with which it was first shown

@@ -5,6 +5,7 @@ removes the wrong step, too: of 17 planted bugs, it singled out a condition in s
 """
 
 from collections.abc import Collection, Iterator, Sequence
+from itertools import filterfalse
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.explain.instrumented.lines.flow import CALLERS, Flow, ValueUse, variables_of
@@ -40,6 +41,11 @@ def _flags(flow: Flow, use: ValueUse) -> dict[str, ValueUse]:
     return {name: source for name in use.reads if (source := flow.source(use, name)) and is_flag(source)}
 
 
+def _is_result_of_call(flag: ValueUse) -> bool:
+    """Whether a flag only says that an RPC got through. The network has decided that, and not the RPC's arguments."""
+    return mentions("^call", flag.site.calls)
+
+
 def by_inputs(flow: Flow, tests: Sequence[ValueUse], inputs: Collection[str]) -> list[ValueUse]:
     """Return the way to the only expression that has let a step run and depends on the rule's inputs; else nothing.
 
@@ -63,7 +69,7 @@ def _ways(flow: Flow, use: ValueUse, depth: int) -> Iterator[list[ValueUse]]:
     yield [use]
     if not depth:
         return
-    for flag in _flags(flow, use).values():
+    for flag in filterfalse(_is_result_of_call, _flags(flow, use).values()):
         if variables_of(flag, ""):
             yield from ([use, *way] for way in _ways(flow, flag, depth - 1))
             continue

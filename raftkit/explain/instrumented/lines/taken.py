@@ -27,10 +27,15 @@ _ARITHMETIC = ("+", "-", "*", "/", "//", "%")
 
 
 class Trail(NamedTuple):
-    """The statements from a step back to the one to blame. If none is proved, the last is only the place to show."""
+    """The statements from a step back to the one to blame. If none is proved, the last is only the place to show.
+
+    Attributes:
+        made_by: The recorded statement that has made the wrong write, reply or save, if the path leads away from it.
+    """
 
     path: list[ValueUse]
     is_proved: bool = True
+    made_by: ValueUse | None = None
 
 
 def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: str) -> Trail:
@@ -57,7 +62,16 @@ def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: st
         return _trail_of_result(flow)
     if step.flaw is Flaw.REFUSAL:
         return _trail_of_refusal(flow, step, written)
-    return _special_trail(flow, step) or _trail_of_value_or_decision(flow, step, inputs, written)
+    trail = _special_trail(flow, step) or _trail_of_value_or_decision(flow, step, inputs, written)
+    return trail if step.flaw is Flaw.DROPPED else trail._replace(made_by=_maker(flow, step, written))
+
+
+def _maker(flow: Flow, step: Taken, written: str) -> ValueUse:
+    """Return the statement that has put a wrong value into a message or a field, or the call that has asked for it."""
+    value = _value_expression(flow, step, written)
+    if value is None:
+        return _up_to_deciding_caller(flow, step)[-1]
+    return flow.stack[0] if isinstance(step.place, Write) else value
 
 
 def _trail_of_result(flow: Flow) -> Trail:

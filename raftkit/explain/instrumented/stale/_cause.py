@@ -46,7 +46,8 @@ def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:
 
 def _excerpt(history: History, stale: StaleRead, gap: Gap) -> Code:
     """Return the lines in the order in which they ran, with their times."""
-    read, place, marked = stale.fields[0].read, stale.origin.step.place, gap.unchecked.site
+    read, place, marked = stale.fields[0].read, stale.origin.step.place, gap.step.site
+    unchecked = gap.unchecked.site
     first, *later = filter(None, (gap.relock, gap.unchecked, gap.step))
     moments = [
         (read.shown.site, read.shown.line, read.use.statement.at_ns),
@@ -67,5 +68,6 @@ def _excerpt(history: History, stale: StaleRead, gap: Gap) -> Code:
         lines=tuple(lines.values()),
         basis=CodeBasis.STALE,
         headline=f"{place.who} acted on a {'check' if read.is_check else 'value'} that went stale",
-        moment=stale.origin.moment_of(gap.unchecked),
+        moment=stale.origin.moment_of(gap.step),
+        led_by=None if unchecked is marked else lines[unchecked.file, unchecked.line],
     )

@@ -86,20 +86,26 @@ def explained_in_raft(
             own = replace(
                 own, watch_note="the second run, which looks for the line, left no recording of Raft"
             )
-        explained, states = explain(replace(result, failure=own), seen, recording, go_package=package)
+        explained, states = explain(
+            replace(result, failure=own), seen, recording, go_package=package, copies=written.copies(events)
+        )
         assert explained.failure is not None
         tries.append((explained.failure, check, explained, states, seen))
         if _has_lines(explained.failure):
             break
     found, check, result, states, seen = max(
-        tries, key=lambda each: (_has_lines(each[0]), cause_of(each[0])[0] == "cause")
+        tries, key=lambda each: (_has_lines(each[0]), cause_of(each[0])[0] in ("cause", "hint"))
     )
     write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
     if index is not None:
         found = _if_after(found, RunHistory(events).first_start_line(index))
     assert found.explanation is not None
     label, text = cause_of(found)
-    observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
+    observed, cause, text = (
+        failure.observed,
+        found.explanation.cause,
+        text if label in ("cause", "hint") else "",
+    )
     moments = found.explanation.moments
     if check in (at_index, written.objection, written.wrong_apply):
         told = _told(replace(check, failure=found))  # the explainer may have corrected the check's sentence
@@ -135,6 +141,7 @@ def explained_in_raft(
         advice=found.advice or failure.advice,
         code=found.code,
         fields=found.fields,
+        witness=found.witness,
         watch_note="" if found.code else found.watch_note,
         servers=found.servers,
         term=found.term,
@@ -172,7 +179,9 @@ def explained_rule(
         )
     seen = [*events[: objection.line], TestEnded(events[objection.line - 1].at_ns, "failed", result.reason)]
     recording = recording_until(objection.line)
-    explained, states = explain(replace(result, failure=failure), seen, recording, go_package=package)
+    explained, states = explain(
+        replace(result, failure=failure), seen, recording, go_package=package, copies=written.copies(events)
+    )
     if events[-1].at_ns > seen[-1].at_ns + AFTER_RULE_NS:  # else a second reading would add next to nothing
         recording = recording_until(len(events) - 1)
     if recording and events[-1].at_ns + AFTER_RULE_NS < result.lab_ns:  # the test itself went on
@@ -226,10 +235,16 @@ def _if_after(found: Failure, line: int) -> Failure:
     if told is None or not 0 < told.cause_line < line:
         return found
     told = replace(
-        told, broken_by="", cause="", cause_line=0, cause_ns=None, also_seen=(told.broken_by, *told.also_seen)
+        told,
+        broken_by="",
+        cause="",
+        is_proved=None,
+        cause_line=0,
+        cause_ns=None,
+        also_seen=(told.broken_by, *told.also_seen),
     )
     note = "no source is shown: raftkit found no wrong step after that entry was made"
-    return replace(found, explanation=told, code=None, fields=(), advice="", watch_note=note)
+    return replace(found, explanation=told, code=None, fields=(), advice="", witness="", watch_note=note)
 
 
 def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) -> list[Objection]:

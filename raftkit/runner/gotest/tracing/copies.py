@@ -1,67 +1,82 @@
-"""Starts a copy of a server from what it has saved in a lab's own test.
+"""Starts a copy of a server from what it has saved in a lab's own test, and hands it requests for votes.
 
 The taps have only the sizes of saves. So the run is repeated up to that save, to get its bytes. Then the test begins
 once more, and the server finds these bytes in its persister. ``worlds/go/source/taps/copies.go`` is the other half.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
-from raftkit.field_rules.copies import COPY_NS
-from raftkit.field_rules.recording.life import TraceMark
-from raftkit.field_rules.recording.records import Recording
 from raftkit.model import MS
 from raftkit.runner.gotest.notes import SHARED_FILE
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.tracing import taps
-from raftkit.runner.gotest.tracing.recordings import recording_of
-from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
-from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
-from raftkit.trace import Event, Persisted
-from raftkit.worlds.messages import SourceLoaded
+from raftkit.trace import Event, Persisted, ServerCrashed, ServerCreated
+from raftkit.trace.copies import Numbers
 
 LARGEST_DISK = 60_000
 """In bytes. A disk is passed in a variable of the environment, which Linux limits to 128 KiB."""
+COPY_NS = 100 * MS
+"""How long a copy runs. An event loop may answer only at its next tick."""
 
-RepeatTapped = Callable[..., ProcessResult]
-"""Makes the same run again, with these attributes of its ``GoTestProgram`` changed."""
+Rerun = Callable[..., list[taps.Tap]]
+"""Makes the same run again, with these attributes of its ``GoTestProgram`` changed, and returns its taps."""
+
+
+def taps_of(ended: ProcessResult) -> list[taps.Tap]:
+    """Return the taps of a run whose folder still exists."""
+    return taps.read_taps(ended.output.with_name(SHARED_FILE))
 
 
 @dataclass(frozen=True, slots=True)
 class TappedCopies:
-    """Starts copies of the servers in one trace."""
+    """Starts copies of the servers in one trace.
 
-    reader: TapReader
-    sources: Sequence[SourceLoaded]
-    written: WrittenTrace
-    repeat: RepeatTapped
+    Attributes:
+        incarnations: The server and its incarnation, by the number of the call of Make.
+    """
 
-    def start(self, mark: TraceMark) -> tuple[Recording, list[Event]] | None:
-        """Record a copy that starts from the disk which its server had at a mark; None if that cannot be done."""
-        disk = self._disk_at(mark)
+    events: Sequence[Event]
+    incarnations: Mapping[int, tuple[int, int]]
+    rerun: Rerun
+
+    def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
+        """Return the replies of a copy that starts from the disk which a server had at a line of the trace."""
+        handler = method.rpartition(".")[2]
+        if not all(name.isidentifier() for name in (handler, *requests[0])):
+            return []
+        disk = self._disk_at(server, line)
         if disk is None or len(disk.state) + len(disk.snapshot) > LARGEST_DISK:
-            return None
-        order = f"copy:{mark.server}:{disk.state.hex()}:{disk.snapshot.hex()}"
-        try:
-            run = self.reader.read_checked(self.repeat(recorded_servers=order, stop_ns=COPY_NS, harsh=None))
-        except NoTrace:
-            return None
-        if not run.layout.groups:
-            return None
-        events: list[Event] = []
-        written = run.judge_group(run.layout.groups[0], events)
-        recording = recording_of(self.reader.raft, self.sources, written, written.checked_lines)
-        return (recording, events) if recording else None
+            return []
+        written = (",".join(f"{name}={value}" for name, value in numbers.items()) for numbers in requests)
+        order = f"copy:{server}:{disk.state.hex()}:{disk.snapshot.hex()}:{handler}:{';'.join(written)}"
+        run = self.rerun(recorded_servers=order, stop_ns=COPY_NS, harsh=None)
+        return [tap.reply for tap in run if type(tap) is taps.CopyReplied]
 
-    def _disk_at(self, mark: TraceMark) -> taps.SavedDisk | None:
-        life = mark.server, mark.life.incarnation
-        instance = next(number for number, each in self.written.incarnations.items() if each == life)
-        saves = sum(each.shows(Persisted) for each in mark.life.emitted if each.position <= mark.position)
-        ended = self.repeat(recorded_servers=f"disk:{instance}:{saves}", stop_ns=mark.at_ns + MS)
-        disks = (
-            tap for tap in taps.read_taps(ended.output.with_name(SHARED_FILE)) if type(tap) is taps.SavedDisk
-        )
-        # A save that the recorder has missed would shift the count.
-        return next(
-            (disk for disk in disks if not mark.shows(Persisted) or disk.at_ns == mark.event.at_ns), None
-        )
+    def _disk_at(self, server: int, line: int) -> taps.SavedDisk | None:
+        incarnation, saves, last = self._last_save(server, line)
+        instances = (number for number, life in self.incarnations.items() if life == (server, incarnation))
+        instance = next(instances, None)
+        if instance is None or last is None:
+            return None
+        run = self.rerun(recorded_servers=f"disk:{instance}:{saves}", stop_ns=last.at_ns + MS)
+        disks = (tap for tap in run if type(tap) is taps.SavedDisk)
+        # A save that the trace lacks would shift the count.
+        return next((disk for disk in disks if not saves or disk.at_ns == last.at_ns), None)
+
+    def _last_save(self, server: int, line: int) -> tuple[int, int, Event | None]:
+        """Return which incarnation has the disk at a line, how often it has saved, and its last save or its start."""
+        incarnation = 1
+        saves = 0
+        found: tuple[int, int, Event | None] = incarnation, saves, None
+        for event in self.events[:line]:
+            if type(event) is ServerCrashed and event.server == server:
+                incarnation = event.incarnation + 1
+                saves = 0
+            elif type(event) is Persisted and event.server == server:
+                saves += 1
+                found = incarnation, saves, event
+            elif type(event) is ServerCreated and event.server == server and not saves:
+                found = event.incarnation, saves, event
+        return found

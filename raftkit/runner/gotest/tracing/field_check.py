@@ -5,7 +5,6 @@ from dataclasses import replace
 
 from raftkit.explain.wrong_steps import failure_of_step
 from raftkit.field_rules.check import check_fields, find_reported_step
-from raftkit.field_rules.copies import StartCopy
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Failure
@@ -18,7 +17,6 @@ def find_wrong_steps(
     written: WrittenTrace,
     events: Sequence[Event],
     recording_until: Callable[[int], Recording | None],
-    start_copy: StartCopy | None,
 ) -> tuple[list[Failure], str, int]:
     """Return the first wrong step of each kind, why some rules were left out, and how many were not."""
     recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
@@ -28,7 +26,7 @@ def find_wrong_steps(
             "" if written.checked_lines < written.lines - 1 else "the run left no recording of Raft's fields",
             0,
         )
-    check = check_fields(recording, seen, start_copy)
+    check = check_fields(recording, seen, written.copies(seen))
     steps = [
         replace(each, evidence=replace(each.any_evidence, checked_until_ns=seen[-1].at_ns))
         for each in map(failure_of_step, check.steps)

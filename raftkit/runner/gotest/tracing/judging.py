@@ -7,6 +7,7 @@ from types import MappingProxyType
 
 from raftkit.errors import RunFailed
 from raftkit.model import SCHEDULE, Failure, NotJudged, Quorum, RunMode, schedules
+from raftkit.model.promise import PromiseKind
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.gotest.tracing.killed_rafts import KilledRafts
 from raftkit.runner.judging.oracle_runner import OracleRunner
@@ -33,6 +34,7 @@ class Judge:
             between Raft and its service, such as a snapshot of 2020, or a command whose map the service has changed.
         indexes: Those that are known to have a command, sorted.
         killed_senders: See :class:`KilledRafts`.
+        excused: See :class:`Record`.
 
     Attributes:
         wrong_apply: The first command or snapshot that a service must not get.
@@ -53,6 +55,7 @@ class Judge:
         schedule: int = SCHEDULE,
         not_judged_by: tuple[str, ...] = (),
         killed_senders: Mapping[int, int] = MappingProxyType({}),
+        excused: Mapping[PromiseKind, bool] = MappingProxyType({}),
     ) -> None:
         self._trace = trace
         self._judged = Trace()  # remarks of the oracles stay out of the run's trace
@@ -71,8 +74,10 @@ class Judge:
         # Before there were hunts, no oracle could end a run of gotest, so no older run depends on them.
         mode = RunMode(schedule=schedule if schedules.HUNTS.is_in(schedule) else schedules.HUNTS.since)
         self._oracles = OracleRunner(test, self._judged, mode, Quorum.of_size(servers))
+        self.record = self._oracles.record
+        self.record.excused.update(excused)
         self._killed_senders = killed_senders
-        self._killed = KilledRafts(killed_senders, self._oracles.record)
+        self._killed = KilledRafts(killed_senders, self.record)
         self.killed_line: int | None = None
         self._applies = AppliedInOrder(checks_order=checks_order)
         self._wrong_message: Objection | None = None

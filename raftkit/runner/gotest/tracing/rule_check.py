@@ -9,7 +9,7 @@ from raftkit.model import Failure
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
-from raftkit.runner.gotest.tracing.copies import RepeatTapped, TappedCopies
+from raftkit.runner.gotest.tracing.copies import Rerun
 from raftkit.runner.gotest.tracing.field_check import find_wrong_steps
 from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
@@ -25,14 +25,14 @@ from raftkit.worlds.messages import SourceLoaded
 def check_rules(
     reader: TapReader,
     ended: ProcessResult,
+    rerun: Rerun,
     *,
     seeks_stall: bool,
     sources: Sequence[SourceLoaded] | None = None,
-    repeat: RepeatTapped | None = None,
 ) -> RuleCheck:
     """Check a run whose folder still exists. It has recorded fields if there are ``sources``."""
     try:
-        return within_limits(partial(_check, reader, ended, seeks_stall, sources, repeat), EXPLAINING_LIMITS)
+        return within_limits(partial(_check, reader, ended, seeks_stall, sources, rerun), EXPLAINING_LIMITS)
     except PastLimits:
         return RuleCheck(blind_spot=f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
     except NoTrace as error:
@@ -48,13 +48,13 @@ def _check(
     ended: ProcessResult,
     seeks_stall: bool,
     sources: Sequence[SourceLoaded] | None,
-    repeat: RepeatTapped | None,
+    rerun: Rerun,
 ) -> RuleCheck:
-    run = reader.read_checked(ended)
+    run = reader.read_checked(ended, rerun)
     if not run.layout.groups:
         raise NoTrace("the test starts no Raft")
     judged, check = (
-        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources, repeat)
+        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
     )
     check = replace(
         check, events=judged.lines, has_messages=judged.has_read_messages or bool(judged.objection)
@@ -72,7 +72,7 @@ def _check(
 
 
 def _with_fields(
-    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded], repeat: RepeatTapped | None
+    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded]
 ) -> tuple[WrittenTrace, RuleCheck]:
     """Judge each group; return the worst by its messages, and what the fields of all show."""
     if run.unseen.reason:
@@ -88,7 +88,6 @@ def _with_fields(
             written,
             as_stored(events),
             partial(recording_of, reader.raft, sources, written),
-            TappedCopies(reader, sources, written, repeat).start if repeat else None,
         )
         judged.append(written)
         steps += found

@@ -8,9 +8,9 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, raft_beside
-from raftkit.runner.gotest.notes import SHARED_FILE
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.copies import Rerun, taps_of
 from raftkit.runner.gotest.tracing.names import LabNames
 from raftkit.runner.gotest.tracing.tapped_run import Setting, TappedRun
 from raftkit.runner.request import RunRequest
@@ -51,18 +51,20 @@ class TapReader:
             RunRequest(suite="", test="", implementation=raft, seed=0, limits=self._limits, mode=mode)
         )
 
-    def read_checked(self, ended: ProcessResult) -> TappedRun:
+    def read_checked(self, ended: ProcessResult, rerun: Rerun) -> TappedRun:
         """Read a run that gets no report. Only its first and last event name the result, where no oracle reads it."""
         result = Result(id="", part="", title="", verdict=Verdict.PASSED, seed=0)
-        return self.read(ended, result, lambda file, line: "")
+        return self.read(ended, result, lambda file, line: "", rerun)
 
-    def read(self, ended: ProcessResult, result: Result, statement: Callable[[str, int], str]) -> TappedRun:
+    def read(
+        self, ended: ProcessResult, result: Result, statement: Callable[[str, int], str], rerun: Rerun
+    ) -> TappedRun:
         """Read a run whose folder still exists. ``statement`` returns the text at a place in the test's source.
 
         Raises:
             NoTrace: The taps are not complete, or show no server.
         """
-        run = taps.read_taps(ended.output.with_name(SHARED_FILE))
+        run = taps_of(ended)
         if not run or type(run[-1]) is not taps.Ended:
             raise NoTrace("the run is too long for a trace")
         setting = Setting(
@@ -73,6 +75,7 @@ class TapReader:
             names=self.names.translator,
             learning_error=self.names.error,
             statement=statement,
+            rerun=rerun,
         )
         tapped = TappedRun(run, setting)
         if not tapped.layout.servers:

@@ -9,14 +9,18 @@ from typing import NamedTuple
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.model import NotJudged, Result, schedules
+from raftkit.model.promise import PromiseKind
+from raftkit.oracles import Record
 from raftkit.runner.gotest.complaints import kind_meant
 from raftkit.runner.gotest.traceable import is_broken_rule
 from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.copies import Rerun, TappedCopies
 from raftkit.runner.gotest.tracing.events import EventWriter, SnapshotOffer, TraceView
 from raftkit.runner.gotest.tracing.judging import Judge, Objection
 from raftkit.runner.gotest.tracing.layout import Group, Instance, RunLayout, title_of
 from raftkit.runner.gotest.tracing.unseen import UnseenParts
 from raftkit.runner.judging.failures import traced_reason
+from raftkit.runner.judging.missed_saves import SaveExcused, with_witness
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.support.text import sanitize_line
 from raftkit.trace import SCHEMA_VERSION, Event, TestBegan, TestEnded, Trace, UnwrittenTrace
@@ -32,6 +36,7 @@ class Setting:
     Attributes:
         names: Makes what translates the names in the lab's messages.
         learning_error: Says why names could not be learned, if that is so.
+        rerun: For copies of its servers.
     """
 
     result: Result
@@ -41,6 +46,7 @@ class Setting:
     names: Callable[[], NameTranslator]
     statement: Callable[[str, int], str]
     learning_error: Callable[[], str] = str
+    rerun: Rerun = lambda **_: []
 
 
 class Blindness(NamedTuple):
@@ -62,6 +68,7 @@ class WrittenTrace:
         blindness: From where on it proves nothing about the steps of a server.
         instances: How often the run has called Make, in all groups.
         checked_lines: Up to where the rules on fields read it.
+        record: What the oracles knew at the end.
     """
 
     group: Group | None
@@ -81,6 +88,12 @@ class WrittenTrace:
     offers: list[SnapshotOffer]
     last_server: int | None
     learned: tuple[str, ...]
+    record: Record | None
+    rerun: Rerun
+
+    def copies(self, events: Sequence[Event]) -> TappedCopies:
+        """Return what starts copies of its servers, given its events."""
+        return TappedCopies(events, self.incarnations, self.rerun)
 
     @property
     def left_out(self) -> str:
@@ -102,6 +115,7 @@ class TappedRun:
         self.unseen = UnseenParts(run, setting.schedule)
         self._run, self._setting = self.unseen.run, setting
         self.layout = RunLayout(self._run)
+        self._excused: dict[PromiseKind, bool] = {}
 
     def place_at(self, at_ns: int) -> taps.Reached | None:
         """Return where the test was at a time."""
@@ -155,7 +169,7 @@ class TappedRun:
     def events(self) -> list[Event]:
         """Return the events of all machines, unjudged."""
         events: list[Event] = []
-        self._write(None, None, is_alone=False, listener=events.append)
+        self._write_once(None, None, is_alone=False, listener=events.append)
         return events
 
     def write_group(self, file: Path, group: Group) -> WrittenTrace:
@@ -163,6 +177,28 @@ class TappedRun:
         return self._write(file, group, is_alone=len(group) < len(self.layout.servers))
 
     def _write(
+        self, file: Path | None, group: Group | None, *, is_alone: bool, checked: list[Event] | None = None
+    ) -> WrittenTrace:
+        """Write and judge a trace. If a copy does not confirm a save that an oracle has missed, begin again."""
+        while True:
+            written = self._write_once(file, group, is_alone=is_alone, checked=checked)
+            objection = written.objection
+            if objection is None or objection.failure.any_evidence.promise is None:
+                return written
+            assert written.record is not None
+            events: list[Event] = []
+            self._write_once(None, group, is_alone=is_alone, listener=events.append)
+            try:
+                failure = with_witness(
+                    objection.failure, written.record, written.copies(events), objection.line
+                )
+                return replace(written, objection=replace(objection, failure=failure))
+            except SaveExcused as excuse:
+                self._excused[excuse.kind] = excuse.is_kept
+                if checked is not None:
+                    checked.clear()
+
+    def _write_once(
         self,
         file: Path | None,
         group: Group | None,
@@ -224,6 +260,8 @@ class TappedRun:
             offers=writer.offers,
             last_server=view.servers.index(last.name) if last and last.name in view.servers else None,
             learned=view.names.learned_meanings,
+            record=judge.record if judge else None,
+            rerun=setting.rerun,
         )
 
     def _judge(self, trace: Trace, view: TraceView, group: Group, writer: EventWriter) -> Judge:
@@ -241,6 +279,7 @@ class TappedRun:
             killed_senders=writer.killed_senders,
             indexes=self._command_indexes(group),
             schedule=self._setting.schedule,
+            excused=self._excused,
         )
 
     def _command_indexes(self, group: Group) -> list[int]:

@@ -76,6 +76,12 @@ class SavedDisk(Tap):
     snapshot: bytes
 
 
+class CopyReplied(Tap):
+    """What a copy of a server has answered, in a run that is made only to ask it."""
+
+    reply: Any
+
+
 class StartReturned(OfServer):
     """Start has returned, perhaps in a handler that works on a clerk's operation."""
 
@@ -238,7 +244,7 @@ class Ended(Tap):
 _Any = (
     Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
     | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
-    | Answered | Records | FinalStack | Paused | TookAfterStop | Unseen | SavedDisk | Ended
+    | Answered | Records | FinalStack | Paused | TookAfterStop | Unseen | SavedDisk | CopyReplied | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

@@ -14,6 +14,7 @@ from functools import cached_property, partial
 from hashlib import sha256
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
 from raftkit.contract import Location
 from raftkit.course.go.syntax import GoFile
@@ -58,6 +59,7 @@ from raftkit.runner.gotest.tracing.causes import (
     explained_in_raft,
     explained_rule,
 )
+from raftkit.runner.gotest.tracing.copies import taps_of
 from raftkit.runner.gotest.tracing.fewer_pauses import with_pause
 from raftkit.runner.gotest.tracing.field_check import has_step
 from raftkit.runner.gotest.tracing.layout import Group, title_of
@@ -66,6 +68,7 @@ from raftkit.runner.gotest.tracing.services import explained_in_service, shows_h
 from raftkit.runner.gotest.tracing.stacks import final_stacks
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
 from raftkit.runner.gotest.tracing.tapped_run import TappedRun, WrittenTrace
+from raftkit.runner.gotest.tracing.taps import Tap
 from raftkit.support.explaining_limits import (
     EXPLAINING_LIMITS,
     PastLimits,
@@ -415,7 +418,9 @@ class Tracer:
                 raise NoTrace(
                     f"a second run of its seed, in which raftkit records the messages, {difference}"
                 )
-            tapped = self._reader.read(ended, result, self._statement)
+            tapped = self._reader.read(
+                ended, result, self._statement, partial(_rerun, program, result, should_stop)
+            )
             dump = read_output(ended.output).dump if _has_panicked(result) else ""
         if result.failure and result.failure.kind == "ProcessDied" and tapped.goroutines:
             dump = tapped.goroutines[0].stack.decode("utf-8", "replace")  # Go prints no stack at os.Exit
@@ -483,6 +488,15 @@ class Tracer:
         self, written: WrittenTrace, last_line: int, layer: Layer = Layer.RAFT
     ) -> Recording | None:
         return recording_of(self._raft, self._sources.get(layer, ()), written, last_line)
+
+
+def _rerun(
+    program: GoTestProgram, result: Result, should_stop: Callable[[], bool], **changes: Any
+) -> list[Tap]:
+    with TemporaryDirectory(prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True) as scratch:
+        return taps_of(
+            replace(program, **changes).run_test(result.id, result.seed, Path(scratch), should_stop)
+        )
 
 
 def _group_run(whole: _SecondRun, group: Group, file: Path, repeat: _Repeat) -> _SecondRun:

@@ -1,5 +1,6 @@
 """Failing runs, those with one reason together, as a stress run has them (``FailureSignature``)."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -65,11 +66,16 @@ class Problem:
 
     @property
     def tests(self) -> dict[str, int]:
-        """In which tests, and in how many runs of each."""
-        counts: dict[str, int] = {}
-        for case in self.cases:
-            counts[case.test.name] = counts.get(case.test.name, 0) + 1
-        return counts
+        """In which tests, and in how many runs of each. A cause holds only for the runs that were examined."""
+        return Counter(case.test.name for case in self.cases if not self._is_unexamined(case))
+
+    @property
+    def unexamined_tests(self) -> dict[str, int]:
+        """The same for the runs that only have the same symptom as one with a cause."""
+        return Counter(case.test.name for case in self.cases if self._is_unexamined(case))
+
+    def _is_unexamined(self, case: Case) -> bool:
+        return _has_own_cause(self.told) and not _has_own_cause(case)
 
     @property
     def students(self) -> dict[str, StudentGrade]:
@@ -85,7 +91,13 @@ class Problem:
         is_bare = failure.explanation is not None and failure.explanation.bare_cause is not None
         is_told = label == "cause" or is_bare or failure.kind == "ProcessDied"
         said = text if is_told else failure.blame.text if failure.blame else ""
+        if label == "hint":
+            said = f"hint: {text}"
         return "; ".join(filter(None, [said, code_place(failure.code) if failure.code else ""]))
+
+
+def _has_own_cause(case: Case) -> bool:
+    return case.run.failure is not None and has_cause(case.run.failure)
 
 
 def failing(students: Iterable[StudentGrade]) -> Iterator[Case]:

@@ -149,7 +149,8 @@ func (w *world) take(m map[string]interface{}) {
 	case "FailSave":
 		s.savesLeft.Store(m["after"].(int64))
 	case "DeliverRequest":
-		s.handle(m["call"].(int64), line, m["source"].(int64), m["method"].(string), m["args"].([]byte))
+		numbers, _ := m["numbers"].(map[string]interface{})
+		s.handle(m["call"].(int64), line, m["source"].(int64), m["method"].(string), m["args"].([]byte), numbers)
 	case "TakeApply":
 		s.taken <- struct{}{}
 	case "ReportLocks":
@@ -342,7 +343,7 @@ func (w *world) answered(call int64, reply interface{}) {
 }
 
 // handle runs the handler of a request, as the lab's network does: a method with two arguments, the second a pointer.
-func (s *server) handle(call int64, line int64, source int64, method string, args []byte) {
+func (s *server) handle(call int64, line int64, source int64, method string, args []byte, numbers map[string]interface{}) {
 	s.spawn(fmt.Sprintf("%s from %s", method, s.nameOf(source)), func() {
 		beforeHandling()
 		<-s.made
@@ -370,6 +371,10 @@ func (s *server) handle(call int64, line int64, source int64, method string, arg
 		value := reflect.New(wanted)
 		if err := gob.NewDecoder(bytes.NewReader(args)).DecodeValue(value); err != nil {
 			panic(fmt.Sprintf("the arguments of %s cannot be read into a %v: %v", method, wanted, err))
+		}
+		for name, number := range numbers { // a name that the request lacks panics, and ends the side run
+			target := value.Elem().FieldByName(name)
+			target.Set(reflect.ValueOf(number).Convert(target.Type()))
 		}
 		if !isPointer {
 			value = value.Elem()

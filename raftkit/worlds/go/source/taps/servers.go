@@ -94,7 +94,7 @@ func Make(_ string, given ...interface{}) ending {
 		return nothing
 	}
 	servers, running = append(servers, s), append(running, s)
-	s.insertDisk()
+	method, requests := s.insertDisk()
 	s.reportDisk()
 	s.checkArguments(given)
 	state, snapshot := s.saved()
@@ -112,6 +112,9 @@ func Make(_ string, given ...interface{}) ending {
 	})
 	return func(results ...interface{}) {
 		end(results...)
+		if len(requests) > 0 && len(results) > 0 {
+			ask(reflect.ValueOf(reflect.ValueOf(results[0]).Elem().Interface()), method, requests)
+		}
 		enter(context{server: s}) // the caller now starts the service; the tap of the network ends this
 	}
 }

@@ -8,8 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from raftkit.explain._log_texts import log_text
-from raftkit.field_rules.texts import field_text
+from raftkit.field_rules.texts import field_text, log_text
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, Started
 from raftkit.trace.calls import Call, Handling

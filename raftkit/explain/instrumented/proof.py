@@ -1,0 +1,53 @@
+"""How much a failed run proves about a wrong step: a cause, a hint, or only a suspicion."""
+
+from dataclasses import replace
+
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.witnesses import Witnesses, is_suspicion
+from raftkit.field_rules.witnesses.by_harm import harm_done, may_have_harmed
+from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.model import Failure
+from raftkit.trace.copies import Copies
+
+PLAIN_FACTS = (
+    Breach.LOCK_NOT_RELEASED,
+    Breach.LOCK_HELD,
+    Breach.SWALLOWED_ERROR,
+    Breach.NEVER_AWAITED,
+    Breach.EVENT_LOOP_BLOCKED,
+)
+"""The recorder has seen these itself, and no field was read for them."""
+
+
+class StepProof:
+    """Asks the witnesses of a failed run. The failure is one of them, for the steps that a chain leads to."""
+
+    def __init__(self, history: History, failure: Failure, copies: Copies | None) -> None:
+        self._history = history
+        self._failure = failure
+        self._witnesses = Witnesses(history, copies)
+
+    def may_be_blamed(self, wrong: WrongStep) -> bool:
+        """Whether a step may stand on the screen, as a cause or as a hint."""
+        return may_have_harmed(self._failure, wrong, self._history) or self.confirmed(wrong) is not None
+
+    def confirmed(self, wrong: WrongStep) -> WrongStep | None:
+        """Return a step with its witness, if it needs one; None if it lacks one."""
+        if not is_suspicion(wrong):
+            return wrong
+        witness = self._witnesses.testimony(wrong)
+        return replace(wrong, witness=witness) if witness else None
+
+    def as_cause(self, wrong: WrongStep) -> WrongStep:
+        """Return a step that the failure goes back to, with all that this failure adds to its proof."""
+        confirmed = self.confirmed(wrong)
+        harm = harm_done(self._failure, wrong, self._history) if wrong.delay_ns is None else ""
+        if harm:
+            return replace(confirmed or replace(wrong, witness=harm), may_be_safe=False)
+        return confirmed or replace(wrong, may_be_safe=True)
+
+
+def is_hint(wrong: WrongStep) -> bool:
+    """Whether a step would be no finding: it only delays, or a safe design could take it."""
+    return not (wrong.is_sure or wrong.breach in PLAIN_FACTS)

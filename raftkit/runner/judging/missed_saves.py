@@ -1,0 +1,40 @@
+"""Decides whether a save that an oracle has missed fails a run. A copy of the server is the witness."""
+
+from dataclasses import replace
+
+from raftkit.model import Failure, schedules
+from raftkit.model.promise import Promise
+from raftkit.oracles import Record
+from raftkit.trace.copies import SILENCE, Copies, CopyTrial
+
+
+class SaveExcused(Exception):
+    """The run must be judged again, and this time without missing saves of that kind.
+
+    Attributes:
+        is_kept: Whether the copy has kept the promise. Otherwise it did not tell, and the run is not fully judged.
+    """
+
+    def __init__(self, promise: Promise, *, is_kept: bool) -> None:
+        self.kind = promise.kind
+        self.is_kept = is_kept
+
+
+def with_witness(failure: Failure, record: Record, copies: Copies, line: int) -> Failure:
+    """Return an oracle's failure with what a copy shows. ``line`` is where the trace has the failure.
+
+    If the copy does not tell, the messages are enough where no save can have had what was promised.
+
+    Raises:
+        SaveExcused: Nothing confirms the failure.
+    """
+    promise = failure.any_evidence.promise
+    if promise is None or not schedules.MISSED_SAVES_TRIED.is_in(record.schedule):
+        return failure
+    testimony = SILENCE
+    if record.first_ballot is not None and record.has_saved(promise.server):
+        trial = CopyTrial(copies, record.first_ballot, record.quorum.members, min(record.numbering.given, 0))
+        testimony = trial.testimony(promise, line)
+    if testimony.is_kept or (testimony.is_kept is None and not promise.is_plainly_unsaved):
+        raise SaveExcused(promise, is_kept=bool(testimony.is_kept))
+    return replace(failure, witness=testimony.text)

@@ -1,0 +1,167 @@
+"""Asks a copy of a server whether it keeps a promise. No field of the server is read for that.
+
+The copy starts from what the server had saved, and gets a few RequestVotes. For example, S1 has voted for S0 in term 3.
+If its copy votes for S2 in term 3, that vote was not saved. Two last requests, which every Raft must grant, show
+that the copy has understood the others.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, NamedTuple, Protocol
+
+from raftkit.model.promise import Promise, PromiseKind
+from raftkit.trace import RpcSent
+from raftkit.trace.messages import field, key_of, normalize_name, number
+
+LATER = 1000
+"""So many terms after a promise, the copy has voted for nobody."""
+LONG_LOG = 1_000_000
+
+Numbers = dict[str, int]
+"""The numbers of one RequestVote, by the names of its fields."""
+
+
+class Copies(Protocol):
+    """Starts copies of the servers in one run."""
+
+    def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> Sequence[Any]:
+        """Start a copy from the disk that a server had at a line of the trace, and return its replies in order.
+
+        The list is shorter than the requests if the copy could not be started, or has stopped answering.
+        """
+        ...
+
+
+class Testimony(NamedTuple):
+    """Whether a copy keeps a promise; None if it does not tell. ``text`` says how it breaks it."""
+
+    is_kept: bool | None
+    text: str = ""
+
+
+SILENCE = Testimony(None)
+
+
+class _Ballot(NamedTuple):
+    term: int
+    candidate: int
+    last_index: int
+    last_term: int
+
+
+class _Answer(NamedTuple):
+    term: int
+    is_granted: bool
+
+
+@dataclass(frozen=True, slots=True)
+class CopyTrial:
+    """Puts questions to copies, in the words of this Raft.
+
+    Attributes:
+        first_ballot: The run's first RequestVote. It has the names of the fields, and the end of an empty log.
+        empty_index: The index at which an empty log ends in AppendEntries.
+    """
+
+    copies: Copies
+    first_ballot: RpcSent
+    servers: Sequence[int]
+    empty_index: int = 0
+
+    def testimony(self, promise: Promise, line: int) -> Testimony:
+        """Return whether the disk that a server had at a line of the trace keeps a promise."""
+        rivals = [server for server in self.servers if server not in (promise.server, promise.candidate)]
+        if not rivals:
+            return SILENCE
+        if promise.kind is PromiseKind.VOTE:
+            return self._of_vote(promise, line, rivals)
+        if promise.kind is PromiseKind.TERM:
+            return self._of_term(promise, line, rivals[0])
+        return self._of_entry(promise, line, rivals[0])
+
+    def _of_vote(self, promise: Promise, line: int, rivals: list[int]) -> Testimony:
+        """Each rival asks, because a lost vote may come back as 0, which is a vote for S0."""
+        if self._candidate_key is None:
+            return SILENCE
+        ballots = [_Ballot(promise.term, rival, LONG_LOG, promise.term) for rival in rivals]
+        answers = self._ask(promise, line, ballots)
+        if not answers:
+            return SILENCE
+        for rival, answer in zip(rivals, answers, strict=True):
+            if answer.is_granted and answer.term <= promise.term:
+                return _broken(promise, f"votes for S{rival} in term {promise.term}")
+        return Testimony(is_kept=True)
+
+    def _of_term(self, promise: Promise, line: int, rival: int) -> Testimony:
+        answers = self._ask(promise, line, [_Ballot(promise.term - 1, rival, LONG_LOG, promise.term - 1)])
+        if not answers:
+            return SILENCE
+        if answers[0].term < promise.term:
+            return _broken(promise, f"answers a candidate in the older term {answers[0].term}")
+        return Testimony(is_kept=True)
+
+    def _of_entry(self, promise: Promise, line: int, rival: int) -> Testimony:
+        """The candidate's log ends just before the entry, so only a server that lacks the entry may vote for it."""
+        first_end = number(self.first_ballot.args, "last_log_index")
+        if first_end is None or promise.term <= 0 or abs(first_end - self.empty_index) > 1:
+            return SILENCE
+        # A Raft may send the length of its log, or one less than its last index. But -1 may also be its word for an
+        # empty log alone. So the entry counts as lost by the stricter reading, and as kept by the other.
+        shift = first_end - self.empty_index
+        ends = promise.index - 1 + shift, promise.index - 1 + max(shift, 0), LONG_LOG
+        ballots = [
+            _Ballot(promise.term + LATER + turn, rival, end, promise.term) for turn, end in enumerate(ends)
+        ]
+        answers = self._ask(promise, line, ballots)
+        if not answers:
+            return SILENCE
+        if answers[0].is_granted:
+            return _broken(promise, f"votes for a log without index {promise.index} of term {promise.term}")
+        # A log that ends in a later term refuses the long log, too, whether or not it has the entry (Figure 8).
+        return SILENCE if answers[1].is_granted or not answers[2].is_granted else Testimony(is_kept=True)
+
+    def _ask(self, promise: Promise, line: int, ballots: list[_Ballot]) -> list[_Answer]:
+        """Return an answer for each ballot; or none at all, if the copy does not grant the last, irresistible ones."""
+        last_term = promise.term + 2 * LATER
+        controls = [
+            _Ballot(term, ballots[0].candidate, LONG_LOG, term - 1) for term in (last_term, last_term + 1)
+        ]
+        ballots = [*ballots, *controls]
+        requests = [self._numbers(ballot, promise.server) for ballot in ballots]
+        answers = []
+        for reply in self.copies.ask(promise.server, line, self.first_ballot.method, requests):
+            term, is_granted = number(reply, "term"), field(reply, "granted")
+            if term is None or type(is_granted) is not bool:
+                return []
+            answers.append(_Answer(term, is_granted))
+        if len(answers) < len(ballots) or not answers[-1].is_granted:
+            return []
+        # An adapter's message may only show these numbers, and hold the real ones in its bytes. Then no reply has a
+        # term that was asked for. Some Rafts reply with the term that they had before the request.
+        has_understood = answers[-1].term >= last_term
+        return answers[: -len(controls)] if has_understood else []
+
+    @property
+    def _candidate_key(self) -> Any:
+        args = self.first_ballot.args
+        return key_of(args, "candidate_id") or key_of(args, "id")
+
+    def _numbers(self, ballot: _Ballot, voter: int) -> Numbers:
+        """Return all numbers of a request. Those that are not the paper's stay as they are in the first ballot."""
+        args = self.first_ballot.args
+        addresses = {"from": ballot.candidate, "sender": ballot.candidate, "to": voter}
+        papers = {
+            key_of(args, "term"): ballot.term,
+            self._candidate_key: ballot.candidate,
+            key_of(args, "last_log_index"): ballot.last_index,
+            key_of(args, "last_log_term"): ballot.last_term,
+        }
+        return {
+            key: papers.get(key, addresses.get(normalize_name(key), value))
+            for key, value in args.items()
+            if type(key) is str and type(value) is int
+        }
+
+
+def _broken(promise: Promise, deed: str) -> Testimony:
+    return Testimony(False, f"a copy of S{promise.server}, started from what it had saved, {deed}")

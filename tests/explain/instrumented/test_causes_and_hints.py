@@ -1,0 +1,142 @@
+"""``cause`` is for what is proved, a pattern gives a ``hint``, and the mark is on the recorded line."""
+
+from dataclasses import replace
+
+import pytest
+from watching import edited, marked, watch
+
+from raftkit.explain.instrumented.delays.timers import silent_senders
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules.elections import unelected_leaders
+from raftkit.report import ReportedResult
+from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.short_failure import Detail, short_report
+from raftkit.report.files.places import report_json
+
+pytestmark = pytest.mark.slow
+
+NO_MAJORITY = "index = have[(len(have) - 1) // 2]", "index = have[-1]"
+NEVER_COMMITS = (
+    "self.log.term_at(index) == self.current_term:",
+    "self.log.term_at(index) < self.current_term:",
+)
+
+
+def reported(tmp_path, test, *edits) -> ReportedResult:
+    run = watch(edited(tmp_path, *edits), test, tmp_path)
+    return ReportedResult(result=replace(run.result, failure=run.blamed()), repeat="")
+
+
+def labels(record) -> set[str]:
+    return {line.split()[0] for line in short_report(record, 80)}
+
+
+def test_a_forbidden_step_is_a_cause_and_its_write_has_the_mark_on_the_smallest_screen(tmp_path):
+    record = reported(tmp_path, "TestAgree", NO_MAJORITY)
+    assert ("cause" in labels(record), report_json(record, "error")["cause_is_proved"]) == (True, True)
+    (mark,) = (line for line in short_report(record, 80, Detail(source=1)) if line.lstrip().startswith(">"))
+    assert "self.commit_index = index" in mark
+    assert marked(record.failure).startswith(NO_MAJORITY[1])
+    assert NO_MAJORITY[1] in "".join(short_report(record, 100, Detail(source=2)))
+
+
+def test_a_delay_is_a_hint_with_an_excerpt_but_no_headline_and_no_wrong_step(tmp_path):
+    record = reported(tmp_path, "TestAgree", NEVER_COMMITS)
+    as_json = report_json(record, "error")
+    assert {"hint", "code", "?"} <= labels(record)
+    assert not {"cause", ">"} & labels(record)
+    assert (bool(as_json["cause"]), as_json["cause_is_proved"], record.failure.code.headline) == (
+        True,
+        False,
+        "",
+    )
+    assert "wrong step" not in failure_text(record)
+
+
+def test_a_to_do_that_nothing_calls_proves_no_cause(tmp_path):
+    unused = """    def unused(self):
+        with self._lock:
+            is_leader = False
+            # To do (2A): set ``is_leader``.
+            return self._current_term, is_leader
+
+"""
+    failure = reported(
+        tmp_path,
+        "TestAgree",
+        ("        self.match_index[peer] = max(self.match_index[peer], index)", "        pass"),
+        ("    def kill(self)", f"{unused}    def kill(self)"),
+    ).failure
+    assert (failure.code.function, failure.explanation.is_proved) == ("unused", False)
+
+
+def test_a_role_with_an_unknown_name_is_not_taken_for_the_leaders(tmp_path):
+    raft = edited(
+        tmp_path,
+        ('"candidate"', '"canidate"'),
+        (
+            "self._save()\n\n    # -- Elections",
+            "self._save()\n            self._act_later(was)\n\n    # -- Elections",
+        ),
+        ("            self.current_term = term\n", "            was, self.current_term = self.role, term\n"),
+        (
+            "    def _run_ticker(",
+            "    def _act_later(self, was):\n        if was == LEADER:\n            time.sleep(0.01)\n"
+            "            self.role = CANDIDATE\n            self._send_entries(self._others[0])\n\n    def _run_ticker(",
+        ),
+    )
+    run = watch(raft, "TestOldLeader", tmp_path)
+    assert run.result.failure is not None
+    assert "stayed_leader" not in [step.name for step in unelected_leaders(run.history())]
+
+
+def test_a_second_vote_is_not_blamed_on_a_field_that_it_does_not_depend_on(tmp_path):
+    failure = reported(
+        tmp_path,
+        "2A::TestManyElections2A",
+        (" and self.voted_for in (None, args.candidate_id)", ""),
+        ("self._me, last, self.log.term_at(last))", "self._me, last, self.current_term)"),
+    ).failure
+    assert failure.explanation.cause == "voted_twice"
+
+
+def test_a_helper_that_only_locks_is_not_called_empty(tmp_path):
+    failure = reported(
+        tmp_path,
+        "TestAgree",
+        (
+            "        self.match_index[peer] = max(self.match_index[peer], index)",
+            "        self._leave(); self._enter()",
+        ),
+        (
+            "    def _send_from(",
+            "    def _enter(self):\n        self._other.lock()\n\n    def _leave(self):\n        self._other.unlock()\n\n    def _send_from(",
+        ),
+        (
+            "self._is_dead = False",
+            "self._is_dead, self._other = False, type('L', (), {'lock': id, 'unlock': id})",
+        ),
+        ("self._other.lock()", "self._other.lock(1)"),
+        ("self._other.unlock()", "self._other.unlock(1)"),
+    ).failure
+    assert failure.explanation.cause == "match_not_raised"
+    assert "empty" not in failure.explanation.broken_by
+
+
+def test_a_candidate_that_asks_before_it_notes_its_role_is_not_silent(tmp_path):
+    raft = edited(
+        tmp_path,
+        ("        self.role = CANDIDATE\n", "        self.role = FOLLOWER\n"),
+        (
+            "        self._count_vote(self._me)\n",
+            "        self._request_votes(); time.sleep(0.002); self.role = CANDIDATE\n",
+        ),
+        (
+            "self.role == CANDIDATE:\n                    self._request_votes()",
+            "False:\n                    pass",
+        ),
+        ("is_granted = is_free and is_complete", "is_granted = False"),
+    )
+    history = watch(raft, "TestAgree", tmp_path).history()
+    assert any(write.new == "candidate" for life in history.lives for write in life.writes[Field.ROLE])
+    assert [step.text for step in silent_senders(history)] == []

@@ -1,0 +1,161 @@
+"""A suspicion about a log, a save or a leader is a finding only with a witness, and a missed save fails only so."""
+
+from collections import namedtuple
+from dataclasses import dataclass
+
+import msgspec
+import pytest
+from field_runs import raft_of, run_with_fields
+from packages import needs_go
+
+from raftkit.field_rules.check import check_fields
+from raftkit.field_rules.recording.history import History
+from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules import logs, snapshots
+from raftkit.model import OracleSet, Verdict
+from raftkit.runner.side_runs import saved_disks
+from raftkit.support.paths import impls_dir
+from raftkit.trace import SnapshotTaken
+from raftkit.trace.run_history import RunHistory
+from raftkit.worlds.inline._requests import _with_numbers
+
+SOUND = impls_dir() / "sound"
+slow = pytest.mark.slow
+
+
+@slow
+@pytest.mark.parametrize(
+    ("mutant", "test", "witness"),
+    [
+        ("does_not_save_its_vote", "TestMinorityStorm", "started from what it had saved, votes for S"),
+        ("forgets_its_log", "TestPersist12C", "votes for a log without index"),
+        ("keeps_a_tail", "TestRejoin2B", "votes for a log without index"),
+        ("checks_no_term_at_prev", "TestRejoin2B", "show it, too"),
+        ("counts_old_votes", "TestOldVotesChaos", "the replies had granted it"),
+    ],
+)
+def test_a_finding_says_what_its_witness_has_shown(mutant, test, witness, tmp_path):
+    (step,) = run_with_fields(raft_of(mutant, tmp_path), test).check().steps
+    assert witness in step.witness
+
+
+@slow
+def test_a_suspicion_without_a_witness_is_no_finding(tmp_path):
+    run = run_with_fields(raft_of("keeps_a_tail", tmp_path), "TestRejoin2B")
+    assert any(step.is_sure for step in logs.wrong_entries(run.history()))
+    assert check_fields(run.recording, run.events, copies=None).steps == ()
+
+
+@slow
+def test_a_rule_on_votes_needs_no_witness(tmp_path):
+    run = run_with_fields(raft_of("votes_twice", tmp_path), "TestLateMessagesStorm")
+    (step,) = check_fields(run.recording, run.events, copies=None).steps
+    assert (step.name, step.witness) == ("voted_twice", "")
+
+
+@slow
+def test_a_copy_clears_a_vote_that_was_saved_before_its_request():
+    design = SOUND / "saves_its_vote_ahead.py"
+    assert run_with_fields(design, "TestPersist12C", schedule=7).result.failure.kind == "AnsweredBeforeSaving"
+    run = run_with_fields(design, "TestPersist12C")
+    assert (run.result.verdict, run.result.not_judged, run.mistakes()) == (Verdict.PASSED, (), [])
+
+
+@slow
+def test_without_a_copy_only_a_plain_fact_fails_a_test(tmp_path, monkeypatch):
+    monkeypatch.setattr(saved_disks, "_replies", lambda *_: [])
+    unclear = run_with_fields(SOUND / "saves_its_vote_ahead.py", "TestPersist12C").result
+    assert (unclear.verdict, [each.oracles for each in unclear.not_judged]) == (
+        Verdict.PASSED,
+        [("saved_first",)],
+    )
+    plain = run_with_fields(raft_of("does_not_save_what_it_is_sent", tmp_path), "TestPersist12C").result
+    assert (plain.failure.kind, plain.failure.witness) == ("AnsweredBeforeSaving", "")
+
+
+@slow
+@pytest.mark.parametrize(
+    "mutant", ["does_not_save_what_it_is_sent", "does_not_save_its_term", "saves_in_the_background"]
+)
+def test_a_copy_confirms_a_missed_save(mutant, tmp_path):
+    failure = run_with_fields(raft_of(mutant, tmp_path), "TestPersist12C").result.failure
+    assert failure.witness.startswith(f"a copy of S{failure.servers[0]}")
+
+
+@slow
+def test_a_copy_that_stands_for_election_at_once_clears_nobody(tmp_path):
+    edits = {
+        "self.role = FOLLOWER\n            self._save()": "self.role = FOLLOWER",
+        "args.candidate_id\n                self._save()": "args.candidate_id",
+        'until something is."""\n': 'until something is."""\n        self._election_at *= not self.current_term\n',
+    }
+    results = [
+        run_with_fields(raft_of(edits, tmp_path), "TestPersist12C", seed=seed).result for seed in (1, 2, 3)
+    ]
+    assert [result.verdict for result in results] == [Verdict.FAILED] * 3
+
+
+@slow
+@needs_go
+def test_a_copy_of_a_go_server_answers_in_a_suite():
+    run = run_with_fields(impls_dir() / "go" / "2022", "TestBasicAgree2B")
+    ballot = next(call.request for call in run.history().trace.calls if call.is_ballot)
+    requests = [
+        {"Term": term, "CandidateId": 2, "LastLogIndex": 0, "LastLogTerm": last}
+        for term, last in ((7, 0), (8, 5))
+    ]
+    replies = run.copies.ask(1, len(run.events), ballot.method, requests)
+    assert [(reply["Term"], reply["VoteGranted"]) for reply in replies] == [(7, False), (8, True)]
+
+
+@dataclass(frozen=True, slots=True)
+class Frozen:
+    term: int
+
+
+class Struct(msgspec.Struct, frozen=True):
+    term: int
+
+
+@pytest.mark.parametrize("make", [dict, Frozen, Struct, namedtuple("Named", "term")])
+def test_a_request_of_any_form_gets_other_numbers_but_no_new_field(make):
+    assert _with_numbers(make(term=1), {"term": 5}) == make(term=5)
+    with pytest.raises((KeyError, AttributeError, TypeError, ValueError)):
+        _with_numbers(make(term=1), {"epoch": 5})
+
+
+@slow
+@pytest.mark.parametrize(
+    "design", ["sends_snapshots_in_append_entries", "sends_entries_with_its_snapshot", "compacts_in_a_thread"]
+)
+def test_a_safe_way_with_snapshots_is_not_even_suspected(design):
+    run = run_with_fields(SOUND / f"{design}.py", "TestSnapshotInstall2D")
+    history = run.history()
+    assert run.result.verdict is Verdict.PASSED
+    assert [
+        step.text for rule in (logs.wrong_entries, snapshots.wrong_compactions) for step in rule(history)
+    ] == []
+    is_skipped = any("log_matching" in each.oracles for each in run.result.not_judged)
+    assert is_skipped == (design == "sends_snapshots_in_append_entries")
+
+
+@slow
+def test_an_unused_field_is_not_taken_for_the_start_of_the_log(tmp_path):
+    edits = {"        self._is_dead = False\n": "        self._is_dead, self.snapshot_index = False, 0\n"}
+    run = run_with_fields(raft_of(edits, tmp_path), "TestSnapshotBasic2D")
+    cut = next(line for line, event in enumerate(run.events) if type(event) is SnapshotTaken)
+    assert History(run.recording, RunHistory(run.events[: cut + 3])).name(Field.BASE) == "base_index"
+
+
+@slow
+def test_a_cut_in_another_thread_with_an_unknown_start_is_no_deletion(tmp_path):
+    edits = {
+        "base_index": "floor",
+        "    def snapshot(self, index: int, snapshot: bytes) -> None:\n": """    def snapshot(self, index, snapshot):
+        threading.Thread(target=self._shorten, args=(index, snapshot), daemon=True).start()
+
+    def _shorten(self, index, snapshot):
+""",
+    }
+    run = run_with_fields(raft_of(edits, tmp_path), "TestSnapshotOfOldTermChaos", oracles=OracleSet.LAB)
+    assert [step.text for step in logs.wrong_entries(run.history())] == []
