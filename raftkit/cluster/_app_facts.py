@@ -50,6 +50,7 @@ class AppFacts:
 
     Attributes:
         first: What the first server has said when it was up. It holds for all.
+        started: The servers that have been up.
         saving: What is declared, or what a side run has shown; None if nobody has asked.
         cut_logs: By server, the logs of which it is not yet known whether they were compacted or damaged.
         judges_logs: Whether a compaction or a lost entry ends the run.
@@ -57,6 +58,7 @@ class AppFacts:
 
     def __init__(self, trace: Trace, now_ns: Callable[[], int]) -> None:
         self.first: AppStarted | None = None
+        self.started: set[int] = set()
         self.saving: Saving | None = None
         self.cut_logs: dict[int, CutLog] = {}
         self.judges_logs = True
@@ -169,6 +171,7 @@ class AppFacts:
 
     def _on_up(self, output: AppStarted) -> None:
         self.first = self.first or output
+        self.started.add(output.server)
         if output.incarnation > 1:
             self._restarts.append(output)
 

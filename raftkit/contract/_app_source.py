@@ -12,6 +12,8 @@ from raftkit.course.import_statements import read_imports
 
 APP_ADAPTER_FILE = "raftkit_adapter.py"
 """The name of a new adapter. It must not hide a project's ``raft.py``, or its package ``raft``."""
+WATCHING_ADAPTER_FILE = "raftkit_watching.py"
+"""An adapter of this name has its app watched instead of tested. It exists only during ``raftkit new``."""
 MOST_APP_FILES = 2_000
 TRANSPORTS = {
     "grpc": "gRPC",

@@ -40,6 +40,8 @@ class _RunningApp(Protocol):
 
     def http(self, method: str, path: str, body: Any, headers: Mapping[str, str]) -> HttpAnswer: ...
 
+    def run_client(self, argv: Sequence[object], typed: str, env: Mapping[str, object]) -> None: ...
+
     def find(self, name: str) -> Any: ...
 
 
@@ -115,6 +117,15 @@ class AppAdapter:
         If the app has no such path, or does not take such a body, this raises ``ConnectionError``.
         """
         return self._raftkit.http(method, path, body, headers or {})
+
+    def run_client(
+        self, argv: Sequence[object], input: str = "", env: Mapping[str, object] | None = None
+    ) -> None:
+        """Run the app's own client, such as ``["client.py", "set", "k", word]``, and wait until it has finished.
+
+        Whichever server it calls, it reaches this one. It is ended if it sends the word a second time.
+        """
+        self._raftkit.run_client(argv, input, env or {})
 
     def find(self, name: str) -> Any:
         """Return this server's object of a class, such as ``"Node"``, or a module, such as ``"node.py"``."""

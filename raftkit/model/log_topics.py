@@ -5,6 +5,8 @@ from typing import Any
 
 PRINTED = "PRNT"
 """The topic of text."""
+WATCH_TOPIC = "WATCH"
+"""That of the lines in which a watched app's world says what it sees."""
 LONGEST_LINE = 16_000
 """Characters of a message or a printed line."""
 LONGEST_VALUE = 8_000

@@ -177,6 +177,24 @@ FREE_PYTHON_LOGS = ScheduleChange(8, is_in_learning=True)
 """A Python log line changes no run: it is never paused or interrupted, stops no world, and may go to a file."""
 LOG_RECORDS = ScheduleChange(8)
 """The trace has the level, topic and fields of each record, also of printed JSON, and longer values. Go prints PRNT."""
+APP_KILLS_CLOSE = ScheduleChange(8)
+"""A crash of an app closes its connections. Only those with unread data are reset."""
+APP_WHOLE_WRITES = ScheduleChange(8, is_in_learning=True)
+"""What an app writes behind a message, such as a checksum, arrives with that message."""
+APP_RECEIPTS = ScheduleChange(8)
+"""A receipt on a request's connection is not its reply, if the app sends that on another one."""
+APP_NUMBERED_BALLOTS = ScheduleChange(8)
+"""The trace leaves out the number that stands for the type of a vote request, once that is known to be no PreVote."""
+APP_XML_RPC = ScheduleChange(8)
+"""The trace names an exception in a handler of XML-RPC, and a caller waits for its reply in ``getresponse``."""
+APP_VOLUMES = ScheduleChange(8, is_in_learning=True)
+"""An app can write into any folder outside its project, also below ``/usr/src``, as into a volume of Docker."""
+APP_PROPERTIES = ScheduleChange(8, is_in_learning=True)
+"""A property can be a part of an app's state, and a message cannot. A getter's log may have dummy entries."""
+APP_WAITS_END_LATE = ScheduleChange(8, is_in_learning=True)
+"""If an app polls its sockets at the very moment at which a wait for them has timed out, some time passes."""
+APP_STARTS_TOGETHER = ScheduleChange(8, is_in_learning=True)
+"""If an app calls a later server before it has a state, the next server starts meanwhile."""
 HELD_CALLS = ScheduleChange(8)
 """Some runs with slow places, and some further runs of a hunt, hold calls before their arguments are encoded."""
 HUNT_TURNS = ScheduleChange(8)

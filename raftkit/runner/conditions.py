@@ -22,8 +22,10 @@ class Conditions:
         network_salt: Another number gives the messages other fates, and changes nothing else. Such a run is called a
             neighbour of the seed.
         most_events: The number of trace lines at which the run is given up; 0 for no limit.
+        is_trial: Whether no side run learns the names in its messages, and nothing explains its failure.
     """
 
     pauses: PauseChoice | LastPause = PauseChoice.AS_DRAWN
     network_salt: int = 0
     most_events: int = 0
+    is_trial: bool = False

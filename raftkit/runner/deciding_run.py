@@ -108,6 +108,8 @@ def _without_dropped_tries(request: RunRequest, test: Test, lessons: Lessons) ->
 def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: OnFailure | None) -> Result:
     """Return the result of a run. If it has failed, report that first, and then explain it from its trace."""
     result = ended.result
+    if request.conditions.is_trial:
+        return result
     if ended.trace_trouble:  # part of a trace would mislead the explainer
         return _with_warning(result, f"the trace of {test.id} is not complete: {ended.trace_trouble}")
     result = with_first_blame(result, request)

@@ -245,7 +245,8 @@ class SegmentKind(StrEnum):
     ACCEPT = "accept"
     FINISH = "finish"
     RESET = "reset"
-    NEWLINE = "newline"  # one that the app has written apart from its message
+    DATA = "data"  # bytes that are no message: a newline that is written apart, or a receipt
+    KILLED = "killed"  # the other end has finished, and resets the connection if more is written to it
 
 
 class DeliverSegment(_Message, frozen=True, tag="DeliverSegment", gc=False):
@@ -256,6 +257,7 @@ class DeliverSegment(_Message, frozen=True, tag="DeliverSegment", gc=False):
     connection: int
     kind: SegmentKind
     ports: tuple[int, int]
+    data: bytes = b""
 
 
 class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
@@ -398,6 +400,7 @@ class Segment(_Message, frozen=True, tag="Segment", gc=False):
     connection: int
     kind: SegmentKind
     ports: tuple[int, int]
+    data: bytes = b""
 
 
 class ConnectLost(_Message, frozen=True, tag="ConnectLost", gc=False):

@@ -57,14 +57,22 @@ class _Stream:
 
 
 class TcpNetwork(Network):
-    """A network with connections. ``tell`` gives a segment to the world."""
+    """A network with connections. ``tell`` gives a segment to the world.
 
-    def __init__(self, *args: Any, tell: Callable[[DeliverSegment], None], **options: Any) -> None:
+    Args:
+        kills_close: Whether a crash closes connections as Linux does. Otherwise it resets them all.
+    """
+
+    def __init__(
+        self, *args: Any, tell: Callable[[DeliverSegment], None], kills_close: bool, **options: Any
+    ) -> None:
         super().__init__(*args, **options)
         self.refuses_when_down = True
         self._tell = tell
         self._streams: dict[tuple[int, int, int], _Stream] = {}  # by connection, sender and receiver
         self._stalled: dict[_Stream, None] = {}
+        self._kills_close = kills_close
+        self._unread: set[tuple[int, int]] = set()  # by connection and killed server
 
     def segment(self, output: Segment) -> None:
         """A server opens, accepts or ends a connection."""
@@ -94,14 +102,23 @@ class TcpNetwork(Network):
             self._send(stream, _Packet(partial(self._hand_over, call, output.reply), call, "reply"))
 
     def detach(self, server: int) -> None:
-        """Take a server off the network, and reset its connections."""
+        """Take a server off the network, and end its connections."""
         super().detach(server)
         for stream in [each for each in self._streams.values() if each.receiver == server]:
-            self._reset(stream)
+            if self._kills_close and stream.opening_since_ns is None:
+                # By then, the server's world has told which of its connections had unread data.
+                self._kernel.call_at(self._kernel.now_ns + STEADY_NS, self._close_killed, stream)
+                self._forget(stream)
+            else:
+                self._reset(stream)
         for call in [
             each for each in self._calls.values() if each.is_on_connection and each.target == server
         ]:
             self._fail(self._calls.pop(call.wire), "server down")
+
+    def note_unread(self, output: Segment) -> None:
+        """A server that was just killed had not read all that has come over a connection."""
+        self._unread.add((output.connection, output.server))
 
     # -- the way of a packet -------------------------------------------------
 
@@ -162,7 +179,9 @@ class TcpNetwork(Network):
         self._dispatch(call)
 
     def _deliver_segment(self, stream: _Stream, sent: Segment) -> None:
-        self._tell(DeliverSegment(sent.target, sent.server, sent.connection, sent.kind, sent.ports))
+        self._tell(
+            DeliverSegment(sent.target, sent.server, sent.connection, sent.kind, sent.ports, sent.data)
+        )
         stream.opening_since_ns = None
         stream.is_finished |= sent.kind is SegmentKind.FINISH
         back = self._streams.get((stream.connection, stream.receiver, stream.sender))
@@ -213,12 +232,18 @@ class TcpNetwork(Network):
 
     def _reset(self, stream: _Stream) -> None:
         """Tell the sender that nothing is at the other end."""
-        self._tell(
-            DeliverSegment(
-                stream.sender, stream.receiver, stream.connection, SegmentKind.RESET, stream.ports[::-1]
-            )
-        )
+        self._tell_sender(stream, SegmentKind.RESET)
         self._forget(stream)
+
+    def _close_killed(self, stream: _Stream) -> None:
+        """Tell the sender what the kernel of a killed receiver would."""
+        has_unread = (stream.connection, stream.receiver) in self._unread
+        self._tell_sender(stream, SegmentKind.RESET if has_unread else SegmentKind.KILLED)
+
+    def _tell_sender(self, stream: _Stream, kind: SegmentKind) -> None:
+        self._tell(
+            DeliverSegment(stream.sender, stream.receiver, stream.connection, kind, stream.ports[::-1])
+        )
 
     def _forget(self, stream: _Stream) -> None:
         for ends in ((stream.sender, stream.receiver), (stream.receiver, stream.sender)):

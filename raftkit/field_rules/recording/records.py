@@ -236,6 +236,12 @@ class Waiting(_Record, frozen=True, tag=9, gc=False):
     lock: int = NO_SITE
 
 
+class ConnectFailed(_Record, frozen=True, tag=30, gc=False):
+    """The statement ``stack`` has waited for a connection in vain. It raises, so it has no record of its own."""
+
+    stack: tuple[int, ...]
+
+
 class Cancelled(_Record, frozen=True, tag=10, gc=False):
     """The statement ``stack`` has cancelled a task of the event loop, perhaps its own."""
 
@@ -294,6 +300,7 @@ Record = (
     | Caught
     | HeldLock
     | Waiting
+    | ConnectFailed
     | Cancelled
     | Took
     | PathRead

@@ -48,6 +48,7 @@ def assemble_test(
         checks_snapshots=has_snapshots and schedules.GO_SNAPSHOT_FIELDS.is_in(schedule),
         calls_killed=may_be_slow(request, test),
         is_app=request.location.is_app,
+        kills_close=schedules.APP_KILLS_CLOSE.is_in(schedule),
         needs_log=test.needs_log or not schedules.ELECTIONS_WITHOUT_LOG.is_in(schedule),
     )
     if test.clerks and (service := request.location.service) is not None:

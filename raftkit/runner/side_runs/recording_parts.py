@@ -17,6 +17,7 @@ from raftkit.field_rules.recording.records import (
     Cancelled,
     Caught,
     Changed,
+    ConnectFailed,
     DroppedCoroutine,
     Emitted,
     EntriesChanged,
@@ -194,6 +195,8 @@ def _check_record(record: Record, sites: int, servers: int) -> None:
         case Turn():
             _require(0 <= record.server < servers and record.incarnation > 0, "a turn of no server")
         case Emitted() | Waiting() | Cancelled() | Changed() | Caught() | DroppedCoroutine() | Blocked():
+            stack = record.stack
+        case ConnectFailed():
             stack = record.stack
         case EntriesChanged():
             stack = record.stack

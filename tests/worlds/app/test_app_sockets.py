@@ -114,16 +114,16 @@ for attempt in range(2):
         for number in range(100):
             time.sleep(0.01)
             client.send(json.dumps({"number": number}).encode())
-        client.recv(1)
+        print(client.recv(1))
     except OSError as error:
         print(type(error).__name__)
 """
 
 
-def counted(child, folder, kind, *steps):
+def counted(child, folder, kind, *steps, **mode):
     (folder / "node.py").write_text(COUNTING.replace("KIND", kind))
     write_adapter(folder, "saves = True")
-    result = run_steps(child, folder, *steps, servers=2)
+    result = run_steps(child, folder, *steps, servers=2, **mode)
     return printed(result, 0), [*map(int, printed(result, 1))]
 
 
@@ -138,10 +138,11 @@ WEATHER = (
 )
 
 
-def test_a_connection_keeps_each_message_and_their_order_until_a_crash(child, tmp_path):
-    errors, numbers = counted(child, tmp_path, "SOCK_STREAM", *WEATHER, "crash: 1", "sleep: 1s")
+@pytest.mark.parametrize(("mode", "end"), [({}, "b''"), ({"schedule": 7}, "ConnectionResetError")])
+def test_a_connection_keeps_each_message_and_their_order_until_a_crash(child, tmp_path, mode, end):
+    errors, numbers = counted(child, tmp_path, "SOCK_STREAM", *WEATHER, "crash: 1", "sleep: 1s", **mode)
     assert numbers == list(range(100))
-    assert errors == ["ConnectionResetError", "ConnectionRefusedError"]
+    assert errors == [end, "ConnectionRefusedError"]
 
 
 def test_datagrams_are_lost_late_and_repeated(child, tmp_path):

@@ -9,7 +9,7 @@ from raftkit.field_rules.recording.execution import Execution
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place
 from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Cancelled, SiteKind, Turn, Waiting
+from raftkit.field_rules.recording.records import Cancelled, ConnectFailed, SiteKind, Turn, Waiting
 from raftkit.field_rules.wrong_step import SENDS, Flaw, Omitted, Taken
 from raftkit.model import MS, seconds
 
@@ -195,6 +195,10 @@ def _waiting(history: History, execution: Execution, step: Omitted, wait: Place,
 
     The condition must read a variable of Raft. That of a lock which the lab has written itself rightly says to wait.
     """
+    for at, failed in history.records_of(wait.life, ConnectFailed):
+        if at.thread == wait.thread and at.position == wait.position + 1:  # the first record after the wait
+            remark = f". {who} waits for a connection from t={seconds(wait.at_ns)} on"
+            return Taken(replace(wait, stack=failed.stack), flaw=Flaw.WAIT, remark=remark)
     site = execution.unrecorded(wait.stack[0], wait).site
     last = next(iter(execution.recent(wait, wait.thread)), None)
     if last and step.what != SENDS:  # a sender waits for time to pass, whatever its loop tests

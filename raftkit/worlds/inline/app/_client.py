@@ -2,7 +2,8 @@
 
 import errno
 import json
-from collections.abc import Mapping
+import shlex
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from raftkit.contract.app_adapter import HttpAnswer
@@ -11,6 +12,7 @@ from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._tracebacks import safe_repr
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
+from raftkit.worlds.inline.app._client_programs import ClientProgram
 from raftkit.worlds.inline.app._network import GRPC, AppRequest
 from raftkit.worlds.inline.app._state import Appended
 from raftkit.worlds.inline.app._words import word_of
@@ -37,6 +39,7 @@ class AppClient:
         self._offers = 0
         self._overdue: dict[str, int] = {}  # words whose requests hang, each with the term of its offer
         self._answer = "nothing"
+        self._program: ClientProgram | None = None
         self._has_appended = False
 
     def start(self, command: Any) -> tuple[int, int, bool]:
@@ -48,15 +51,23 @@ class AppClient:
             return -1, term, False
         self._offers += 1
         word = word_of(command, int(f"{self._offers}{server.incarnation:03}{server.number:02}"))
-        if (appended := self._offer(word, term)) is not None:
+        if (appended := self.offer(word, term)) is not None:
             self._has_appended = True
             return appended.index, appended.term, True
         term_now, leads = server.state.get_state()
         if leads and term_now == term and not self._has_appended:
-            server.report(_mistakes.word_not_in_log(self._answer), is_certain=False)
+            server.report(_mistakes.word_not_in_log(self.last_answer), is_certain=False)
         return -1, term_now, False
 
-    def _offer(self, word: str, term: int) -> Appended | None:
+    @property
+    def last_answer(self) -> str:
+        """What came of the last command, for people."""
+        if self._program is None:
+            return f"the app answered {self._answer}"
+        return f"{shlex.join(self._program.argv)} printed:\n{self._program.output.text.strip() or 'nothing'}"
+
+    def offer(self, word: str, term: int) -> Appended | None:
+        """Submit a word, and wait a while for it to appear in the log."""
         kernel, task, found = self._kernel, self._kernel.current, list[Appended]()
         assert task is not None
 
@@ -138,6 +149,11 @@ class AppClient:
             if answer.status not in _WRONG_REQUESTS:
                 return answer
         raise ConnectionError(self._answer)
+
+    def run_client(self, argv: Sequence[object], typed: str, env: Mapping[str, object]) -> None:
+        """Run the app's own client."""
+        self._program = self._server.programs.add(argv, typed, env)
+        self._program.start_and_wait()
 
     def find(self, name: str) -> Any:
         """Return an object or a module of the app."""

@@ -1,6 +1,7 @@
 """Reads an app's state, by the adapter's getters or from the variables that raftkit has found."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from itertools import islice
 from typing import Any, NamedTuple
 
@@ -54,6 +55,7 @@ class Getters:
     """How each part of the state is read.
 
     Attributes:
+        given: The getters that the adapter has.
         missing: The getters that the adapter would have to have.
         places: The variables that raftkit has chosen, by getter. Each is the first of those that are ``fitting``.
         has_own_numbering: Whether the adapter gives both log and commit index, so that it may leave out the no-ops.
@@ -82,10 +84,15 @@ class Getters:
             for name in self._unread:
                 self.places.pop(name, None)
                 self.fitting.pop(name, None)
+        self.given = [
+            name for name in TITLES if name in self._read and name not in (*self.places, *self._unread)
+        ]
         self.has_own_numbering = not {"log", "commit_index"} & self.places.keys()
         self.missing = [name for name in TITLES if name not in self._read]
         role, snapshot = self.places.get("is_leader"), variables.find_snapshot_index()
         self._is_leader = variables.leader_test(role) if role else lambda value: _checked(value, bool)
+        roles = self.fitting.get("is_leader", [])
+        self._other_roles = [(place.reader(), variables.leader_test(place)) for place in roles[1:]]
         self._read_snapshot_index = snapshot.reader() if snapshot else int
 
     @property
@@ -115,6 +122,19 @@ class Getters:
             return bool(self._is_leader(self._read["is_leader"]()))
         except Exception:
             return None
+
+    def rival_of(self, name: str, shown: int | bool) -> AppVariable | None:
+        """Return a variable that raftkit has passed over, and that has the term or the role which a request shows."""
+        for position, place in enumerate(self.fitting.get(name, [])[1:]):
+            with suppress(Exception):  # it may be gone
+                if name == "term":
+                    value = place.reader()()
+                else:
+                    read, is_leader = self._other_roles[position]
+                    value = is_leader(read())
+                if value == shown:
+                    return place
+        return None
 
     def try_read(self) -> StateReading | None:
         """Return the state; None if it cannot be read, as may happen in the middle of a change."""

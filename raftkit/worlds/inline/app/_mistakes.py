@@ -1,8 +1,10 @@
 """What raftkit says if an app is not set up rightly. None of these is a verdict on its Raft."""
 
+import platform
 import shlex
 import traceback
 from collections.abc import Sequence
+from enum import Enum
 from importlib.metadata import PackageNotFoundError
 from statistics import mode
 from types import FrameType, ModuleType
@@ -17,6 +19,7 @@ from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 
 SHOWN = 12
 _PAGE = "`raftkit docs library#apps`"
+_IN_COMMAND = "in the Procfile or in the adapter's argv()"
 _ADD_GETTERS = "add to the adapter, with the app's own names:"
 _SHELVES_IN_MEMORY = """\
 import contextlib, shelve
@@ -30,7 +33,9 @@ _OTHER_NETWORKS = (
 )
 
 
-def cannot_start(error: BaseException, argv: Sequence[str], output: str) -> ContractError:
+def cannot_start(
+    error: BaseException, argv: Sequence[str], output: str, refused_imports: Sequence[str] = ()
+) -> ContractError:
     """The app has raised or exited during its first start, or lacks a module."""
     summary, details, _ = describe_error(error)
     for cause in causes(error):
@@ -48,12 +53,35 @@ def cannot_start(error: BaseException, argv: Sequence[str], output: str) -> Cont
         return ContractError(
             "the generated code does not fit the installed packages", found=summary, advice=advice
         )
+    if refused_imports and isinstance(error, AttributeError | NameError):  # it has caught the ImportError
+        message = f"the app imports {refused_imports[0]}, which raftkit does not simulate, and then ends with {summary}"
+        advice = f"let the app start without {refused_imports[0]}, if it has another way to run.\n{_OTHER_NETWORKS}"
+        return ContractError(message, where=shlex.join(argv), found=details.rstrip(), advice=advice)
     return ContractError(
         f"the app ends at its first start, with {summary}",
         where=shlex.join(argv),
         found=(output.strip() if isinstance(error, SystemExit) else "") or details.rstrip(),
-        advice=f"check the adapter's argv(), env() and files(); {_PAGE} explains them",
+        advice=_advice_on_start(error, details),
     )
+
+
+def _advice_on_start(error: BaseException, details: str) -> str:
+    last_line = details.rstrip().rpartition("\n")[2]
+    if isinstance(error, KeyError) and "environ" in last_line:
+        name = safe_str(error).strip("'")
+        return f"set that variable: put {name}=VALUE before the command in the Procfile, or into the adapter's env()"
+    if isinstance(error, FileNotFoundError) and isinstance(error.filename, str):
+        return (
+            "paths begin at the folder of the Procfile and the adapter. Correct this one, add the file to the project, "
+            f"or give it in the adapter:\ndef files(self): return {{{error.filename!r}: TEXT}}"
+        )
+    if isinstance(error, ImportError) and "relative import" in safe_str(error):
+        return f"start it as a module, as in `python -m package.node`, {_IN_COMMAND}"
+    if isinstance(error, SyntaxError):
+        return f"correct that line of the app, which runs on Python {platform.python_version()} here"
+    if isinstance(error, IndexError) and "argv" in last_line:
+        return f"add the argument that this line reads, {_IN_COMMAND}"
+    return f"give the app the arguments and variables that it expects, {_IN_COMMAND} and env()"
 
 
 def _missing_module(name: str, details: str) -> ContractError:
@@ -61,7 +89,7 @@ def _missing_module(name: str, details: str) -> ContractError:
         advice = "generate it: python -m grpc_tools.protoc -I. --python_out=. --grpc_python_out=. FILE.proto"
     else:
         advice = f"install it where raftkit is:\n{install_command([name.partition('.')[0]])}"
-    advice += '\nIf it is in a folder of the project, add {"PYTHONPATH": "FOLDER"} to the adapter\'s env()'
+    advice += "\nIf it is in a folder of the project, set PYTHONPATH=FOLDER in the Procfile or in the adapter's env()"
     return ContractError(f"the app imports {name}, which is not found", found=details.rstrip(), advice=advice)
 
 
@@ -103,7 +131,8 @@ def never_listens(port: int, ports: list[int], argv: Sequence[str], stack: str, 
         found=f"its main thread waits at\n{stack.rstrip()}"
         if stack
         else f"its main thread ends\n{output}".rstrip(),
-        advice='let argv() start one server. If uvicorn starts it, write ["uvicorn", "main:app", "--port", ...]',
+        advice=f"name the program that runs one server, {_IN_COMMAND}. "
+        "If uvicorn starts it, write `uvicorn main:app --port 5000`",
     )
 
 
@@ -113,7 +142,7 @@ def waits_for_input(argv: Sequence[str], stack: str) -> ContractError:
         "the app waits for a line on its standard input, and never listens",
         where=shlex.join(argv),
         found=stack.rstrip(),
-        advice='let argv() return ["start.py", self.me], and give the app its lines in that script:\n'
+        advice=f"run `start.py NUMBER` instead, {_IN_COMMAND}, and give the app its lines in that script:\n"
         "import io, sys\n"
         'sys.stdin = io.StringIO(sys.argv[1] + "\\n")\n'
         "then import the app there, and call its main function",
@@ -134,7 +163,7 @@ def unknown_address(address: str, addresses: Sequence[str]) -> ContractError:
     return ContractError(
         f"the app calls {address}, which is the address of no server",
         found=f"this test's servers have {', '.join(addresses)}",
-        advice="add one of these to the adapter:\n"
+        advice="if that is a server, add its line to the Procfile. Or add one of these to the adapter:\n"
         "def address(self, i): ...  # if the app has its own addresses\n"
         "cluster_size = N  # if it always has N servers\n"
         f"unreachable = [{address!r}]  # if it needs no answer",
@@ -160,7 +189,7 @@ def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
         return unsupported(call if package in ("", "socket", "asyncio") else f"a socket of {package}")
     return ContractError(
         f"the app asks for {what}, by {call}, which raftkit does not simulate",
-        advice="let argv() start one server, in one process, and turn this feature off if the app has an option",
+        advice=f"start one server, in one process, {_IN_COMMAND}, and turn this feature off if the app has an option",
     )
 
 
@@ -195,7 +224,12 @@ def not_found(getters: Sequence[str], variables: AppVariables) -> ContractError:
 
 
 def wrong_variable(getter: str, fitting: Sequence[AppVariable]) -> ContractError:
-    """The first of these variables, which raftkit has chosen, does not follow the app's messages."""
+    """The first of these variables, or without any the adapter's getter, does not follow the app's messages."""
+    if not fitting:
+        return ContractError(
+            f"the adapter's {getter}() never changes, unlike the app's requests",
+            advice=f"let it read the variable that has the {TITLES[getter]}:\n{_getter_line(getter, [])}",
+        )
     if getter == "is_leader" and type(fitting[0].value) is int:
         return unclear_leader_number(fitting[0])
     return ContractError(
@@ -205,19 +239,30 @@ def wrong_variable(getter: str, fitting: Sequence[AppVariable]) -> ContractError
     )
 
 
+def better_variable(getter: str, chosen: AppVariable, fitting: AppVariable) -> ContractError:
+    """Another variable than the chosen one has what the app's requests show."""
+    line = _leader_line(fitting) if getter == "is_leader" else _getter_line(getter, [fitting])
+    return ContractError(
+        f"raftkit took {chosen.text} for the {TITLES[getter]}, but the app's requests fit {fitting.text}",
+        advice=f"add to the adapter:\n{line}",
+    )
+
+
+def _leader_line(role: AppVariable) -> str:
+    """Return a getter for a variable that says "leader" at this moment."""
+    value, path = role.reader()(), role.expression or role.text
+    if isinstance(value, Enum):
+        return f"def is_leader(self): return {path}.name == {value.name!r}"
+    if type(value) in (str, int, bool):
+        return f"def is_leader(self): return {path} == {value!r}"
+    return f"def is_leader(self): return type({path}).__name__ == {type(value).__name__!r}"
+
+
 def unclear_leader_number(role: AppVariable) -> ContractError:
     """The constant that raftkit took for the leader's role does not fit the app's requests."""
     return ContractError(
         f"raftkit cannot tell from {role.text} whether a server leads",
         advice=f"add to the adapter, with the leader's number for LEADER:\n{_getter_line('is_leader', [role])}",
-    )
-
-
-def wrong_log(chosen: AppVariable, fitting: AppVariable) -> ContractError:
-    """Another list than the chosen one has the entries of a request."""
-    return ContractError(
-        f"raftkit took {chosen.text} for the log, but the app's requests fit {fitting.text}",
-        advice=f"add to the adapter:\n{_getter_line('log', [fitting])}",
     )
 
 
@@ -308,7 +353,8 @@ def word_not_in_log(answer: str) -> ContractError:
     """A leader has got a command, and has not added it."""
     return ContractError(
         "no word that submit() gave to a leader has appeared in its log",
-        found=f"the app answered {answer}",
-        advice="let submit() send what a client would, with the word unchanged in the command. "
+        found=answer,
+        advice="let submit(), or the Procfile's line `client`, send what a client would, "
+        "with the word unchanged in the command. "
         "If raftkit reads the wrong log, add a getter log() to the adapter",
     )

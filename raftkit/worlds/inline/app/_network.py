@@ -190,6 +190,7 @@ class AppNetwork:
     Attributes:
         listeners: By their ports.
         port: The one at which the other servers call it.
+        has_called_later_server: Whether it has tried to reach a server that a test starts after it.
         default_timeout: What the app has given to ``socket.setdefaulttimeout``.
     """
 
@@ -205,18 +206,25 @@ class AppNetwork:
         self.own_host, self.port = self._ends[server.number]
         self.ports_of_servers = {port for _, port in self._ends}
         self.default_timeout: float | None = None
+        self.has_called_later_server = False
 
     def listen(self, port: int, listener: Listener) -> None:
         """Give the requests for a port to a listener."""
         self.listeners[port] = listener
+        self.note_port(port)
         self._server.world.hand_over(self._listening)
         self._server.on_listening(listener.loop, *listener.holdings)
+
+    def note_port(self, port: int) -> None:
+        """Remember that this machine has a port, which may be one for clients, or a client's own."""
+        self._server.world.port_owners.setdefault(port, {})[self._server.number] = None
 
     # -- calls that it makes -------------------------------------------------------
 
     def call(self, address: str, request: AppRequest, fields: Any, method: str = "") -> AppCall:
         """Send a request, whose ``fields`` the trace shows. Without a ``method``, its path names it."""
         server, world = self._server, self._server.world
+        server.programs.before_sending(request.path.encode() + request.body)
         target, port = self.find(address)
         if target in (None, server.number):
             return self.call_itself(port, request)
@@ -236,7 +244,7 @@ class AppNetwork:
                     call.number, server.number, server.incarnation, target, title, data, packed_view(view)
                 )
             )
-            server.state.on_sent(title, view)
+            server.state.on_sent(target, title, view)
         return call
 
     def _end(self, call: AppCall, target: int, crashes_before: int, data: bytes | None) -> None:
@@ -284,17 +292,31 @@ class AppNetwork:
     def find(self, address: str) -> tuple[int | None, int]:
         """Return the server at an address, and the port. A server may have more ports, as one for its clients."""
         end = host_and_port(address)
-        if end is not None:
-            host, port = end
-            if end in self._ends:
-                return self._ends.index(end), port
-            if end in self._unreachable:
-                return None, -1
-            hosts = [each for each, _ in self._ends]
-            if hosts.count(host) == 1 and host != "localhost":
-                return hosts.index(host), port
-            if host == "localhost" and port in self.listeners:
-                return self._server.number, port
+        if end is None:
+            return self._on_unknown(address)
+        if self._server.programs.running is not None:
+            return self._server.number, self._server.programs.redirect(end)[1]
+        target, port = self._find_known(*end) or self._on_unknown(address)
+        self.has_called_later_server |= target is not None and target > self._server.number
+        return target, port
+
+    def _find_known(self, host: str, port: int) -> tuple[int | None, int] | None:
+        me = self._server.number
+        if (host, port) in self._ends:
+            return self._ends.index((host, port)), port
+        if (host, port) in self._unreachable:
+            return None, -1
+        hosts = [each for each, _ in self._ends]
+        if hosts.count(host) == 1 and host != "localhost":
+            return hosts.index(host), port
+        if host == "localhost" and port in self.listeners:
+            return me, port
+        owners = self._server.world.port_owners.get(port)
+        if owners and port not in self.ports_of_servers:
+            return me if me in owners else next(iter(owners)), port
+        return None
+
+    def _on_unknown(self, address: str) -> tuple[int | None, int]:
         self._server.refuse_wrong_port()
         return self._server.refuse(_mistakes.unknown_address(address, self._addresses))
 

@@ -4,12 +4,12 @@ import io
 import os
 import shlex
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
-from raftkit.contract.app_adapter import AppAdapter
 from raftkit.model import schedules
+from raftkit.simulator import ModuleSpace
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 
@@ -31,8 +31,8 @@ class _LastOutput(io.TextIOBase):
         return len(text)
 
 
-class _Input(io.TextIOBase):
-    """A terminal at which nobody types."""
+class Terminal(io.TextIOBase):
+    """A standard input at which nobody types."""
 
     def __init__(self, server: "AppServer") -> None:
         self._kernel = server.world.kernel
@@ -47,20 +47,22 @@ class _Input(io.TextIOBase):
 
 
 class AppProcess:
-    """The process of one incarnation.
+    """The process of one incarnation, or of a client.
 
     Attributes:
         output: What the app has printed last, also through shared modules such as ``argparse``. What those write to
             stderr is not in the trace: Python shows a warning only once in a process, so two runs would differ.
     """
 
-    def __init__(self, server: "AppServer", adapter: AppAdapter) -> None:
-        self._server, self._space = server, server.space
+    def __init__(
+        self, server: "AppServer", space: ModuleSpace, words: Sequence[object], env: Mapping[str, object]
+    ) -> None:
+        self._server, self._space = server, space
         self._project = server.world.location.path.parent
-        words = adapter.argv()
+        self._stdin = Terminal(server)
         self.argv = shlex.split(words) if isinstance(words, str) else [str(word) for word in words]
         self.output = _LastOutput()
-        self._environ = {str(name): str(value) for name, value in adapter.env().items()}
+        self._environ = {str(name): str(value) for name, value in env.items()}
         self._arguments: list[str] = []
         self._outer: tuple[Any, Any, Any] | None = None
 
@@ -119,6 +121,9 @@ class AppProcess:
             raise EOFError("EOF when reading a line")
         return line.removesuffix("\n")
 
+    def _exit(self, status: int) -> NoReturn:
+        self._server.exit(status, sys._getframe(1))
+
     def _only_for_files(self, name: str, call: Callable[..., Any]) -> Callable[..., Any]:
         def checked(fd: int, *args: Any, **options: Any) -> Any:
             if fd in self._server.sockets.endpoints:
@@ -128,7 +133,7 @@ class AppProcess:
         return checked
 
     def _replace_system(self) -> None:
-        space, stdin = self._space, _Input(self._server)
+        space, stdin = self._space, self._stdin
         # `src` is where `pip install -e .` would find the project's packages.
         added = [*filter(None, self._environ.get("PYTHONPATH", "").split(os.pathsep)), "src"]
         space.path[1:1] = [str(self._project / folder) for folder in added]
@@ -137,7 +142,7 @@ class AppProcess:
             input=self._input if reads_stdin else stdin.readline, exit=sys.exit, quit=sys.exit
         )
         vars(space.import_module("sys")).update(argv=self._arguments, stdin=stdin, __stdin__=stdin)
-        vars(space.import_module("os")).update(environ=self._environ, _exit=self._server.exit)
+        vars(space.import_module("os")).update(environ=self._environ, _exit=self._exit)
         system = vars(space.import_module("os"))
         system.update({name: self._only_for_files(name, system[name]) for name in _CALLS_ON_DESCRIPTORS})
         # A server ends only by a crash, so no handler of a signal ever runs.

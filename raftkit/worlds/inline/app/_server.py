@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from raftkit.contract.app_adapter import AppAdapter
 from raftkit.errors import ContractError
-from raftkit.model import MS, SECOND
+from raftkit.model import MS, SECOND, schedules
 from raftkit.simulator import LogRecord, Refused, Task, TaskKilled
 from raftkit.support.paths import is_library_file
 from raftkit.worlds.inline._calls import spawn
@@ -18,6 +18,7 @@ from raftkit.worlds.inline._tracebacks import causes, describe_error, presentabl
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._client import AppClient
+from raftkit.worlds.inline.app._client_programs import ClientPrograms
 from raftkit.worlds.inline.app._getters import Getters, StateReading
 from raftkit.worlds.inline.app._network import AppLinks, AppNetwork
 from raftkit.worlds.inline.app._process import AppProcess
@@ -51,9 +52,11 @@ class AppServer(Server):
         self.state = AppState(self)
         self.links = AppLinks()
         self._client = AppClient(self)
+        self.programs = ClientPrograms(self)
         self._process: AppProcess | None = None
         self._holdings: list[tuple[str, Any]] = []
         self._objects: dict[str, Any] = {}
+        self._early_kinds: set[tuple[str, type]] = set()
         self._warned: set[str] = set()
         self.sockets = SocketHost(self)
         self.space.app = self
@@ -72,14 +75,14 @@ class AppServer(Server):
         assert self.cls is not None
         try:
             self.adapter = self.cls(self._client, self.number, message.servers)
-            self.network = AppNetwork(self, self.adapter)
+            self.network = self._make_network()
             files = ProjectFiles(
                 self.open_folder().files,
                 self.world.location.path.parent,
                 self.adapter.files(),
                 self.world.schedule,
             )
-            self._process = AppProcess(self, self.adapter)
+            self._process = AppProcess(self, self.space, self.adapter.argv(), self.adapter.env())
         except Exception as error:
             self.refuse(_mistakes.adapter_raised(error))
         self.open_folder().files.project = files
@@ -87,9 +90,47 @@ class AppServer(Server):
         self.sockets.calls.follow_threads()
         main = spawn(self, "MainThread", self._run_main, self._process)
         main.served = False
-        getters, first = self._wait_until_up(
-            main, lambda: message.awaits_load and files.may_load_later, needs_log=message.needs_log
-        )
+        self._come_up(message, main, files)
+
+    def _make_network(self) -> AppNetwork:
+        return AppNetwork(self, self.adapter)
+
+    def _come_up(self, message: CreateServer, main: Task, files: ProjectFiles) -> None:
+        """Return when the state is known, or earlier if the app needs the next server for that."""
+        looks = self._looks(main, lambda: message.awaits_load and files.may_load_later)
+        is_new = self.incarnation == 1 and message.folder is None
+        may_go_on = is_new and schedules.APP_STARTS_TOGETHER.is_in(self.world.schedule)
+
+        def wait_for_state() -> None:
+            for is_late in looks:
+                if self._try_to_begin(message, files, is_late=is_late):
+                    return
+
+        for is_late in looks:
+            if self._try_to_begin(message, files, is_late=is_late):
+                return
+            if may_go_on and self.network.has_called_later_server:
+                spawn(self, "the search for its state", wait_for_state).served = False
+                return
+
+    def _try_to_begin(self, message: CreateServer, files: ProjectFiles, *, is_late: bool) -> bool:
+        """Look for the state, and begin to follow it if it is there."""
+        variables = self._variables()
+        getters = Getters(self.adapter, variables, needs_log=message.needs_log)
+        first = None if getters.missing else self.state.read_within_step(getters)
+        if first is not None:
+            if variables.is_own_list(first.log):
+                getters.has_own_numbering = False
+            self._begin(message, files, getters, first)
+        elif is_late and getters.missing:
+            self.refuse(_mistakes.not_found(getters.missing, variables))
+        elif is_late:
+            self.refuse(_mistakes.unreadable(*getters.error))
+        return first is not None
+
+    def _begin(
+        self, message: CreateServer, files: ProjectFiles, getters: Getters, first: StateReading
+    ) -> None:
         offset = message.commit_offset
         if offset is None:
             if files.read and (first.term > 1 or first.length > 1):
@@ -121,15 +162,22 @@ class AppServer(Server):
     def call_kill(self) -> None:
         """Do nothing: a crash ends an app without telling it."""
 
-    def before_step(self) -> None:
+    def close(self) -> None:
+        """Release the resources of the server and of its clients."""
+        self.programs.close()
+        super().close()
+
+    def before_step(self, task: Task) -> None:
         """One of its threads is about to run."""
-        if self._process is not None:
-            self._process.enter()
+        self.programs.running = self.programs.owner_of(task)
+        if (process := self.programs.running or self._process) is not None:
+            process.enter()
 
     def after_step(self, task: Task) -> None:
         """That thread has stopped."""
-        if self._process is not None:
-            self._process.leave()
+        if (process := self.programs.running or self._process) is not None:
+            process.leave()
+        self.programs.running = None
         if not self.cut:
             self.sockets.after_step()
             self.state.after_step(task)
@@ -171,13 +219,13 @@ class AppServer(Server):
 
     def refuse_wrong_port(self) -> None:
         """End the run if a new server listens, but not at its address. That explains a call to an unknown one."""
-        ports = self._ports()
+        ports = self.ports
         if self.instance is None and self._process and ports and self.network.port not in ports:
             self.refuse(_mistakes.never_listens(self.network.port, ports, self._process.argv, "", ""))
 
-    def exit(self, status: int) -> NoReturn:
+    def exit(self, status: int, frame: FrameType) -> NoReturn:
         """End the process, as ``os._exit`` does. After an error of the disk, that is a crash like any other."""
-        frame, error = sys._getframe(1), SystemExit(status)
+        error = SystemExit(status)
         error.__context__ = sys.exception()
         error.__traceback__ = TracebackType(None, frame, frame.f_lasti, frame.f_lineno)
         self._on_crash("os._exit()", error)
@@ -185,6 +233,8 @@ class AppServer(Server):
 
     def on_listening(self, loop: Any, *holdings: Any) -> None:
         """Remember where the state may be: the function that starts a server often has the node in a variable."""
+        if self.programs.running is not None:
+            return
         self.loop = self.loop or loop
         found = [*(("app", each) for each in holdings), *_variables_of(sys._getframe(1))]
         # A socket or a server of gRPC ends when the app drops it, so raftkit must not keep it alive.
@@ -211,10 +261,15 @@ class AppServer(Server):
             self._objects[name] = found
         return self._objects[name]
 
+    @property
+    def ports(self) -> list[int]:
+        """Those at which it listens."""
+        return [*self.network.listeners, *self.sockets.ports]
+
     # -- inside --------------------------------------------------------------------
 
-    def _ports(self) -> list[int]:
-        return [*self.network.listeners, *self.sockets.ports]
+    def _listens(self) -> bool:
+        return self.network.port in self.ports
 
     def _stop_thread(self) -> NoReturn:
         while True:
@@ -231,10 +286,11 @@ class AppServer(Server):
         except Exception as error:
             self._on_crash("its main thread", error)
 
-    def _wait_until_up(
-        self, main: Task, awaits_load: Callable[[], bool], *, needs_log: bool
-    ) -> tuple[Getters, StateReading]:
-        """While a thread is in motion, it may still be loading the saved state, and term 0 would be a false alarm."""
+    def _looks(self, main: Task, awaits_load: Callable[[], bool]) -> Iterator[bool]:
+        """Wait for each moment at which the app listens and is at rest, and yield whether its time is up.
+
+        While a thread is in motion, it may still be loading the saved state, and term 0 would be a false alarm.
+        """
         kernel, process = self.world.kernel, self._process
         assert process is not None
         began_ns = kernel.now_ns
@@ -242,21 +298,15 @@ class AppServer(Server):
             kernel.sleep(min(max(LOOKS_NS[0], (kernel.now_ns - began_ns) // 4), LOOKS_NS[1]))
             threads = [task for task in kernel.tasks(self.group) if task is not kernel.current]
             is_late = kernel.now_ns - began_ns > START_NS
-            if self.network.port not in self._ports():
+            if not self._listens():
                 if is_late or not threads:
                     self._on_not_listening(process, stack_of(kernel, main))
             elif is_late or not (any(map(is_in_motion, threads)) or awaits_load()):
-                getters = Getters(self.adapter, variables := self._variables(), needs_log=needs_log)
-                if not getters.missing and (first := self.state.read_within_step(getters)) is not None:
-                    return getters, first
-                if is_late and getters.missing:
-                    self.refuse(_mistakes.not_found(getters.missing, variables))
-                if is_late:
-                    self.refuse(_mistakes.unreadable(*getters.error))
+                yield is_late
 
     def _on_not_listening(self, process: AppProcess, stack: str) -> NoReturn:
         if self.incarnation == 1:
-            ports = self._ports()
+            ports = self.ports
             if process.waits_for_input and not ports:
                 self.refuse(_mistakes.waits_for_input(process.argv, stack))
             self.refuse(
@@ -268,7 +318,16 @@ class AppServer(Server):
         frames = [task.glet.gr_frame for task in self.world.kernel.tasks(self.group) if task.glet]
         for task in self.loop.live_tasks() if self.loop else ():
             frames += self.loop.standing(task).frames
-        running = (variable for frame in frames if frame for variable in _variables_of(frame))
+        running = [variable for frame in frames if frame for variable in _variables_of(frame)]
+        if not self.state.has_sent:
+            self._early_kinds |= {(name, type(value)) for name, value in running}
+        elif self.instance is None and schedules.APP_PROPERTIES.is_in(self.world.schedule):
+            # By now, functions have messages in their variables, whose terms are not the server's.
+            running = [
+                (name, value)
+                for name, value in running
+                if (name, type(value)) in self._early_kinds or name == "self"
+            ]
         return AppVariables(self.space, [*self._holdings, *running], self.world.schedule)
 
     def _on_print(self, text: str, is_error: bool) -> None:
@@ -297,7 +356,8 @@ class AppServer(Server):
         is_first_start = self.instance is None and self.incarnation == 1
         lacks_module = any(isinstance(each, ModuleNotFoundError | Refused) for each in causes(error))
         if (is_first_start or lacks_module) and self._process is not None:
-            self.report(_mistakes.cannot_start(error, self._process.argv, self._process.output.text))
+            argv, output = self._process.argv, self._process.output.text
+            self.report(_mistakes.cannot_start(error, argv, output, self.space.refused_imports))
         else:
             report_raised(self, place, error)
 

@@ -19,6 +19,7 @@ from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._dummy_entries import DummyEntries
 from raftkit.worlds.inline.app._getters import Getters, StateReading
 from raftkit.worlds.inline.app._log_check import LogCheck
+from raftkit.worlds.inline.app._views import kind_of_request
 from raftkit.worlds.inline.app._words import command_of, find_word
 from raftkit.worlds.inline.app._wrong_variables import WrongVariables
 from raftkit.worlds.messages import AppCompacted
@@ -48,6 +49,7 @@ class AppState:
     """The state of one incarnation.
 
     Attributes:
+        has_sent: Whether the server has sent a request of Raft before its state was found.
         awaited: The words that a client has submitted, each with what takes its place in the log.
     """
 
@@ -55,7 +57,7 @@ class AppState:
         self._server, self._kernel = server, server.world.kernel
         self._getters: Getters | None = None
         self._reading = StateReading(0, False, [], 0, 0, None, 0)
-        self._commit_offset = 0
+        self._commit_offset = self._first_term = 0
         self._changers: dict[Task, int] = {}  # each with its steps since the change
         self._readers: list[Task] = []
         self._sent_in_term = -1
@@ -66,11 +68,13 @@ class AppState:
         self._wrong_variables = WrongVariables(server)
         self._log_check: LogCheck | None = None
         self._dummies: DummyEntries | None = None
+        self.has_sent = False
         self.awaited: dict[str, Callable[[Appended], None]] = {}
 
     def begin(self, getters: Getters, first: StateReading, commit_offset: int) -> None:
         """Begin to follow the variables of an app that is up."""
         self._getters, self._reading, self._commit_offset = getters, first, commit_offset
+        self._first_term = first.term
         self._wrong_variables.begin(getters, first)
         schedule = self._server.world.schedule
         if schedules.APP_LOGS_CHECKED.is_in(schedule):
@@ -104,20 +108,26 @@ class AppState:
         finally:
             self._kernel.current = task
 
+    def has_moved_to(self, term: int) -> bool:
+        """Whether the server is in this term now, and has not started in it."""
+        reading = self.read_within_step(self._getters)
+        return reading is not None and reading.term == term > self._first_term
+
     def on_spoken(self) -> None:
         """Note a request or a reply to another server."""
         if self._log_check is not None:
             self._log_check.has_spoken = True
 
-    def on_sent(self, title: str, view: Any) -> None:
+    def on_sent(self, target: int, title: str, view: Any) -> None:
         """Note a request to another server."""
         self.on_spoken()
+        self.has_sent |= self._getters is None and kind_of_request(title, view) is not None
         term = number(view, "term")
         if term is None:
             reading = self.read_within_step(self._getters)
             term = reading.term if reading else -1
         self._sent_in_term = max(self._sent_in_term, term)
-        self._wrong_variables.on_sent(title, view)
+        self._wrong_variables.on_sent(target, title, view)
 
     def after_step(self, task: Task) -> None:
         """Look at the variables, after a thread of this server has run. No thread runs meanwhile."""

@@ -4,9 +4,10 @@ import os
 import re
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from enum import Enum
-from functools import lru_cache, partial
+from functools import cached_property, lru_cache, partial
 from operator import attrgetter, itemgetter
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
@@ -18,6 +19,7 @@ from raftkit.model import schedules
 from raftkit.simulator import ModuleSpace
 from raftkit.support.paths import is_library_file
 from raftkit.trace.messages import normalize_name
+from raftkit.worlds.inline.app._properties import plain_members
 from raftkit.worlds.inline.app._words import attributes_of
 
 DEEPEST = 5
@@ -49,6 +51,7 @@ class AppVariable:
     holder: "AppVariable | None"
     name: str
     value: Any
+    is_property: bool = False
 
     @property
     def way(self) -> "list[AppVariable]":
@@ -108,6 +111,8 @@ class AppVariables:
 
     def __init__(self, space: ModuleSpace, holdings: Iterable[tuple[str, Any]], schedule: int) -> None:
         self._is_careful = schedules.APP_VARIABLES_CONFIRMED.is_in(schedule)
+        self._reads_properties = schedules.APP_PROPERTIES.is_in(schedule)
+        self._kernel = space.kernel
         self._modules = {each.__name__: each for each in space.own_modules() if _is_written_by_user(each)}
         self._places = list(self._walk([*self._modules.items(), *holdings]))
 
@@ -121,14 +126,64 @@ class AppVariables:
         """Return the variables that fit a getter, the likeliest first: that lies ``near`` another of the node."""
         names = NAMES[getter]
 
-        def rank(place: AppVariable) -> tuple[bool, int, int]:
+        def rank(place: AppVariable) -> tuple[bool, bool, int, int]:
             name = place.plain_name
             is_default = place.holder is not None and isinstance(place.holder.value, type)
             shared = len(set(place.way) & set(near.way)) if near else 0
-            return is_default, -shared, names.index(name) if name in names else len(names)
+            return place.is_property, is_default, -shared, names.index(name) if name in names else len(names)
 
-        fitting = (place for place in self._places if place.holder and self._fits(getter, place))
-        return sorted(fitting, key=rank)
+        properties = (self._read(place) for place in self._places if place.plain_name in names)
+        places = [*self._places, *filter(None, properties)]
+        return sorted((place for place in places if place.holder and self._fits(getter, place)), key=rank)
+
+    def is_own_list(self, log: Any) -> bool:
+        """Whether a getter has returned one of the app's variables, and not a list that it has made."""
+        return self._reads_properties and any(place.value is log for place in self._places)
+
+    def roots(self) -> dict[str, Any]:
+        """Return the modules, and the objects that a module or a function holds, by their names for ``find``."""
+        names = [Path(str(module.__file__)).name for module in self._modules.values()]
+        for place in self._places:
+            kind = type(place.value)
+            if (
+                len(place.way) <= 2
+                and kind.__module__ in self._modules
+                and not issubclass(kind, Enum | AppAdapter)
+            ):
+                names.append(kind.__name__)
+        return {name: self.find_object(name) for name in dict.fromkeys(names)}
+
+    def values_in(self, holder: Any) -> Iterator[tuple[str, Any]]:
+        """Yield the variables of a value, with those of its properties that only read."""
+        for name, value in self._members(holder).items():
+            if type(name) is str and not name.startswith("__"):
+                place = AppVariable(AppVariable(None, "", holder), name, value)
+                yield name, (self._read(place) or place).value
+
+    def _read(self, place: AppVariable) -> AppVariable | None:
+        """Return a property with its value; None for anything else, and if it cannot be read safely."""
+        if type(place.value) is not property or place.holder is None or not self._reads_properties:
+            return None
+        holder = place.holder.value
+        is_decorated = getattr(place.value.fget, "__name__", "") == place.name
+        if issubclass(type(holder), type | dict) or not is_decorated:
+            return None
+        task, self._kernel.current = self._kernel.current, None  # as a getter, it is read in no thread
+        try:
+            with suppress(Exception):
+                if place.name in self._plain_members:
+                    return AppVariable(
+                        place.holder, place.name, getattr(holder, place.name), is_property=True
+                    )
+            return None
+        finally:
+            self._kernel.current = task
+
+    @cached_property
+    def _plain_members(self) -> frozenset[str]:
+        return plain_members(
+            tuple(Path(str(module.__file__)).read_bytes() for module in self._modules.values())
+        )
 
     def find_snapshot_index(self) -> AppVariable | None:
         """Return the variable that grows when the app compacts its log."""

@@ -11,7 +11,16 @@ from typing import Any
 
 import msgspec
 
-from raftkit.trace.messages import key_of, normalize_name
+from raftkit.trace.messages import (
+    MessageKind,
+    field,
+    key_of,
+    kind_of,
+    names_a_pre_vote,
+    names_a_vote,
+    normalize_name,
+    number,
+)
 from raftkit.worlds.inline.app._words import command_of, find_word
 
 DEEPEST = 3
@@ -20,6 +29,8 @@ LONGEST_TITLE = 60
 MOST_KEPT_ENTRIES = 2048
 _encode = msgspec.msgpack.Encoder().encode
 _SENDERS = frozenset({"candidate", "candidateid", "leader", "leaderid"})
+_REPLY = re.compile("repl(?:y|ied)|resp|result|ack$", re.IGNORECASE)
+_HEARTBEAT = re.compile("beat|append", re.IGNORECASE)
 _ENTRIES = re.compile("entr|log|suffix", re.IGNORECASE)
 
 
@@ -29,6 +40,20 @@ def title_of(path: str) -> str:
     parts = [re.sub(r"\W+", "_", part).strip("_") for part in path.partition("?")[0].split("/")]
     names = [part for part in parts if part and not any(map(str.isdigit, part))]
     return names[-1][:LONGEST_TITLE] if names else "request"
+
+
+def kind_of_request(title: str, view: Any) -> MessageKind | None:
+    """Return which of Raft's requests a message is: by its name, or else by its fields."""
+    if (kind := kind_of(title)) is not None:
+        return kind
+    has_result = key_of(view, "success") or key_of(view, "granted")
+    if number(view, "term") is None or has_result or names_a_pre_vote(title) or _REPLY.search(title):
+        return None
+    if field(view, "prev_term") is not None or "leadercommit" in map(normalize_name, view):
+        return MessageKind.APPEND_ENTRIES
+    if field(view, "last_log_term") is not None and not _HEARTBEAT.search(title):
+        return MessageKind.REQUEST_VOTE
+    return MessageKind.REQUEST_VOTE if names_a_vote(title) and "req" in title.lower() else None
 
 
 def packed_view(view: Any) -> bytes:

@@ -1,14 +1,14 @@
 """The world of an app. It differs from any other inline world in who takes a request, and in what is no verdict."""
 
-from typing import Any, ClassVar
+from typing import Any
 
-from raftkit.contract import Location
+from raftkit.contract import WATCHING_ADAPTER_FILE, Location
 from raftkit.simulator import Task
-from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._world import InlineWorld
 from raftkit.worlds.inline.app._server import AppServer
+from raftkit.worlds.inline.app._watched_server import WatchedServer
 from raftkit.worlds.inline.app.sockets import is_from_socket
-from raftkit.worlds.messages import DeliverRequest, DeliverSegment, Role, SetReach
+from raftkit.worlds.messages import DeliverRequest, DeliverSegment, KillServer, Role, SetReach
 
 
 class AppWorld(InlineWorld):
@@ -17,19 +17,33 @@ class AppWorld(InlineWorld):
     Attributes:
         cut_logs: The lengths of the logs that have lost their beginning, by server. Any other server may get a snapshot
             from one of these, so none applies anything until the harness knows whether that was a compaction.
+        port_owners: The servers that have had each port.
+        has_receipts: By topic, whether a bare answer to such a request is only a receipt; None while that is open.
+        ballot_types: The numbers that are known to stand for a RequestVote, and not for a PreVote.
+        changed_parts: The parts of the state that have changed on any server, by their getters.
     """
-
-    _machines: ClassVar[dict[Role, type[Server]]] = {Role.RAFT: AppServer}
 
     def __init__(self, location: Location, seed: str, **options: Any) -> None:
         super().__init__(location, seed, **options)
         self.cut_logs: dict[int, int] = {}
+        self.port_owners: dict[int, dict[int, None]] = {}
+        self.has_receipts: dict[str, bool | None] = {}
+        self.ballot_types: set[int] = set()
+        self.changed_parts: set[str] = set()
+        self._machines = {
+            Role.RAFT: WatchedServer if location.path.name == WATCHING_ADAPTER_FILE else AppServer
+        }
         self._running: AppServer | None = None
         self._takers[DeliverRequest] = self._deliver
         self._takers[DeliverSegment] = self._deliver_segment
         self._takers[SetReach] = self._set_reach
         self.kernel.observe(self._before_step, self._after_step)
         self.kernel.on_polling = self._on_polling
+
+    def _kill(self, message: KillServer) -> None:
+        if isinstance(server := self._servers.get(message.server), AppServer):
+            server.sockets.on_kill()  # first: the threads close their sockets as they end
+        super()._kill(message)
 
     def _deliver(self, message: DeliverRequest) -> None:
         server = self._servers[message.target]
@@ -47,7 +61,7 @@ class AppWorld(InlineWorld):
     def _before_step(self, task: Task) -> None:
         if isinstance(server := self._server_of(task), AppServer):
             self._running = server
-            server.before_step()
+            server.before_step(task)
 
     def _after_step(self, task: Task) -> None:
         server, self._running = self._running, None

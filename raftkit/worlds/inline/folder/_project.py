@@ -26,6 +26,8 @@ OUTSIDE = "outside"
 MOST_COPIED_BYTES = 64 * 1024
 """A longer file that the app writes to is the output of an earlier run, and begins empty."""
 _SYSTEM = ("/dev/", "/proc/", "/sys/", "/usr/", "/lib/")
+_DOCKER_FOLDER = "/usr/src/"
+"""Docker's image of Python suggests it for a program, so volumes often lie there."""
 _CACHING_PACKAGES = ("importlib.metadata", "importlib_metadata", "linecache", "mimetypes")
 """They look for files, but not for saved state, and often only in the first test of a process."""
 
@@ -53,6 +55,7 @@ class ProjectFiles:
         self._sought: set[str] = set()
         self._has_opened_store = False
         self._ignores_packages = schedules.APP_SAVING_TRIED.is_in(schedule)
+        self._has_volumes = schedules.APP_VOLUMES.is_in(schedule)
         self._saved = dict(files.contents.files)
         self._read_nodes: set[int] = set()
 
@@ -131,6 +134,8 @@ class ProjectFiles:
         content = self._content(name, real)
         if not is_writing and content is not None:
             return self._lend(name, content)
+        if is_writing and self._has_volumes and name.startswith(f"{OUTSIDE}/"):
+            self._make_volume(os.path.dirname(name))
         if is_writing or self._is_folder(name, real):
             self._make_folders(name, real)
         elif not is_importing() and self._is_app_asking():
@@ -145,7 +150,8 @@ class ProjectFiles:
         return not (is_package and self._ignores_packages)
 
     def _is_no_data(self, real: str, is_writing: bool) -> bool:
-        if real.startswith(_SYSTEM) and not real.startswith(f"{self._project}/"):
+        is_volume = self._has_volumes and real.startswith(_DOCKER_FOLDER) and not is_library_file(real)
+        if real.startswith(_SYSTEM) and not is_volume and not real.startswith(f"{self._project}/"):
             return True
         if is_writing:
             return "__pycache__" in real
@@ -195,6 +201,12 @@ class ProjectFiles:
             self._make_folders(os.path.dirname(name), os.path.dirname(real))
             if self._is_folder(name, real):
                 self._create(name, is_dir=True)
+
+    def _make_volume(self, name: str) -> None:
+        """Make a folder outside the project. Whether this machine has it, or the sandbox shows it, must not matter."""
+        if name and not self._own_node(name):
+            self._make_volume(os.path.dirname(name))
+            self._create(name, is_dir=True)
 
     def _copy(self, name: str, content: bytes) -> None:
         self._given.pop(name, None)

@@ -17,6 +17,7 @@ from raftkit.field_rules.recording.records import (
     Blocked,
     Cancelled,
     Caught,
+    ConnectFailed,
     DroppedCoroutine,
     Emitted,
     HeldLock,
@@ -282,6 +283,11 @@ class Recorder:
     def received(self, server: "Server", line: int) -> None:
         """The running thread gets the message that this line of the trace shows."""
         self.add(server, self.running_thread(), Received(line))
+
+    def connect_failed(self, server: "Server") -> None:
+        """The running thread has waited for a connection, and is about to raise."""
+        if stack := self._stack():
+            self.add(server, self.running_thread(), ConnectFailed(stack))
 
     def expect_reply(self, message: DeliverReply) -> None:
         """Remember the line of a reply until its caller runs."""

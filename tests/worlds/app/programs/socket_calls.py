@@ -2,13 +2,14 @@
 
 import errno
 import json
+import os
 import select
 import selectors
 import socket
 import sys
 import time
 
-term, role = 0, "follower"
+term, role, log, commit_index = 0, "follower", [], 0
 STEP_SECONDS = 0.5  # longer than a thread is ever held up
 
 
@@ -102,16 +103,46 @@ def run(program, ports, numbers, pause):
             yield number, f"{call}: {sides[number].outcome(call)}"
 
 
-if __name__ == "__main__":
+def connect_all(count, me, listener, port):
+    """Return one side of so many connections."""
+    sides = [Side(me, None) for _ in range(count)]
+    for side in sides:
+        side.own = listener.accept()[0] if me else socket.create_connection(("127.0.0.1", port))
+        side.own.setblocking(False)
+    return sides
+
+
+def make_calls(sides, programs, pause):
+    """Make the first call of each program, then the second, and so on."""
+    lines = [[] for _ in sides]
+    for calls in zip(*programs, strict=True):
+        pause()
+        for side, (number, call), own_lines in zip(sides, calls, lines, strict=True):
+            if number == side.number:
+                own_lines.append(f"{call}: {side.outcome(call)}")
+    return lines
+
+
+def pause_until_next_step():
+    time.sleep(STEP_SECONDS - time.monotonic() % STEP_SECONDS + 0.001)
+
+
+if __name__ == "__main__" and os.path.exists("killed.json"):
+    me = int(sys.argv[1])
+    with socket.create_server(("127.0.0.1", 5000 + me)) as listener, open("killed.json") as file:
+        before, after = json.load(file)
+        time.sleep(1)
+        sides = connect_all(len(before), me, listener, 5001)
+    time.sleep(30.01 - time.monotonic())
+    make_calls(sides, before, pause_until_next_step)
+    time.sleep(60.01 - time.monotonic())  # the test kills server 1 meanwhile
+    for lines in make_calls(sides, after, pause_until_next_step):
+        print(json.dumps(lines))
+elif __name__ == "__main__":
     me = int(sys.argv[1])
     with socket.create_server(("127.0.0.1", 5000 + me)), open("programs.json") as file:
         programs = json.load(file)
         time.sleep(1.01 - time.monotonic())
     for each in programs if me < 2 else ():
-        lines = run(
-            each,
-            [5000, 5001],
-            [me],
-            lambda: time.sleep(STEP_SECONDS - time.monotonic() % STEP_SECONDS + 0.001),
-        )
+        lines = run(each, [5000, 5001], [me], pause_until_next_step)
         print(json.dumps([line for _, line in lines]))

@@ -52,6 +52,7 @@ PACKAGES = {
     "grpc": NetworkPackage(("_grpc_client", "_grpc_server", "_grpc_aio"), "grpcio", "1.62"),
     "http.client": NetworkPackage(("_http_client",)),
     "socketserver": NetworkPackage(("_http_server",)),
+    "xmlrpc.server": NetworkPackage(("_xmlrpc_server",)),
     "requests": NetworkPackage(("_requests",), "requests", "2.31"),
     "httpx": NetworkPackage(("_httpx",), "httpx", "0.27"),
     "aiohttp": NetworkPackage(("_aiohttp",), "aiohttp", "3.9"),

@@ -46,7 +46,11 @@ class ClientSocket:
     def sendall(self, data: bytes) -> None:
         """Take a part of the request."""
         self._written += data
-        if self._waits_to_send:
+        # Threads may share a ServerProxy. A second call closes its connection, which spares a first that already reads.
+        is_xml_rpc = b"<methodCall>" in self._written and schedules.APP_XML_RPC.is_in(
+            self._server.world.schedule
+        )
+        if self._waits_to_send and not is_xml_rpc:
             self._exchange()
         if isinstance(self._outcome, ConnectionRefusedError):
             raise self._outcome

@@ -16,7 +16,7 @@ from raftkit.worlds.inline.app import _http, _mistakes
 from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
 from raftkit.worlds.inline.app._workers import Workers
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
-from raftkit.worlds.inline.app.sockets import SocketSelector
+from raftkit.worlds.inline.app.sockets import SocketSelector, resolve_host
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
@@ -33,6 +33,7 @@ class _ServerSocket:
     """Gives a handler its request. ``on_sent`` gets all that it has sent so far, whenever that has grown."""
 
     closed = False
+    address = ("0.0.0.0", 0)
 
     def __init__(self, request: bytes, on_sent: Callable[[bytes], None] = lambda _: None) -> None:
         self._request, self._on_sent = request, on_sent
@@ -41,6 +42,9 @@ class _ServerSocket:
     def makefile(self, mode: str, *_: object) -> Any:
         """Only a handler with a ``wbufsize`` asks for a file to write to, and that sends when it is flushed."""
         return self if "w" in mode else io.BytesIO(self._request)
+
+    def getsockname(self) -> tuple[str, int]:
+        return self.address
 
     def write(self, data: bytes) -> int:
         self.written += data
@@ -108,6 +112,7 @@ def _construct(
     self.server_address, self.RequestHandlerClass = server_address, RequestHandlerClass
     self.server_name, self.server_port = server_address[:2]
     self.socket = _ServerSocket(b"")
+    self.socket.address = resolve_host(self.server_name), self.server_port
     self._raftkit_stopped = server.space.import_module("threading").Event()
 
 
@@ -121,6 +126,7 @@ def _serve_forever(server: "AppServer", self: Any, *_: Any, **__: Any) -> None:
                 send_reply(_http.served_bytes(data))
 
         connection = _ServerSocket(_http.to_bytes(request), on_sent)
+        connection.address = self.socket.address
         with workers:
             try:
                 self.finish_request(connection, _http.CLIENT)

@@ -9,7 +9,8 @@
                 _host                      one server's ports, and its ends of connections (_connection)
                    ▼
                 _calls                     turns what is written into the requests and replies of the harness:
-                                           _formats decodes it, _message names it, and _pairing finds its request
+                                           _formats decodes it, _message names it, and _pairing finds its request;
+                                           _receipts keeps out what only confirms that a request has come
 
 The harness keeps the order of each connection, and sends again what it has lost (``cluster/network/_tcp.py``).
 
@@ -29,6 +30,7 @@ from raftkit.worlds.inline.app.sockets._formats import LARGEST_MESSAGE, plain_da
 from raftkit.worlds.inline.app.sockets._host import SocketHost
 from raftkit.worlds.inline.app.sockets._modules import SOCKET_MODULES
 from raftkit.worlds.inline.app.sockets._select import SocketSelector
+from raftkit.worlds.inline.app.sockets._socket import resolve_host
 
 __all__ = [
     "LARGEST_MESSAGE",
@@ -37,4 +39,5 @@ __all__ = [
     "SocketSelector",
     "is_from_socket",
     "plain_data",
+    "resolve_host",
 ]

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftkit.model import schedules
 from raftkit.trace.messages import key_of, number
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._views import packed_view, request_view
@@ -15,6 +16,7 @@ from raftkit.worlds.inline.app.sockets._message import (
     UNDECODED,
     VOTE,
     SocketMessage,
+    numbered_type,
     read_message,
     undecoded_message,
 )
@@ -57,6 +59,8 @@ class SocketCalls:
     def __init__(self, server: "AppServer") -> None:
         self._server, self._world = server, server.world
         self.requests = OpenRequests()
+        self._highest_term = 0  # in the messages that have arrived
+        self._may_have_numbered_types = schedules.APP_NUMBERED_BALLOTS.is_in(self._world.schedule)
         self.first_message = lru_cache(maxsize=8)(self._first_message)  # heartbeats repeat
 
     def follow_threads(self) -> None:
@@ -65,6 +69,7 @@ class SocketCalls:
 
         def follow(thread: int, coroutine: Any) -> None:
             on_spawn(thread, coroutine)
+            self._server.programs.note_thread(thread)
             self.requests.on_spawn(self._running_thread(), thread)
 
         self._server.space.on_spawn = follow
@@ -77,7 +82,12 @@ class SocketCalls:
         except Exception as error:
             self._server.report(_mistakes.adapter_raised(error))
         decoded = decode_first(data)
-        return decoded and (decoded.size, read_message(decoded.label, decoded.value))
+        if decoded is None:
+            return None
+        size = decoded.size
+        if schedules.APP_WHOLE_WRITES.is_in(self._world.schedule) and decode_first(data[size:]) is None:
+            size = len(data)  # the rest, such as a checksum, belongs to it
+        return size, read_message(decoded.label, decoded.value)
 
     def message_in(self, data: bytes) -> SocketMessage:
         """Read bytes to which nothing more will be added."""
@@ -109,6 +119,8 @@ class SocketCalls:
         view = server.state.without_dummy(request_view(message.fields, server.number))
         if title == VOTE and number(view, "term") is not None and key_of(view, "candidate") is None:
             view["candidate_id"] = server.number  # an app may take it from the envelope, or from the address
+        if title == VOTE and self._may_have_numbered_types:
+            self._drop_number_of_ballots(view)
         is_datagram, port = not payload.connection, payload.source_port
 
         def on_read() -> None:
@@ -117,14 +129,28 @@ class SocketCalls:
 
         def on_end(reply: bytes | None) -> None:
             if reply is not None:
-                server.sockets.on_payload(target, _decode(reply), on_read)
+                answer = _decode(reply)
+                self._note_term(answer)
+                if answer.connection != payload.connection:
+                    self.requests.topics[answer.connection] = message.topic
+                server.sockets.on_payload(target, answer, on_read)
             elif is_datagram:
                 server.sockets.on_datagram_lost(target, port)
 
         call = world.begin_call(on_end)
         carried = _encode(payload), packed_view(view), payload.connection
         world.emit(RpcRequest(call, server.number, server.incarnation, target, title, *carried))
-        server.state.on_sent(title, view)
+        server.state.on_sent(target, title, view)
+
+    def _drop_number_of_ballots(self, view: Any) -> None:
+        """A number as the type may stand for a PreVote. It does not if the sender has begun that term by itself."""
+        key, term = numbered_type(view), number(view, "term")
+        if key is None or term is None:
+            return
+        if term > self._highest_term and self._server.state.has_moved_to(term):
+            self._world.ballot_types.add(view[key])
+        if view[key] in self._world.ballot_types:
+            del view[key]
 
     def deliver(self, message: DeliverRequest) -> None:
         """Put another server's request where the app can read it."""
@@ -134,8 +160,15 @@ class SocketCalls:
             server.sockets.accept(
                 message.source, payload.connection, payload.source_port, server.network.port
             )
+        self._note_term(payload)
         crashes = server.links.crashes[message.source]
         server.sockets.on_payload(message.source, payload, partial(self._on_read, message, payload, crashes))
+
+    def _note_term(self, payload: SocketData) -> None:
+        if self._may_have_numbered_types:  # no other app pays for decoding its replies once more
+            message = self.message_in(payload.data)
+            self._may_have_numbered_types = not (message.name and message.topic)
+            self._highest_term = max(self._highest_term, number(message.fields, "term") or 0)
 
     def _on_read(self, delivered: DeliverRequest, payload: SocketData, crashes: int) -> None:
         world, message = self._world, self.message_in(payload.data)
@@ -143,6 +176,7 @@ class SocketCalls:
             world.recorder.received(self._server, delivered.line)
         if world.debugger is not None:
             world.debugger.before_handler(self._server.number, delivered.method, delivered.call)
+        self.requests.topics[payload.connection] = message.topic
         if not message.is_reply:
             request = OpenRequest(delivered.call, delivered.source, payload.connection, message, crashes)
             self.requests.on_read(request, self._running_thread(), world.kernel.steps)

@@ -81,6 +81,7 @@ class Connection(Endpoint):
         self._host, self.number, self.target = host, number, target
         self.peer: Address = peer
         self.is_opening = self.is_reset = self.has_peer_finished = False
+        self._is_peer_killed = False
         self.is_buffer_full: Callable[[], bool] | None = None
         self._unsent = b""
         self._taken: list[OnRead] = []
@@ -123,8 +124,10 @@ class Connection(Endpoint):
         if self.is_reset or self.is_write_shut:
             raise os_error(errno.EPIPE)
         host = self._host
+        if self._is_peer_killed and data:
+            host.reset_soon(self)
         if data == b"\n" and not self._unsent:
-            host.send_segment(self, SegmentKind.NEWLINE)
+            host.send_segment(self, SegmentKind.DATA, data)
             return
         self._unsent += data
         while self._unsent and (first := host.calls.first_message(self._unsent)):
@@ -160,8 +163,9 @@ class Connection(Endpoint):
 
     def on_segment(self, kind: SegmentKind) -> None:
         """Take what the other end says about the connection."""
-        if kind is SegmentKind.FINISH:
+        if kind in (SegmentKind.FINISH, SegmentKind.KILLED):
             self.has_peer_finished = True
+            self._is_peer_killed = kind is SegmentKind.KILLED
         elif kind is SegmentKind.RESET and not self.is_over:
             broken = errno.EPIPE if self.has_peer_finished else errno.ECONNRESET
             self.error, self.is_reset = errno.ECONNREFUSED if self.is_opening else broken, True

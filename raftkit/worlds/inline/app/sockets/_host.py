@@ -3,12 +3,13 @@
 import asyncio
 import errno
 from collections.abc import Callable
+from functools import partial
 from itertools import count, cycle, islice
 from math import ceil
 from socket import SOCK_DGRAM, SOCK_STREAM
 from typing import TYPE_CHECKING
 
-from raftkit.model import SECOND
+from raftkit.model import SECOND, schedules
 from raftkit.simulator import Task
 from raftkit.simulator.race import SyncPoint
 from raftkit.worlds.inline._waits import Wait
@@ -18,12 +19,14 @@ from raftkit.worlds.inline.app._state import is_in_motion
 from raftkit.worlds.inline.app.sockets._calls import OnRead, SocketCalls, SocketData
 from raftkit.worlds.inline.app.sockets._connection import Address, Connection, Endpoint, os_error
 from raftkit.worlds.inline.app.sockets._message import SocketMessage
+from raftkit.worlds.inline.app.sockets._receipts import Receipts
 from raftkit.worlds.messages import DeliverSegment, Reach, Segment, SegmentKind
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
 
 FREE_PORTS = (32_768, 49_152)
+OVERSLEEP_NS = 50_000
 FIRST_DESCRIPTOR = 1 << 24
 """Above those of real and of simulated files."""
 
@@ -39,11 +42,13 @@ class SocketHost:
     def __init__(self, server: "AppServer") -> None:
         self.server, self._kernel = server, server.world.kernel
         self.calls = SocketCalls(server)
+        self._receipts = Receipts(self)
         self.endpoints: dict[int, Endpoint] = {}
         self.descriptors = count(FIRST_DESCRIPTOR)
         self.traffic = SyncPoint()
         self._bound: dict[tuple[int, int], Endpoint] = {}  # by type and port
         self._connections: dict[tuple[int, int], Connection] = {}  # by number, and the port at the other end
+        self._timed_out_ns = -1
         self._unflushed: dict[Connection, Task | None] = {}
         self._seen_at: dict[
             Address | None, int
@@ -64,10 +69,12 @@ class SocketHost:
     def bind(self, kind: int, endpoint: Endpoint, host: str, port: int) -> None:
         """Give an endpoint a port; with 0, any that is free."""
         port = port or self._free_port(kind)
+        self.server.programs.before_bind(port)
         if (kind, port) in self._bound or (kind == SOCK_STREAM and port in self.server.network.listeners):
             raise os_error(errno.EADDRINUSE)
         endpoint.address, self._bound[kind, port] = (host, port), endpoint
         self._note_address(self.server.number, port)
+        self.server.network.note_port(port)
 
     def _free_port(self, kind: int) -> int:
         for port in islice(self._free_ports, FREE_PORTS[1] - FREE_PORTS[0]):
@@ -103,14 +110,19 @@ class SocketHost:
         connection = Connection(self, next(self._numbers), me if target is None else target, address, peer)
         connection.is_opening, self._connections[connection.number, peer[1]] = True, connection
         if target is None:
-            self._kernel.call_at(self._kernel.now_ns + LOOPBACK_NS, connection.on_segment, SegmentKind.RESET)
+            self.reset_soon(connection)
         else:
             self.send_segment(connection, SegmentKind.OPEN)
         return connection
 
+    def reset_soon(self, connection: Connection) -> None:
+        """Answer in the place of a machine at which nothing is at the other end."""
+        self._kernel.call_at(self._kernel.now_ns + LOOPBACK_NS, connection.on_segment, SegmentKind.RESET)
+
     def forget(self, connection: Connection) -> None:
         """A connection is closed. What still comes for it is answered by a reset."""
         self._connections.pop((connection.number, connection.peer[1]), None)
+        self.calls.requests.topics.pop(connection.number, None)
         if connection.is_opening or connection.is_reset:
             self.calls.requests.on_unreachable(connection.target)
 
@@ -127,6 +139,10 @@ class SocketHost:
         assert task is not None
         end_ns = None if seconds is None else clock_ns() + ceil(seconds * SECOND)
 
+        if seconds == 0 and kernel.now_ns == self._timed_out_ns:
+            # A real wait ends a little late, and a loop may go on until the time is past its deadline.
+            end_ns = clock_ns() + OVERSLEEP_NS
+
         def wake() -> None:
             if task.waits_for is wait:
                 kernel.wake(task)
@@ -135,6 +151,8 @@ class SocketHost:
         try:
             while not is_done():
                 if end_ns is not None and clock_ns() >= end_ns:
+                    if seconds and schedules.APP_WAITS_END_LATE.is_in(self.server.world.schedule):
+                        self._timed_out_ns = kernel.now_ns
                     return False
                 kernel.park(wait, None if end_ns is None else end_ns - clock_ns())
             return True
@@ -152,21 +170,43 @@ class SocketHost:
                 self._kernel.now_ns + LOOPBACK_NS, self.on_payload, target, payload, lambda: None
             )
         else:
-            self.calls.send(target, payload, message or self.calls.message_in(payload.data))
+            self._receipts.send(target, payload, message or self.calls.message_in(payload.data))
 
-    def send_segment(self, connection: Connection, kind: SegmentKind) -> None:
+    def send_segment(self, connection: Connection, kind: SegmentKind, data: bytes = b"") -> None:
         """Tell the other end something about a connection."""
-        self._segment(connection.target, connection.number, kind, (connection.address[1], connection.peer[1]))
+        ports = connection.address[1], connection.peer[1]
+        send = partial(self.segment, connection.target, connection.number, kind, ports, data)
+        self._receipts.in_order(connection.number, send)
 
-    def _segment(self, target: int, number: int, kind: SegmentKind, ports: tuple[int, int]) -> None:
+    def on_kill(self) -> None:
+        """Name the connections with unread data, which Linux resets. The harness closes the others."""
+        server = self.server
+        if not schedules.APP_KILLS_CLOSE.is_in(server.world.schedule):
+            return
+        unaccepted = [
+            end for listener in self._bound.values() if listener.is_listening for end in listener.inbox
+        ]
+        for end in self._connections.values():
+            if end.target != server.number and (end.inbox or end in unaccepted):
+                ports = end.address[1], end.peer[1]
+                server.world.emit(
+                    Segment(
+                        server.number, server.incarnation, end.target, end.number, SegmentKind.RESET, ports
+                    )
+                )
+
+    def segment(
+        self, target: int, number: int, kind: SegmentKind, ports: tuple[int, int], data: bytes = b""
+    ) -> None:
+        """Send a segment at once."""
         server = self.server
         if server.cut:
             return
         if target == server.number:
-            segment = DeliverSegment(target, target, number, kind, ports)
+            segment = DeliverSegment(target, target, number, kind, ports, data)
             self._kernel.call_at(self._kernel.now_ns + LOOPBACK_NS, self.on_segment, segment)
         else:
-            server.world.emit(Segment(server.number, server.incarnation, target, number, kind, ports))
+            server.world.emit(Segment(server.number, server.incarnation, target, number, kind, ports, data))
 
     def flush_later(self, connection: Connection) -> None:
         """Send the rest of a connection's bytes when the running thread waits or ends."""
@@ -187,11 +227,11 @@ class SocketHost:
         if segment.kind is SegmentKind.OPEN:
             # An app may connect to a port of gRPC or HTTP only to see whether its server is there.
             is_open = self.accept(source, number, their_port, port) or port in self.server.network.listeners
-            self._segment(
+            self.segment(
                 source, number, SegmentKind.ACCEPT if is_open else SegmentKind.RESET, (port, their_port)
             )
-        elif segment.kind is SegmentKind.NEWLINE:
-            self.on_payload(source, SocketData(number, their_port, port, b"\n"), lambda: None)
+        elif segment.kind is SegmentKind.DATA:
+            self.on_payload(source, SocketData(number, their_port, port, segment.data), lambda: None)
         elif connection := self._connections.get((number, their_port)):
             connection.on_segment(segment.kind)
 
@@ -217,7 +257,7 @@ class SocketHost:
         elif port in self.server.network.listeners:
             self.server.report(_mistakes.unsupported("a plain socket to call a server of gRPC or HTTP"))
         else:
-            self._segment(source, number, SegmentKind.RESET, (port, their_port))
+            self.segment(source, number, SegmentKind.RESET, (port, their_port))
 
     def _on_datagram(self, source: int, payload: SocketData, on_read: OnRead) -> None:
         endpoint = self._bound.get((SOCK_DGRAM, payload.port))

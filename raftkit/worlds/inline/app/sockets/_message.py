@@ -71,6 +71,12 @@ def read_message(label: str, value: Any) -> SocketMessage:
     return SocketMessage(name, topic, None, value)
 
 
+def numbered_type(fields: Any) -> str | None:
+    """Return the key of a number that says what kind of message this is, as in ``{"type": 2}``."""
+    keys = _name_keys(tuple(fields)) if type(fields) is dict else ()
+    return next((key for key in keys if type(fields[key]) is int and key != "t"), None)
+
+
 def _direction(fields: Any) -> bool | None:
     """Whether a flag such as ``is_response`` says that the message is a reply."""
     for key, value in fields.items() if type(fields) is dict else ():

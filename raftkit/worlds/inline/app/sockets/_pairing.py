@@ -48,13 +48,18 @@ class OpenRequest:
 
 
 class OpenRequests:
-    """The unanswered requests of one server."""
+    """The unanswered requests of one server.
+
+    Attributes:
+        topics: By connection, that of the last message from it which may get a receipt.
+    """
 
     def __init__(self) -> None:
         self._open: defaultdict[int, list[OpenRequest]] = defaultdict(list)  # by peer, the oldest first
         self._working_on: dict[int, OpenRequest] = {}  # by thread
         self._answered_kinds: set[tuple[str, bool, bool]] = set()
         self._marks_replies = False
+        self.topics: dict[int, str] = {}
         self._last_replier: dict[int, int] = {}
 
     def on_read(self, request: OpenRequest, thread: int, batch: int) -> None:

@@ -54,6 +54,7 @@ class AppSocket:
             is_stream=self.type == socket.SOCK_STREAM
         )
         self._is_connect_pending = False
+        server.programs.note_socket(self)
 
     @property
     def endpoint(self) -> Endpoint:
@@ -167,7 +168,7 @@ class AppSocket:
 
     def connect(self, address: Any) -> None:
         """Open a connection, or choose the only peer for datagrams."""
-        host, end, peer = self._host, self.endpoint, _checked(address)
+        host, end, peer = self._host, self.endpoint, self._destination(address)
         if self.type == socket.SOCK_DGRAM:
             self._bind_to_any(host.server.network.host_of(host.server.number))
             end.peer = peer
@@ -183,6 +184,8 @@ class AppSocket:
         self._wait(f"a connection to S{end.target}", end.is_writable)
         self._is_connect_pending = False
         if end.is_reset and self._descriptor >= 0:  # the socket can try again
+            if (recorder := host.server.world.recorder) is not None:
+                recorder.connect_failed(host.server)
             host.forget(end)
             host.endpoints[self._descriptor] = self._unconnected
             raise os_error(end.error or errno.ECONNABORTED)
@@ -219,6 +222,11 @@ class AppSocket:
 
     __del__ = close
 
+    def close_with_files(self) -> None:
+        """Close it as the end of its process does."""
+        self._io_refs = 0
+        self.close()
+
     def _decref_socketios(self) -> None:
         """A file of ``makefile`` is closed."""
         self._io_refs -= 1
@@ -244,7 +252,7 @@ class AppSocket:
     def sendto(self, data: Any, *flags_and_address: Any) -> int:
         """Send a datagram."""
         *flags, address = flags_and_address
-        return self._send(data, sum(flags), _checked(address))
+        return self._send(data, sum(flags), self._destination(address))
 
     def sendmsg(
         self, buffers: Iterable[Any], ancillary: Any = (), flags: int = 0, address: Any = None
@@ -252,7 +260,7 @@ class AppSocket:
         """Send several buffers as one, as asyncio's ``writelines`` does."""
         if ancillary:
             self._refuse("sendmsg() with ancillary data")
-        return self._send(b"".join(buffers), flags, _checked(address) if address else None)
+        return self._send(b"".join(buffers), flags, self._destination(address) if address else None)
 
     def recv(self, size: int, flags: int = 0) -> bytes:
         """Return bytes of the next message; of several only with ``MSG_WAITALL``."""
@@ -305,6 +313,7 @@ class AppSocket:
         data, host, end = bytes(memoryview(buffer)), self._host, self.endpoint
         peer = peer or end.peer
         self._check_flags(flags)
+        host.server.programs.before_sending(data)
         host.server.world.hand_over(host.traffic)
         if isinstance(end, Connection):
             self._wait("its connection", end.is_writable, flags)
@@ -319,6 +328,9 @@ class AppSocket:
             if (target := host.find(peer)) is not None:
                 host.send(target, SocketData(0, end.address[1], peer[1], data))
         return len(data)
+
+    def _destination(self, address: Any) -> Address:
+        return self._host.server.programs.redirect(_checked(address))
 
     def _bind_to_any(self, host: str) -> None:
         if not self.endpoint.address[1]:
