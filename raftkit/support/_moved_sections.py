@@ -29,6 +29,7 @@ MOVED_SECTIONS = {
     "isolation#run-code-that-you-do-not-trust": "isolation",
     "library#reads-and-changes-of-members": "library#reads-and-membership-changes",
     "library#test-your-own-raft-or-a-library": "engineer",
+    "library#the-first-adapter": "library#the-procfile",
     "library#what-a-pass-means": "engineer#what-a-pass-means",
     "readme#a-failure": "readme#look-at-a-failure",
     "readme#pages": "readme#the-manual",

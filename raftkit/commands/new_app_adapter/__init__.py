@@ -1,10 +1,26 @@
-"""Writes a first adapter for an existing project.
+"""Writes the adapter of an app from its Procfile, and from what a watched run shows.
 
-``_project`` reads the source as data, and makes drafts: ``_examples`` from command lines that the project shows,
-``_parameters`` from what its code asks for, and ``_submit`` for a client's request. ``_trial`` then runs the drafts.
+::
+
+    Procfile ──▶ _procfile ─────────────┐
+    none ──▶ _project makes drafts      ├──▶ _trial runs the app ──▶ _watched_run reads the trace
+             (_compose, _examples,  ────┘       │                    _addresses and _variables conclude
+              _parameters)                      ▼
+                                             _adapter_text, with a client from _submit
 """
 
-from raftkit.commands.new_app_adapter._project import NewAdapter, adapter_for
-from raftkit.commands.new_app_adapter._trial import AdapterTrial, TrialOutcome, TrialStage
+from raftkit.commands.new_app_adapter._adapter_text import is_as_written
+from raftkit.commands.new_app_adapter._procfile import PROCFILE
+from raftkit.commands.new_app_adapter._project import AppProject, read_project
+from raftkit.commands.new_app_adapter._trial import OUT_OF_TIME, AdapterTrial, TrialOutcome, TrialStage
 
-__all__ = ["AdapterTrial", "NewAdapter", "TrialOutcome", "TrialStage", "adapter_for"]
+__all__ = [
+    "OUT_OF_TIME",
+    "PROCFILE",
+    "AdapterTrial",
+    "AppProject",
+    "TrialOutcome",
+    "TrialStage",
+    "is_as_written",
+    "read_project",
+]

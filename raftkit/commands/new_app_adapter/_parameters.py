@@ -1,16 +1,15 @@
-"""Makes drafts from the options, arguments and environment variables that an app's code asks for."""
+"""Drafts command lines from the options, arguments and environment variables that an app's code asks for."""
 
 import ast
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from enum import Enum
 from itertools import product
 from typing import NamedTuple
 from warnings import catch_warnings
 
-from raftkit.commands.new_app_adapter._draft import AdapterDraft, counted, for_each, quoted
-from raftkit.contract.app_adapter import FIRST_PORT
+from raftkit.commands.new_app_adapter._procfile import ProcessLine
 
 
 class Meaning(Enum):
@@ -51,7 +50,17 @@ def parameters_in(text: str) -> list[AppParameter]:
         for node in sorted(ast.walk(ast.parse(text)), key=lambda each: getattr(each, "lineno", 0)):
             found += _declared(node)
             by_position = dict(_from_argv(node)) | by_position
-    return found + [by_position[position] for position in sorted(by_position)]
+    found += [by_position[position] for position in sorted(by_position)]
+    return [parameter for parameter in found if _is_usable(parameter)]
+
+
+def _is_usable(parameter: AppParameter) -> bool:
+    """Its name must fit on a line of a Procfile."""
+    return (
+        parameter.name.isidentifier()
+        if parameter.is_variable
+        else (parameter.name + parameter.flag).isprintable()
+    )
 
 
 def _declared(node: ast.AST) -> Iterator[AppParameter]:
@@ -92,49 +101,69 @@ def _from_argv(node: ast.AST) -> Iterator[tuple[int, AppParameter]]:
             yield int(position), AppParameter(name, is_required=True, is_list=bool(colon))
 
 
-def drafts_from(
-    program: tuple[str, ...], parameters: list[AppParameter], source: str
-) -> Iterator[AdapterDraft]:
-    """Yield a draft for each usual way to name servers and to list peers."""
+class Spelling(NamedTuple):
+    """How an app names its servers, as in ``node1``, and how it lists a peer, as in ``{id}={address}``."""
+
+    prefix: str
+    first_id: int
+    peer: str
+
+
+def spellings_for(source: str) -> list[Spelling]:
+    """Return the usual spellings, the likeliest first."""
     named = re.search(r"""["']((?:node|server|n|s)[_-]?)([01])["']""", source, re.IGNORECASE)
     ids = [(named[1], int(named[2]))] if named else []
-    peers = ("ADDRESS", "http://ADDRESS", "{PORT}", "ID:ADDRESS", "ID=ADDRESS", "ID", "ID:{PORT}")
-    for peer, (prefix, first) in product(peers, [*ids, ("", 0), ("", 1)]):
-        item = peer.replace("ADDRESS", "{self.address(i)}").replace("PORT", counted(FIRST_PORT, "i"))
-        item = (
-            "self.address(i)"
-            if peer == "ADDRESS"
-            else 'f"' + item.replace("ID", f"{prefix}{{{counted(first, 'i')}}}") + '"'
-        )
-        own_id = f'f"{prefix}{{{counted(first, "self.me")}}}"' if prefix else counted(first, "self.me")
-        yield _draft(program, parameters, own_id, item)
+    peers = (
+        "{address}",
+        "http://{address}",
+        "{port}",
+        "{id}:{address}",
+        "{id}={address}",
+        "{id}",
+        "{id}:{port}",
+    )
+    return [Spelling(*first, peer) for peer, first in product(peers, [*ids, ("", 0), ("", 1)])]
 
 
-def _draft(program: tuple[str, ...], parameters: list[AppParameter], own_id: str, peer: str) -> AdapterDraft:
-    argv, env, port = list(program), {}, FIRST_PORT
+def line_for(
+    program: tuple[str, ...],
+    parameters: list[AppParameter],
+    spelling: Spelling,
+    server: int,
+    ports: Sequence[int],
+) -> ProcessLine:
+    """Return the command line of a server, with a value for each parameter that has a meaning or needs one."""
+    ids = [f"{spelling.prefix}{spelling.first_id + number}" for number in range(len(ports))]
+    addresses = [f"127.0.0.1:{port}" for port in ports]
+    items = [
+        spelling.peer.format(id=id, port=port, address=address)
+        for id, port, address in zip(ids, ports, addresses, strict=True)
+    ]
+    argv, env, port = list(program), {}, ports[server]
+    if program[0] == "uvicorn":
+        argv += ["--port", str(port)]
     has_own_address = any(meaning_of(each.name) in (Meaning.PORT, Meaning.ADDRESS) for each in parameters)
-    for each in parameters:
-        meaning = meaning_of(each.name)
-        if meaning in (None, Meaning.FOLDER, Meaning.HOST) and not each.is_required:
+    for parameter in parameters:
+        meaning = meaning_of(parameter.name)
+        if meaning in (None, Meaning.FOLDER, Meaning.HOST) and not parameter.is_required:
             continue
-        is_without_me = re.search("peer|other|neighbo", each.name.lower()) and (
-            has_own_address or "address" not in peer
+        is_without_me = re.search("peer|other|neighbo", parameter.name.lower()) and (
+            has_own_address or "address" not in spelling.peer
         )
-        value = {
-            Meaning.SIZE: "len(self.servers)",
-            Meaning.PEERS: for_each(
-                peer, "self.others" if is_without_me else "self.servers", None if each.is_list else ","
-            ),
-            Meaning.PORT: counted(port, "self.me"),
-            Meaning.ADDRESS: "self.address(self.me)",
-            Meaning.HOST: '"127.0.0.1"',
-            Meaning.ID: own_id,
-            Meaning.FOLDER: '"data"',
-            None: quoted(each.name.lstrip("-").upper()),
+        peers = [item for number, item in enumerate(items) if number != server or not is_without_me]
+        words = {
+            Meaning.SIZE: [str(len(ports))],
+            Meaning.PEERS: peers if parameter.is_list else [",".join(peers)],
+            Meaning.PORT: [str(port)],
+            Meaning.ADDRESS: [addresses[server]],
+            Meaning.HOST: ["127.0.0.1"],
+            Meaning.ID: [ids[server]],
+            Meaning.FOLDER: ["data"],
+            None: [parameter.name.lstrip("-").upper()],
         }[meaning]
         port += 1_000 * (meaning is Meaning.PORT)  # a second one is for clients
-        if each.is_variable:
-            env[each.name] = value
+        if parameter.is_variable:
+            env[parameter.name] = words[0]
         else:
-            argv += [quoted(each.flag), value] if each.flag else [value]
-    return AdapterDraft(tuple(argv), tuple(env.items()))
+            argv += [parameter.flag, *words] if parameter.flag else words
+    return ProcessLine(f"server{server}", tuple(argv), tuple(env.items()))

@@ -1,21 +1,39 @@
-"""Makes drafts of an adapter from what a project's files say. Nothing of the project runs here."""
+"""Reads a project's Procfile, or drafts one from its other files. Nothing of the project runs here."""
 
 import importlib.util
 import os
 import re
 import sys
 from collections import defaultdict
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
-from raftkit.commands.new_app_adapter._draft import AdapterDraft, counted, quoted
-from raftkit.commands.new_app_adapter._examples import ShownCommand, draft_from, shown_commands
-from raftkit.commands.new_app_adapter._parameters import AppParameter, drafts_from, meaning_of, parameters_in
+from raftkit.commands.new_app_adapter._compose import compose_draft
+from raftkit.commands.new_app_adapter._examples import ShownCommand, line_like, shown_commands
+from raftkit.commands.new_app_adapter._parameters import (
+    AppParameter,
+    Spelling,
+    line_for,
+    meaning_of,
+    parameters_in,
+    spellings_for,
+)
+from raftkit.commands.new_app_adapter._procfile import (
+    FEWEST_SERVERS,
+    MOST_SERVERS,
+    PROCFILE,
+    ProcessLine,
+    Procfile,
+    read_procfile,
+)
 from raftkit.commands.new_app_adapter._submit import submit_candidates
 from raftkit.contract import OPENS_PORT, app_files, imported_names, is_generated, transports_of
-from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.course.go.text import read_text
+from raftkit.errors import ContractError
 from raftkit.runner.repeating.python_imports import imported_files
+from raftkit.support.text import sanitize_line
 
 MOST_MAINS = 10
 _LISTENS = re.compile(
@@ -26,52 +44,106 @@ _MAIN = re.compile(r"^if __name__ *==", re.MULTILINE)
 _ASGI_APP = re.compile(r"^(\w+)(?:: *\w+)? *= *(?:FastAPI|Starlette|create_app)\(", re.MULTILINE)
 
 
+ProcfileMaker = Callable[[Sequence[int]], Procfile]
+"""Returns the lines for servers with these ports. Lines that a person has written stay as they are."""
+
+
 @dataclass(frozen=True, slots=True)
-class NewAdapter:
-    """What a project's source says.
+class AppProject:
+    """What a project's files say.
 
     Attributes:
-        drafts: The likeliest first, as are the bodies for ``submit`` in ``submits``.
-        asked: The options and variables that the app reads.
+        makers: That of its Procfile, or else those of drafts, the likeliest first.
+        submits: Guessed bodies for ``submit``, for want of a line ``client``.
         missing: The imported modules that raftkit's environment lacks.
     """
 
-    drafts: list[AdapterDraft]
+    makers: list[ProcfileMaker]
     submits: list[str]
-    asked: list[str]
-    transports: list[str]
     missing: list[str]
 
 
-def adapter_for(project: Path) -> NewAdapter | None:
-    """Return raftkit's guesses; None if the project has no network that raftkit simulates."""
-    if not (transports := transports_of(project)):
+def read_project(project: Path) -> AppProject | None:
+    """Return None if the project has neither a Procfile nor a network that raftkit simulates.
+
+    Raises:
+        ContractError: Its Procfile has a mistake.
+    """
+    procfile = read_procfile(project / PROCFILE) if os.path.lexists(project / PROCFILE) else None
+    if procfile is not None:
+        for line in filter(None, (*procfile.servers, procfile.client)):
+            _check_script(project, line)
+    project = project.resolve()
+    transports = transports_of(project)
+    if procfile is None and not transports:
         return None
     texts = {file: read_text(file) for file in app_files(project)}
-    commands = _commands_of_servers(project, texts)
+    commands = [] if procfile else _commands_of_servers(project, texts)
+    main = _main_file(project, texts, procfile, commands)
+    used = _files_used_by(project, main) if main else []
+    sources = [texts.get(file, "") for file in used]
+    if procfile is not None:
+        makers = [_as_it_is(procfile)]
+    else:
+        assert main is not None
+        program = commands[0].program if commands else _program(main.relative_to(project), texts[main])
+        makers = _draft_makers(project, commands, program, sources)
+    protos = "\n".join(map(read_text, app_files(project, (".proto",))))
+    submits = submit_candidates("\n".join(sources), protos, transports)
+    return AppProject(makers, submits, _missing_modules(project, used, texts))
+
+
+def _check_script(project: Path, line: ProcessLine) -> None:
+    script = line.argv[0]
+    if script not in ("-m", "uvicorn", "curl") and not os.path.isfile(project / script):
+        namesakes = (file for file in app_files(project) if file.name == os.path.basename(script))
+        advice = "write its path from the Procfile's folder"
+        if namesake := next(namesakes, None):
+            advice += f": {sanitize_line(namesake.relative_to(project).as_posix())}"
+        raise ContractError(
+            f"there is no file {script}", where=f"{project / PROCFILE}:{line.number}", advice=advice
+        )
+
+
+def _main_file(
+    project: Path, texts: dict[Path, str], procfile: Procfile | None, commands: list[ShownCommand]
+) -> Path | None:
+    """Return the file with which a server most likely starts."""
+    if procfile is not None and (script := project / procfile.servers[0].argv[0]) in texts:
+        return script
+    if commands:
+        return project / commands[0].file
     likely = sorted(texts, key=lambda file: _likeness_to_main(file, texts[file]), reverse=True)
-    main = next((file for file in likely[:MOST_MAINS] if _serves(project, file, texts)), likely[0])
-    main = project / commands[0].file if commands else main
-    used = _files_used_by(project, main)
-    source = "\n".join(texts.get(file, "") for file in used)
-    parameters = _parameters([texts.get(file, "") for file in used])
-    program = (
-        tuple(map(quoted, commands[0].program))
-        if commands
-        else _program(main.relative_to(project), texts[main])
-    )
-    drafts = [draft_from(commands[0], next(iter(commands[1:]), None))] if commands else []
-    drafts += drafts_from(program, parameters, source)
-    submits = submit_candidates(
-        source, "\n".join(map(read_text, app_files(project, (".proto",)))), transports
-    )
-    note = "send what a client would, with the word in its command"
-    note += f". Candidates: {', '.join(submits)}" if submits else ""
-    drafts = [
-        replace(each, submit=next(iter(submits.values()), each.submit), submit_note=note) for each in drafts
+    serving = (file for file in likely[:MOST_MAINS] if _serves(project, file, texts))
+    return next(serving, next(iter(likely), None))
+
+
+def _draft_makers(
+    project: Path, commands: list[ShownCommand], program: tuple[str, ...], sources: list[str]
+) -> list[ProcfileMaker]:
+    parameters = _parameters(sources)
+
+    def like_the_first(ports: Sequence[int]) -> Procfile:
+        second = next(iter(commands[1:]), None)
+        lines = (line_like(commands[0], second, server, len(ports)) for server in range(len(ports)))
+        return Procfile(tuple(lines), source="the first command that the project shows")
+
+    def from_code(spelling: Spelling, ports: Sequence[int]) -> Procfile:
+        lines = (line_for(program, parameters, spelling, server, ports) for server in range(len(ports)))
+        return Procfile(tuple(lines), source="the options in the code")
+
+    lines = tuple(command.line(server) for server, command in enumerate(commands))
+    whole = (compose_draft(project), Procfile(lines, source="the commands that the project shows"))
+    makers = [
+        _as_it_is(draft) for draft in whole if draft and FEWEST_SERVERS <= len(draft.servers) <= MOST_SERVERS
     ]
-    asked = [each.name for each in parameters]
-    return NewAdapter(drafts, [*submits.values()], asked, transports, _missing_modules(project, used, texts))
+    if commands:
+        makers.append(like_the_first)
+    return makers + [partial(from_code, spelling) for spelling in spellings_for("\n".join(sources))]
+
+
+def _as_it_is(procfile: Procfile) -> ProcfileMaker:
+    return lambda ports: procfile
 
 
 def _commands_of_servers(project: Path, texts: dict[Path, str]) -> list[ShownCommand]:
@@ -82,7 +154,7 @@ def _commands_of_servers(project: Path, texts: dict[Path, str]) -> list[ShownCom
     for command in dict.fromkeys(
         each for text in (*pages, *texts.values()) for each in shown_commands(text, files)
     ):
-        if re.search(r"\d|\bA\b", str((command.words, command.env))):  # else it cannot tell servers apart
+        if re.search(r"\d|\b[A-G]\b", str((command.words, command.env))):  # else it cannot tell servers apart
             by_file[project / command.file].append(_from_project_root(project, command))
     serving = (file for file in by_file if _serves(project, file, texts))
     best = max(
@@ -135,9 +207,9 @@ def _likeness_to_main(file: Path, text: str) -> tuple[bool, ...]:
 def _program(main: Path, text: str) -> tuple[str, ...]:
     module = ".".join(main.with_suffix("").parts)
     if (app := _ASGI_APP.search(text)) and not _LISTENS.search(text) and "flask" not in text:
-        return '"uvicorn"', quoted(f"{module}:{app[1]}"), '"--port"', counted(FIRST_PORT, "self.me")
+        return "uvicorn", f"{module}:{app[1]}"
     has_relative_imports = re.search(r"^from \.", text, re.MULTILINE)
-    return ('"-m"', quoted(module)) if has_relative_imports else (quoted(main.as_posix()),)
+    return ("-m", module) if has_relative_imports else (main.as_posix(),)
 
 
 def _missing_modules(project: Path, used: list[Path], texts: dict[Path, str]) -> list[str]:

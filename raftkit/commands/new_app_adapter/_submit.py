@@ -1,8 +1,13 @@
-"""Guesses from a project's source what a client sends to add a command."""
+"""Writes the body of ``submit``: from the Procfile's line ``client``, or else by a guess from the project's source."""
 
 import keyword
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+
+from raftkit.commands.new_app_adapter._adapter_text import quoted
+from raftkit.commands.new_app_adapter._curl import read_curl
+from raftkit.commands.new_app_adapter._procfile import ProcessLine
+from raftkit.commands.new_app_adapter._shell_words import CLIENT_VARIABLE
 
 MOST_CANDIDATES = 3
 _RPC = re.compile(r"\brpc\s+(\w+)\s*\(\s*([\w.]+)\s*\)")
@@ -15,10 +20,42 @@ with socket.socket(type=socket.{kind}) as client:
     client.connect((host, int(port)))
     client.sendall(json.dumps({{"type": "{name}", {fields}}}).encode() + b"\\n")
     client.recv(4096)"""
+_LOCAL_NAMES = {"WORD": "word", "SERVER_HOST": "host", "SERVER_PORT": "port"}
 
 
-def submit_candidates(source: str, protos: str, transports: list[str]) -> dict[str, str]:
-    """Return bodies for ``submit``, the likeliest first, each by the name of its method, path or message."""
+def submit_for(client: ProcessLine, client_ports: Sequence[int] = ()) -> str:
+    """Return a body that runs the client. Without ``client_ports``, it calls the port that the peers call."""
+    lines = ['host, port = self.address(self.me).rsplit(":", 1)']
+    if client_ports:
+        lines.append(f"port = {list(client_ports)}[self.me]")
+    if client.argv[0] == "curl":  # raftkit tries each port of HTTP by itself
+        method, path, body, headers = read_curl(client.argv)
+        pairs = ", ".join(f"{quoted(name)}: {_filled(value)}" for name, value in headers.items())
+        call = f"self.http({quoted(method)}, {_filled(path)}, {_filled(body)}, {{{pairs}}})"
+        return "\n".join([*lines, call]) if re.search("{host}|{port}", call) else call
+    env = [f"{quoted(name)}: {local}" for name, local in _LOCAL_NAMES.items()]
+    env += [f"{quoted(name)}: {_filled(value)}" for name, value in client.env]
+    typed = f", input={_filled(client.typed)}" if client.typed else ""
+    lines.append(f"env = {{{', '.join(env)}}}")
+    lines.append(f"self.run_client([{', '.join(map(_filled, client.argv))}]{typed}, env=env)")
+    return "\n".join(lines)
+
+
+def _filled(text: str) -> str:
+    """Return an expression for a text with the client's variables."""
+    if whole := CLIENT_VARIABLE.fullmatch(text):
+        return _LOCAL_NAMES[whole[1] or whole[2]]
+    if not CLIENT_VARIABLE.search(text):
+        return quoted(text)
+    marked = CLIENT_VARIABLE.sub(
+        lambda name: f"\0{_LOCAL_NAMES[name[1] or name[2]]}\1", text
+    )  # no line has these
+    template = marked.replace("{", "{{").replace("}", "}}").replace("\0", "{").replace("\1", "}")
+    return f"f{quoted(template)}"
+
+
+def submit_candidates(source: str, protos: str, transports: list[str]) -> list[str]:
+    """Return guessed bodies, the likeliest first."""
     keys = [
         each
         for each in ("key", "value", "command", "cmd")
@@ -33,7 +70,7 @@ def submit_candidates(source: str, protos: str, transports: list[str]) -> dict[s
         kind = "SOCK_DGRAM" if "sendto(" in source else "SOCK_STREAM"
         for name in map("".join, _MESSAGE_TYPE.findall(source)):
             found[name] = _BY_SOCKET.format(kind=kind, name=name, fields=fields)
-    return {name: found[name] for name in [*filter(_OF_CLIENTS.search, found)][:MOST_CANDIDATES]}
+    return [found[name] for name in filter(_OF_CLIENTS.search, found)][:MOST_CANDIDATES]
 
 
 def _grpc_calls(protos: str) -> Iterator[tuple[str, str]]:

@@ -1,195 +1,336 @@
-"""Runs the drafts of an adapter until one elects a leader, and learns from each what it can."""
+"""Runs an app to learn its addresses, its variables and its speed, and then tries the adapter that says so."""
 
-import re
-from collections import deque
-from collections.abc import Callable, Iterator
+import shlex
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import IntEnum, auto
-from math import gcd
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from raftkit.commands.new_app_adapter._draft import AdapterDraft, counted
-from raftkit.commands.new_app_adapter._project import NewAdapter
+from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
+from raftkit.commands.new_app_adapter._addresses import addresses_in, called_ends, client_ports_in
+from raftkit.commands.new_app_adapter._procfile import FEWEST_SERVERS, MOST_SERVERS, PROCFILE, Procfile
+from raftkit.commands.new_app_adapter._project import AppProject, ProcfileMaker
+from raftkit.commands.new_app_adapter._submit import submit_for
+from raftkit.commands.new_app_adapter._variables import UNCOMMITTED, choose_getters, has_got_command
+from raftkit.commands.new_app_adapter._watched_run import WatchedRun
+from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
+from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.errors import ContractError
-from raftkit.explain.slow_timers import FACTORS, FITTING_NS
-from raftkit.model import Limits, OracleSet, RunMode, Verdict
+from raftkit.model import Limits, OracleSet, RunMode
 from raftkit.runner.child.abnormal_result import RunInfo
-from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.child.client import RunCancelled, RunnerClient
+from raftkit.runner.conditions import Conditions
 from raftkit.runner.request import RunRequest
-from raftkit.trace import Event, RpcDelivered, RpcSent, ServerCreated, read_trace
-from raftkit.trace.messages import names_a_vote
+from raftkit.support.text import sanitize_lines
+from raftkit.trace import Event, TraceError, read_trace
 
-MOST_ELECTIONS = 16
-FEWEST_SERVERS, MOST_SERVERS = 3, 7
+MOST_SECONDS = 48
+"""Of real time, for all runs together. With the start of Python, the command then ends within a minute."""
+RUN_SECONDS = 20
+"""For one run. What it has shown by then still counts."""
 FAST = 10
 """The clock factor for a second try, which so waits 50 s for a leader."""
-TIMEOUT_SPREAD = 1.5
-"""The first election shows the shortest of a few timeouts. Most Rafts draw them between T and 2T."""
-_ELECTION, _COMMAND = "check_one_leader", "agree: {command: 101, servers: 1, retry: true}"
+OUT_OF_TIME = "the run was too slow to finish"
+_ELECTION = ["check_one_leader: {save: old}"]
+_TWO_ELECTIONS = [*_ELECTION, "disconnect: old", "check_one_leader", "connect: old", "sleep: 1s"]
+_FIRST_COMMAND = [*_ELECTION, "start: {server: old, command: 1}", "sleep: 300ms"]
+_TWO_ELECTIONS_WITH_COMMANDS = [
+    *_ELECTION,
+    *(f"start: {{server: old, command: {command}}}" for command in range(1, UNCOMMITTED)),
+    "sleep: 1s",
+    "disconnect: old",
+    f"start: {{server: old, command: {UNCOMMITTED}}}",
+    "sleep: 1s",
+    "check_one_leader: {save: new}",
+    f"start: {{server: new, command: {UNCOMMITTED + 1}}}",
+    "connect: old",
+    "sleep: 1s",
+]
+_COMMAND = ["agree: {command: 101, servers: 1, retry: true}"]
 
 
 class TrialStage(IntEnum):
-    """How far a draft has come."""
+    """How far an app has come."""
 
     NOTHING = auto()
     LISTENS = auto()
-    STARTS = auto()
     TALKS = auto()
-    PASSES = auto()
+    ELECTS = auto()
+    COMMITS = auto()
 
 
 @dataclass(frozen=True, slots=True)
 class TrialOutcome:
-    """A draft, and what it has shown. ``problem`` says why it has not come further."""
+    """What is known of an app. It has not come further because of a ``mistake`` in the set-up, or of a ``failure``."""
 
     draft: AdapterDraft
-    stage: TrialStage
-    problem: str = ""
-    clock_factor: int = 1
+    stage: TrialStage = TrialStage.NOTHING
+    mistake: ContractError | None = None
+    failure: str = ""
+    run: WatchedRun | None = None
+
+    @property
+    def has_talked(self) -> bool:
+        """Whether each server has its address, and has sent or got a message."""
+        addresses = self.draft.addresses
+        return self.run is not None and len(self.run.talking) == len(addresses) > 0
 
 
 class AdapterTrial:
-    """Tries drafts in the adapter's own file, and leaves the best one there, also after Ctrl-C."""
+    """Leaves the best adapter in the project, also after Ctrl-C. Without a Procfile, it leaves the best draft, too."""
 
     def __init__(
-        self, file: Path, made: NewAdapter, *, isolate: bool, on_draft: Callable[[int], None]
+        self, folder: Path, project: AppProject, *, isolate: bool, say: Callable[[str], None]
     ) -> None:
-        self._on_draft, self._child = on_draft, RunnerClient()
-        self._file, self._made, self._isolate = file, made, isolate
-        self._best = TrialOutcome(made.drafts[0], TrialStage.NOTHING)
+        self._folder, self._project, self._isolate, self._say = folder, project, isolate, say
+        self._ends_at = time.monotonic() + MOST_SECONDS
+        self._run_ends_at = self._ends_at
+        self._child = RunnerClient(should_stop=lambda: time.monotonic() > self._run_ends_at)
+        self._ports = [*range(FIRST_PORT, FIRST_PORT + FEWEST_SERVERS)]
+        self._best = TrialOutcome(AdapterDraft(project.makers[0](self._ports)))
 
     def run(self) -> TrialOutcome:
-        """Return the best draft."""
+        """Return what has been learned.
+
+        Raises:
+            OSError: A file cannot be written.
+        """
         try:
             self._find_start()
-            if self._best.stage >= TrialStage.TALKS:
-                self._find_size()
-            if self._best.stage is TrialStage.PASSES:
-                self._find_submit()
+            if self._best.stage is TrialStage.TALKS:
+                self._find_client()
+                self._confirm()
+            elif self._best.has_talked:
+                # It only calls some other address, which the user may declare unreachable.
+                self._find_client()
             return self._best
         finally:
-            self._file.write_text(self._best.draft.text, encoding="utf-8")
             self._child.close()
+            (self._folder / WATCHING_ADAPTER_FILE).unlink(missing_ok=True)
+            self._save()
 
-    def _change(self, **parts: object) -> None:
-        self._best = replace(self._best, draft=replace(self._best.draft, **parts))  # type: ignore[arg-type]
+    def _save(self) -> None:
+        draft = self._best.draft
+        if not self._best.has_talked:
+            draft = replace(
+                draft, doubt="in a trial, these servers did not talk to each other. Correct the Procfile."
+            )
+        _write(self._folder / APP_ADAPTER_FILE, draft.text)
+        if draft.procfile.source:
+            with suppress(FileExistsError), (self._folder / PROCFILE).open("x", encoding="utf-8") as file:
+                file.write(draft.procfile.draft_text)
+
+    # -- how the servers start ---------------------------------------------------------
 
     def _find_start(self) -> None:
-        waiting, tried = deque(self._made.drafts), set[AdapterDraft]()
-        while waiting and len(tried) < MOST_ELECTIONS and self._best.stage < TrialStage.TALKS:
-            if (draft := waiting.popleft()) in tried:
-                continue
-            tried.add(draft)
-            self._on_draft(len(tried))
-            outcome = self._try(draft, _ELECTION, 1)
-            if outcome.stage in (TrialStage.STARTS, TrialStage.TALKS):
-                faster = self._try(draft, _ELECTION, FAST)
-                outcome = (
-                    faster if outcome.stage is TrialStage.STARTS or faster.stage > outcome.stage else outcome
-                )
-            if outcome.stage > self._best.stage or len(tried) == 1 or _is_correction(outcome, self._best):
-                self._best = outcome
-            waiting.extendleft(reversed([*_corrections(outcome)]))
-        asked = f"The app asks for {', '.join(self._made.asked)}. " if self._made.asked else ""
-        # Only an election confirms the guess: a README's line may start its server as the leader, and so all of them.
-        is_confirmed = self._best.stage is TrialStage.PASSES
-        self._change(start_note="" if is_confirmed else f"{asked}In a trial, {self._best.problem}")
+        tried: set[object] = set()
+        for maker in self._project.makers:
+            for outcome in self._outcomes_of(maker, tried):
+                is_first = len(tried) == 1
+                if is_first or outcome.stage > self._best.stage:
+                    self._best = outcome
+                if outcome.stage is TrialStage.TALKS or outcome.failure == OUT_OF_TIME:
+                    return
 
-    def _find_size(self) -> None:
-        best = self._best
-        if best.draft.cluster_size is None and not (
-            best.draft.names_the_servers
-            and self._try(replace(best.draft, cluster_size=MOST_SERVERS), _ELECTION, best.clock_factor).stage
-            >= TrialStage.TALKS
-        ):
-            self._change(cluster_size=FEWEST_SERVERS)
+    def _outcomes_of(self, maker: ProcfileMaker, tried: set[object]) -> Iterator[TrialOutcome]:
+        """Try a draft, and then the same with the servers that the app has called."""
+        ports = self._ports
+        while (procfile := maker(ports)).servers not in tried:
+            tried.add(procfile.servers)
+            if procfile.source:
+                self._say(f"trying draft {len(tried)}, from {procfile.source}")
+            outcome = self._survey(procfile)
+            yield outcome
+            if outcome.run is not None and outcome.stage is TrialStage.LISTENS:
+                ports = _wanted_ports(outcome.run, outcome.draft.addresses) or ports
 
-    def _find_submit(self) -> None:
-        for submit in self._made.submits:
-            draft = replace(self._best.draft, submit=submit)
-            if self._try(draft, _COMMAND, self._best.clock_factor).stage is TrialStage.PASSES:
-                self._change(submit=submit, submit_note="")
+    def _survey(self, procfile: Procfile) -> TrialOutcome:
+        """Watch elections, with faster clocks if need be."""
+        outcome = self._watch_until_addressed(AdapterDraft(procfile))
+        run = outcome.run
+        may_need_longer = outcome.stage > TrialStage.NOTHING and outcome.failure != OUT_OF_TIME
+        if run is not None and may_need_longer and len(run.leaders) < 2:
+            self._say(f"watching again, with clocks {FAST} times as fast")
+            faster = self._watch_until_addressed(replace(outcome.draft, clock_factor=FAST))
+            if faster.run is not None and _extent(faster.run) > _extent(run):
+                outcome = faster
+            elif faster.failure == OUT_OF_TIME:
+                outcome = replace(outcome, failure=OUT_OF_TIME)
+        if outcome.run is None or not outcome.has_talked:
+            return replace(outcome, draft=replace(outcome.draft, clock_factor=1))
+        draft = replace(
+            outcome.draft, clock_factor=outcome.run.fitting_factor, getters=choose_getters(outcome.run)
+        )
+        return replace(outcome, draft=draft)
+
+    def _watch_until_addressed(self, draft: AdapterDraft) -> TrialOutcome:
+        """If the servers need their hosts to reach each other, the first run shows only these."""
+        names = [line.name for line in draft.procfile.servers]
+        self._say("watching the servers start and elect leaders")
+        run, mistake, failure = self._watch(draft, _TWO_ELECTIONS)
+        addresses = addresses_in(run, names)
+        is_new = addresses != draft.addresses and len(set(addresses)) == len(names)
+        has_worked = run.leaders and len(run.talking) == len(names)
+        if is_new and not has_worked and called_ends(run) and mistake is None:
+            run, mistake, failure = self._watch(replace(draft, addresses=addresses), _TWO_ELECTIONS)
+            addresses = addresses_in(run, names) or addresses
+        if not addresses:
+            return TrialOutcome(draft, TrialStage.NOTHING, mistake, failure, run)
+        mistake = mistake or _mistake_in_addresses(run, addresses)
+        if len(set(addresses)) == len(names):
+            draft = replace(draft, addresses=addresses)
+        talks = len(run.talking) == len(names) and mistake is None
+        return TrialOutcome(draft, TrialStage.TALKS if talks else TrialStage.LISTENS, mistake, failure, run)
+
+    # -- how a command gets in ---------------------------------------------------------
+
+    def _find_client(self) -> None:
+        draft, first_run = self._best.draft, self._best.run
+        assert first_run is not None
+        earlier_mistake = self._best.mistake
+        client, submits = draft.procfile.client, self._project.submits
+        if client is not None:
+            ports = client_ports_in(first_run, draft.addresses)
+            submits = [*dict.fromkeys([submit_for(client, ports), submit_for(client)])]
+            self._best = replace(self._best, draft=replace(draft, submit=submits[0]))
+        for submit in submits if first_run.leaders else ():
+            self._say(
+                "watching the client's commands" if client else "watching a guessed request of a client"
+            )
+            run, mistake, _ = self._watch(replace(draft, submit=submit), _FIRST_COMMAND)
+            if has_got_command(run):
+                run, _, _ = self._watch(replace(draft, submit=submit), _TWO_ELECTIONS_WITH_COMMANDS)
+                draft = replace(draft, submit=submit, getters={**draft.getters, **choose_getters(run)})
+                self._best = replace(self._best, draft=draft, mistake=earlier_mistake)
                 return
+            if client is not None and self._best.mistake is None:
+                self._best = replace(self._best, mistake=mistake or _lost_word(run, client.number))
+        if client is None and not first_run.leaders:  # the messages are unknown, so only a test can tell
+            self._best = replace(self._best, draft=replace(draft, submit=next(iter(submits), "")))
 
-    def _try(self, draft: AdapterDraft, step: str, factor: int) -> TrialOutcome:
-        self._file.write_text(draft.text, encoding="utf-8")
-        servers = draft.cluster_size or FEWEST_SERVERS
+    def _confirm(self) -> None:
+        """Test the adapter as the user will."""
+        self._say("trying the adapter")
+        file, draft, client_mistake = self._folder / APP_ADAPTER_FILE, self._best.draft, self._best.mistake
+        _, mistake, failure = self._run(file, draft, _ELECTION)
+        if mistake or failure:
+            self._best = replace(self._best, mistake=mistake, failure=failure)
+            return
+        self._best = replace(self._best, stage=TrialStage.ELECTS, failure="")
+        if draft.submit:
+            _, mistake, failure = self._run(file, draft, _COMMAND)
+            if mistake or failure:
+                self._best = replace(self._best, mistake=client_mistake or mistake, failure=failure)
+            else:
+                self._best = replace(self._best, stage=TrialStage.COMMITS, mistake=None)
+
+    # -- one run -------------------------------------------------------------------------
+
+    def _watch(self, draft: AdapterDraft, steps: list[str]) -> tuple[WatchedRun, ContractError | None, str]:
+        servers = draft.procfile.servers
+        # No server listens at these, so each is found by its real port.
+        placeholders = tuple(f"127.0.0.1:{1 + server}" for server in range(len(servers)))
+        draft = replace(draft, addresses=draft.addresses or placeholders)
+        events, mistake, failure = self._run(self._folder / WATCHING_ADAPTER_FILE, draft, steps)
+        run = WatchedRun(events, draft.clock_factor)
+        if mistake is not None and len(run.started_ns) < len(servers):
+            line = servers[len(run.started_ns)]  # they start one after the other
+            place = f"{PROCFILE}:{line.number}" if line.number else line.name
+            if mistake.where in ("", shlex.join(line.argv)):
+                mistake.where = sanitize_lines(f"{place}: {line.command}")
+        return run, mistake, failure
+
+    def _run(
+        self, file: Path, draft: AdapterDraft, steps: list[str]
+    ) -> tuple[list[Event], ContractError | None, str]:
+        """Return the events, and what has ended the run early."""
+        _write(file, draft.text)
+        self._run_ends_at = min(self._ends_at, time.monotonic() + RUN_SECONDS)
+        servers, mistake, failure = len(draft.procfile.servers), None, ""
         with TemporaryDirectory(prefix="raftkit-") as folder:
             suite, trace = Path(folder, "trial.yaml"), Path(folder, "trace.jsonl")
+            listed = "".join(f"      - {step}\n" for step in steps)
             suite.write_text(
-                f"part: trial\ntests:\n  TestTrial:\n    servers: {servers}\n    steps:\n      - {step}\n"
+                f"part: trial\ntests:\n  TestTrial:\n    servers: {servers}\n    steps:\n{listed}"
             )
             request = RunRequest(
                 suite=str(suite),
                 test="TestTrial",
-                implementation=str(self._file),
+                implementation=str(file),
                 seed=1,
                 limits=Limits(),
-                mode=RunMode(isolate=self._isolate, clock_factor=factor, oracles=OracleSet.LAB),
+                mode=RunMode(isolate=self._isolate, clock_factor=draft.clock_factor, oracles=OracleSet.LAB),
+                conditions=Conditions(is_trial=True),
                 trace_file=str(trace),
             )
             try:
                 result = self._child.run(request, RunInfo(part="trial", title="", servers=servers))
-            except ContractError as mistake:
-                has_listened = mistake.message.startswith(
-                    ("raftkit does not find", "the app calls", "the app listens")
-                )
-                stage = TrialStage.LISTENS if has_listened else TrialStage.NOTHING
-                return TrialOutcome(draft, stage, f"{mistake.message}\n{mistake.found}".strip())
-            events = list(read_trace(trace)) if trace.exists() else []
-        problem = result.failure.summary if result.failure else "not all servers have exchanged messages"
-        talking = {end for each in events if type(each) is RpcDelivered for end in (each.source, each.target)}
-        if len(talking) < servers:
-            has_started = sum(type(each) is ServerCreated for each in events) == servers
-            return TrialOutcome(draft, TrialStage.STARTS if has_started else TrialStage.NOTHING, problem)
-        stage = TrialStage.PASSES if result.verdict is Verdict.PASSED else TrialStage.TALKS
-        return TrialOutcome(draft, stage, problem, _fitting_factor(events, factor))
+                failure = result.failure.summary if result.failure else ""
+            except ContractError as error:
+                mistake = error
+            except RunCancelled:
+                failure = OUT_OF_TIME
+            events: list[Event] = []
+            with suppress(
+                TraceError, OSError
+            ):  # a run that was ended leaves the beginning of a trace, or none
+                events.extend(read_trace(trace))
+        return events, mistake, failure
 
 
-def _is_correction(outcome: TrialOutcome, earlier: TrialOutcome) -> bool:
-    return outcome.stage is earlier.stage and outcome.draft in _corrections(earlier)
+def _write(file: Path, text: str) -> None:
+    file.unlink(missing_ok=True)  # it may be a link
+    file.write_text(text, encoding="utf-8")
 
 
-def _fitting_factor(events: list[Event], factor: int) -> int:
-    sent = [each for each in events if type(each) is RpcSent]
-    first = next((each for each in sent if names_a_vote(each.method)), sent[0])
-    starts = (each.at_ns for each in events if type(each) is ServerCreated and each.server == first.source)
-    timeout_ns = (first.at_ns - next(starts, 0)) * factor * TIMEOUT_SPREAD
-    fitting = next((each for each in (1, *FACTORS) if timeout_ns <= each * FITTING_NS), FACTORS[-1])
-    return factor if fitting == 1 else fitting
+def _extent(run: WatchedRun) -> tuple[int, int, int]:
+    return len(run.leaders), len(run.talking), len(called_ends(run))
 
 
-def _corrections(outcome: TrialOutcome) -> Iterator[AdapterDraft]:
-    """Yield the draft with the addresses that the app has really used, which a mistake in the set-up names."""
-    draft, size = outcome.draft, outcome.draft.cluster_size or FEWEST_SERVERS
-    if match := re.match(r"the app listens at port (\d+).* has the port (\d+)", outcome.problem):
-        port, expected = map(int, match.groups())
-        if expected == draft.first_port:
-            yield replace(draft, first_port=port)
-        elif port == draft.first_port:  # each has a host of its own, whose name its first call will show
-            yield replace(draft, host="host{i}", port_step=0)
-        else:
-            yield replace(draft, port_step=port - draft.first_port)
-    elif match := re.match(r"the app calls ([\w.-]+):(\d+),", outcome.problem):
-        host, port = match[1], int(match[2])
-        stem = "" if host in ("localhost", "127.0.0.1", "0.0.0.0") else host.rstrip("0123456789")
-        if stem and not draft.host.startswith(stem):
-            yield from (replace(draft, host=f"{stem}{{{counted(first, 'i')}}}") for first in (1, 0))
-        elif draft.port_step > 1 and (port - draft.first_port) % draft.port_step:
-            yield replace(draft, port_step=gcd(port - draft.first_port, draft.port_step))
-        elif size < MOST_SERVERS and (stem or 0 < port - draft.first_port < MOST_SERVERS * draft.port_step):
-            yield replace(draft, cluster_size=size + 1)
-        elif (
-            not stem and draft.port_step == 1
-        ):  # the table of its ports begins elsewhere, or this is its second one
-            if port > draft.first_port:  # its ports may lie far apart, as 7000, 8000 and 9000 do
-                yield replace(draft, port_step=port - draft.first_port)
-            for first in (port - 1, port):
-                old, new = (f"{each} + " for each in (draft.first_port, first))
-                argv = (
-                    tuple(word.replace(old, new) for word in draft.argv)
-                    if str(first) not in str(draft.argv)
-                    else draft.argv
-                )
-                yield replace(draft, first_port=first, argv=argv)
+def _unanswered(run: WatchedRun, addresses: Sequence[str]) -> list[tuple[str, int]]:
+    """Return what the servers have called in vain. Servers that share a port are told apart by their hosts."""
+    owners = [port for ports in run.ports.values() for port in ports]
+    hosts = {address.rpartition(":")[0] for address in addresses} | {"localhost"}
+    return [
+        (host, port)
+        for host, port in called_ends(run)
+        if port not in owners or (owners.count(port) > 1 and host not in hosts)
+    ]
+
+
+def _wanted_ports(run: WatchedRun, addresses: Sequence[str]) -> list[int]:
+    """Return the ports for a draft whose app has a table of its servers."""
+    unanswered = _unanswered(run, addresses)
+    if len(unanswered) == len(called_ends(run)):
+        ports = sorted({port for _, port in unanswered})
+    else:
+        ports = [*range(FIRST_PORT, FIRST_PORT + len(addresses) + len(unanswered))]
+    return ports if unanswered and FEWEST_SERVERS <= len(ports) <= MOST_SERVERS else []
+
+
+def _mistake_in_addresses(run: WatchedRun, addresses: Sequence[str]) -> ContractError | None:
+    found = sanitize_lines(f"the servers listen at {', '.join(addresses)}")
+    if len(set(addresses)) < len(addresses):
+        advice = "give each line of the Procfile a port of its own"
+        return ContractError("two servers have the same address", found=found, advice=advice)
+    if unanswered := [f"{host}:{port}" for host, port in _unanswered(run, addresses)]:
+        return ContractError(
+            sanitize_lines(f"the app calls {', '.join(unanswered[:MOST_SERVERS])}, where no server listens"),
+            found=found,
+            advice="correct the ports in the Procfile, or add the line of each missing server. "
+            f"If the app needs no answer from there, add to the adapter:\nunreachable = {unanswered[:MOST_SERVERS]!r}",
+        )
+    return None
+
+
+def _lost_word(run: WatchedRun, line: int) -> ContractError:
+    return ContractError(
+        "the client's word has appeared in no list of the leader",
+        where=f"{PROCFILE}:{line}",
+        found=sanitize_lines(run.answer),
+        advice="let this line add one command with $WORD in it. A client that asks for its commands gets them as in "
+        "`echo set k $WORD | python client.py`. If the log is no list, add a method log() to the adapter",
+    )

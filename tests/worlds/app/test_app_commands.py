@@ -11,6 +11,7 @@ import pytest
 from app_runs import EXAMPLES, changed_example
 from raftkit_command import run_raftkit
 
+from raftkit.commands.new_app_adapter._procfile import read_procfile
 from raftkit.report.checks.app_notes import covered_lines
 from raftkit.support.manual import read_page
 from raftkit.support.paths import impls_dir
@@ -81,13 +82,17 @@ def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
     assert run_raftkit(*command, "-n2", "-j1", cwd=tmp_path).returncode == 4
 
 
-def test_the_page_shows_an_adapter_that_runs_and_what_it_prints(tmp_path):
+def test_the_page_shows_a_procfile_that_is_read_and_what_the_commands_print(tmp_path):
     _, page = read_page("engineer#connect-an-app")
-    adapter, session = re.findall(r"^```\w+\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
+    procfile, made, session = re.findall(r"^```\w+\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
+    (tmp_path / "Procfile").write_text(procfile)
+    assert read_procfile(tmp_path / "Procfile").client is not None
+
+    (changed_example(tmp_path / "tcp", "with_tcp", {}) / "raftkit_adapter.py").unlink()
+    assert run_raftkit("new", "--adapter", ".", cwd=tmp_path / "tcp").stdout.endswith(made)
+
     command, *shown = session.splitlines()
-    (changed_example(tmp_path / "impls/apps/with_grpc", "with_grpc", {}) / "raftkit_adapter.py").write_text(
-        adapter
-    )
+    changed_example(tmp_path / "impls/apps/with_grpc", "with_grpc", {})
     done = run_raftkit(*command.split()[2:], "-j1", cwd=tmp_path)
     assert set(shown) - set(done.stdout.splitlines()) == {"..."}
 

@@ -1,17 +1,16 @@
 """From a project without an adapter to its first test."""
 
 import sys
-from unittest.mock import Mock
 
 import pytest
 from app_runs import changed_example
 from raftkit_command import run_raftkit
 from socket_rafts import socket_raft
 
-from raftkit.commands.new_app_adapter import adapter_for
-from raftkit.commands.new_app_adapter._draft import AdapterDraft
-from raftkit.commands.new_app_adapter._trial import AdapterTrial, TrialOutcome, TrialStage
+from raftkit.commands.new_app_adapter import read_project
 from raftkit.support import installing
+
+PORTS = (5000, 5001, 5002)
 
 
 @pytest.mark.slow
@@ -27,7 +26,7 @@ def test_a_project_is_led_to_its_adapter(tmp_path, main, changes):
 
     before = set(tmp_path.iterdir())
     assert run_raftkit("new", "--adapter", ".", cwd=tmp_path).returncode == 0
-    assert set(tmp_path.iterdir()) - before == {adapter}
+    assert set(tmp_path.iterdir()) - before == {adapter, tmp_path / "Procfile"}
     assert run_raftkit("test", "TestBasicAgree2B", cwd=tmp_path).returncode == 0
 
     adapter.write_text("mine")
@@ -37,25 +36,21 @@ def test_a_project_is_led_to_its_adapter(tmp_path, main, changes):
 
 def test_an_app_that_uvicorn_starts_is_recognised(tmp_path):
     (tmp_path / "store.py").write_text("import json, nobody_has_this as other")
-    assert adapter_for(tmp_path) is None
+    assert read_project(tmp_path) is None
     (tmp_path / "plot.py").write_text("import nobody_needs_this")
     (tmp_path / "main.py").write_text(
         "from fastapi import FastAPI\nimport store\napi = FastAPI()\n@api.put('/kv/{key}')\n"
     )
-    made = adapter_for(tmp_path)
-    assert (made.transports, made.missing) == (["HTTP"], ["nobody_has_this"])
-    assert '["uvicorn", "main:api", "--port", 5000 + self.me]' in made.drafts[0].text
-    assert 'self.http("PUT", "/kv/k", {"value": word})' in made.drafts[0].text
+    project = read_project(tmp_path)
+    assert project.missing == ["nobody_has_this"]
+    assert project.makers[0](PORTS).servers[1].command == "uvicorn main:api --port 5001"
+    assert project.submits == ['self.http("PUT", "/kv/k", {"value": word})']
 
 
 def first_draft(folder, code="", readme=""):
     (folder / "node.py").write_text(f"{code}\nserver.listen()")
     (folder / "README.md").write_text(readme)
-    exec(adapter_for(folder).drafts[0].text, names := {})
-    adapter = names["Raft"](None, 1, 3)
-    return " ".join(
-        [*(f"{name}={value}" for name, value in adapter.env().items()), *map(str, adapter.argv())]
-    )
+    return read_project(folder).makers[0](PORTS).servers[1].command.replace("python ", "")
 
 
 @pytest.mark.parametrize(("shown", "second"), [
@@ -64,6 +59,7 @@ def first_draft(folder, code="", readme=""):
     ("python node.py --id A --port=8000 --peers http://10.0.0.7:8000,http://10.0.0.8:8000 --timeout 5", "node.py --id B --port 8001 --peers http://127.0.0.1:8000,http://127.0.0.1:8002 --timeout 5"),
     ("ID=1 PEERS=2,3 python -m node", "ID=2 PEERS=1,3 -m node"),
     ("python node.py 1 '{1/0}'", "node.py"),
+    ("python node.py 7101\npython node.py 7202 --join 7101\npython node.py 7303 --join 7101", "node.py 7202 --join 7101"),
 ])  # fmt: skip
 def test_a_command_in_the_readme_gives_that_of_another_server(tmp_path, shown, second):
     assert first_draft(tmp_path, readme=shown) == second
@@ -89,7 +85,7 @@ def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(tmp_path):
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert "runs the app" in done.stdout
     assert "test 2A 2B --profile library --clock-factor 10" in done.stdout
-    assert all(each in adapter.read_text() for each in ("cluster_size = 4", "7000 + 1000 * i"))
+    assert all(each in adapter.read_text() for each in ("cluster_size = 4", '"127.0.0.1:10000"'))
     assert "To do" not in adapter.read_text()
 
 
@@ -98,7 +94,14 @@ def test_the_file_is_written_although_the_trial_fails(tmp_path):
     (tmp_path / "node.py").write_text("import os\nint(os.environ['COLOUR'])\nserver.listen()")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert (done.returncode, "ValueError" in done.stdout) == (0, True)
-    assert "# To do: The app asks for COLOUR." in (tmp_path / "raftkit_adapter.py").read_text()
+    assert "correct the draft in Procfile" in done.stdout
+    assert "server0: COLOUR=COLOUR python node.py" in (tmp_path / "Procfile").read_text()
+    assert "# To do" in (tmp_path / "raftkit_adapter.py").read_text()
+
+    # The adapter is still as it was written, so a second try may replace it.
+    (tmp_path / "Procfile").write_text("a: COLOUR=1 python node.py\nb: python node.py\nc: python node.py")
+    again = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
+    assert (again.returncode, "Procfile:1" in again.stdout, "NameError" in again.stdout) == (0, True, True)
 
 
 def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):
@@ -109,13 +112,3 @@ def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):
     assert installing.install_command(["grpc"]) == "uv pip install --python '/my tools/python' grpcio"
     (tmp_path / "pipx_metadata.json").touch()
     assert installing.install_command(["grpc"]) == "pipx runpip raftkit-lab install grpcio"
-
-
-@pytest.mark.parametrize(("stage", "is_marked"), [(TrialStage.TALKS, True), (TrialStage.PASSES, False)])
-def test_the_command_line_stays_marked_until_it_has_elected_a_leader(stage, is_marked, tmp_path, monkeypatch):
-    monkeypatch.setattr(
-        AdapterTrial, "_try", lambda self, draft, *_: TrialOutcome(draft, stage, "two leaders")
-    )
-    made = Mock(drafts=[AdapterDraft(argv=('"node.py"', '"leader"'))], asked=[], submits=[])
-    trial = AdapterTrial(tmp_path / "adapter.py", made, isolate=False, on_draft=print)
-    assert bool(trial.run().draft.start_note) is is_marked

@@ -1,0 +1,126 @@
+"""``raftkit new --adapter`` in the folder of an app: what it prints before and after its trial."""
+
+import os
+import shlex
+from pathlib import Path
+
+import typer
+
+from raftkit.commands.new_app_adapter import (
+    OUT_OF_TIME,
+    PROCFILE,
+    AdapterTrial,
+    TrialOutcome,
+    TrialStage,
+    is_as_written,
+    read_project,
+)
+from raftkit.contract import APP_ADAPTER_FILE
+from raftkit.course.go.text import read_text
+from raftkit.errors import ContractError
+from raftkit.report.screen.terminal import print_text
+from raftkit.support.installing import install_command
+from raftkit.support.text import sanitize_line
+from raftkit.worlds.sandbox import Level, isolation_here
+
+LAST_LINES = 5
+_TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
+
+
+def add_adapter(folder: Path) -> None:
+    """Write an adapter into a project that exists."""
+    file = folder / APP_ADAPTER_FILE
+    if os.path.lexists(file) and not (file.is_file() and is_as_written(read_text(file))):
+        raise typer.BadParameter(
+            f"{file} already exists, and raftkit does not overwrite your work. Remove it to get a new one",
+            param_hint="DIR",
+        )
+    project = read_project(folder)
+    if project is None:
+        raise typer.BadParameter(
+            f"{folder} already exists, and has no Python that serves sockets, gRPC or HTTP. "
+            "For another network, name a new folder, and see `raftkit docs library`",
+            param_hint="DIR",
+        )
+    if project.missing:
+        print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
+        print_text(f"  {install_command(project.missing)}")
+    isolation = isolation_here()
+    print_text(f"raftkit now runs the app{'' if isolation.warning else ', isolated,'} for up to a minute")
+    if isolation.warning:
+        print_text(isolation.warning)
+    has_procfile = os.path.lexists(folder / PROCFILE)
+    is_isolated = isolation.level is not Level.NONE
+    said: list[str] = []
+
+    def say(text: str) -> None:
+        if text not in said:
+            said.append(text)
+            print_text(f"  {text}")
+
+    try:
+        outcome = AdapterTrial(folder.resolve(), project, isolate=is_isolated, say=say).run()
+    except OSError as error:
+        raise typer.BadParameter(f"{file} cannot be made: {error.strerror}", param_hint="DIR") from None
+    if outcome.draft.procfile.source and has_procfile:
+        print_text(
+            f"{folder / PROCFILE} deploys a service and starts no cluster, so raftkit has used these lines:"
+        )
+    elif outcome.draft.procfile.source:
+        print_text(f"made {folder / PROCFILE}, a draft from {outcome.draft.procfile.source}:")
+    for line in outcome.draft.procfile.servers if outcome.draft.procfile.source else ():
+        print_text(f"  {line.name}: {sanitize_line(line.command)}")
+    print_text(f"made {file}, for {len(outcome.draft.procfile.servers)} servers")
+    _print_findings(outcome)
+    _print_next_step(folder, outcome, is_drafted=not has_procfile)
+
+
+def _print_findings(outcome: TrialOutcome) -> None:
+    for name, expression in outcome.draft.getters.items():
+        print_text(f"  {_TITLES[name]}: {sanitize_line(expression)}")
+    if outcome.stage >= TrialStage.ELECTS:
+        commits = ", and committed a command" if outcome.stage is TrialStage.COMMITS else ""
+        print_text(f"its servers have elected a leader{commits}")
+    for warning in [*outcome.run.warnings][:LAST_LINES] if outcome.run else ():
+        print_text(f"warning: {sanitize_line(warning)}")
+    if outcome.mistake is not None:
+        print_text(str(_shortened(outcome.mistake)))
+    elif outcome.failure == OUT_OF_TIME:
+        print_text("the app is too slow to finish a trial. If a loop polls, add `time.sleep(0.01)` to it")
+    elif outcome.stage < TrialStage.TALKS:
+        print_text(
+            f"not all servers have exchanged messages: {sanitize_line(outcome.failure or 'none was sent')}"
+        )
+        print_text("  check that each line names the ports or the hosts of the other servers")
+    elif outcome.failure:
+        print_text(f"the trial fails, perhaps because of a bug in the app: {sanitize_line(outcome.failure)}")
+
+
+def _shortened(mistake: ContractError) -> ContractError:
+    """The end of a traceback says most."""
+    found = "\n".join(mistake.found.splitlines()[-LAST_LINES:])
+    return ContractError(
+        mistake.message, where=mistake.where, found=found, wanted=mistake.wanted, advice=mistake.advice
+    )
+
+
+def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool) -> None:
+    draft = outcome.draft
+    again = f"raftkit new --adapter {shlex.quote(str(folder))}"
+    if outcome.stage < TrialStage.TALKS:
+        print_text(
+            f"next, correct {'the draft in ' if is_drafted else ''}{folder / PROCFILE}, and run again:"
+        )
+        print_text(f"  {again}")
+        return
+    options = "" if folder.samefile(".") else f" --impl {shlex.quote(str(folder))}"
+    if draft.clock_factor > 1:
+        print_text(f"its timers are slow, so the tests need --clock-factor {draft.clock_factor}")
+        options = f" --clock-factor {draft.clock_factor}{options}"
+    if not draft.submit:
+        print_text(f"for more than elections, add a line `client:` to the Procfile, and run `{again}` again")
+    has_commands = draft.submit and outcome.mistake is None
+    print_text(
+        "next, once that is corrected:" if outcome.mistake and outcome.stage < TrialStage.ELECTS else "next:"
+    )
+    print_text(f"  raftkit test {'2A 2B' if has_commands else '2A'} --profile library{options}")

@@ -1,0 +1,113 @@
+"""Reads the trace of a watched run. The app could have written any of its lines, so each is checked."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import NamedTuple
+
+import msgspec
+
+from raftkit.explain.slow_timers import FACTORS, FITTING_NS
+from raftkit.model.log_topics import WATCH_TOPIC
+from raftkit.trace import Disconnected, Event, Logged, RpcDelivered, RpcSent, ServerCreated
+
+MOST_LOOKS = 3_000
+TIMEOUT_SPREAD = 1.5
+"""An election shows the shortest of a few timeouts. Most Rafts draw them between T and 2T."""
+_PATH = re.compile(r'self\.find\("[\w.-]+"\)(?:\.[A-Za-z_]\w*|\["\w+"\])+', re.ASCII)
+_Summary = tuple[str, int | bool | str | tuple[int, ...] | None]
+_decode = msgspec.json.Decoder(tuple[str, int | str | None, int | _Summary | None]).decode
+
+
+class Look(NamedTuple):
+    """The variables of a server at one moment.
+
+    Attributes:
+        occasion: "append" or "vote" if it sends such a request, which has the ``term`` and the ``commit``; or "rests".
+        values: By the expression that reads it, each variable's kind and value. A list has its length, and then its
+            commands.
+    """
+
+    server: int
+    at_ns: int
+    occasion: str
+    term: int | None
+    commit: int | None
+    values: dict[str, _Summary]
+
+
+class WatchedRun:
+    """What a run has shown.
+
+    Attributes:
+        ports: By server, those at which it listens; and ``calls`` the addresses that it has called.
+        talking: The servers that have sent or got a message.
+        cut_ns: When the first leader was cut off.
+        answer: What came of the first command, for people.
+    """
+
+    def __init__(self, events: Iterable[Event], clock_factor: int) -> None:
+        self.clock_factor = clock_factor
+        self.ports = defaultdict[int, list[int]](list)
+        self.calls = defaultdict[int, list[str]](list)
+        self.looks: list[Look] = []
+        self.started_ns: dict[int, int] = {}
+        self.talking: set[int] = set()
+        self.cut_ns: int | None = None
+        self.answer = ""
+        self.warnings: dict[str, None] = {}
+        self._first_request: RpcSent | None = None
+        self._values = defaultdict[int, dict[str, _Summary]](dict)
+        for event in events:
+            if type(event) is ServerCreated:
+                self.started_ns[event.server] = event.at_ns
+            elif type(event) is RpcSent:
+                self._first_request = self._first_request or event
+            elif type(event) is RpcDelivered:
+                self.talking |= {event.source, event.target}
+            elif type(event) is Disconnected:
+                self.cut_ns = event.at_ns
+            elif type(event) is Logged and event.topic == WATCH_TOPIC and len(self.looks) < MOST_LOOKS:
+                with suppress(msgspec.MsgspecError, UnicodeError):
+                    self._take(event)
+
+    @property
+    def leaders(self) -> set[int]:
+        """The servers that have sent AppendEntries."""
+        return {look.server for look in self.looks if look.occasion == "append"}
+
+    @property
+    def fitting_factor(self) -> int:
+        """The clock factor with which the waits before its elections fit the tests."""
+        timeout_ns = self._first_wait_ns() * self.clock_factor * TIMEOUT_SPREAD
+        fitting = next((factor for factor in (1, *FACTORS) if timeout_ns <= factor * FITTING_NS), FACTORS[-1])
+        return self.clock_factor if fitting == 1 else fitting
+
+    def _first_wait_ns(self) -> int:
+        """Return how long a server waited before the first election; if no message is known, before the first."""
+        vote = next((look for look in self.looks if look.occasion == "vote"), None)
+        if vote is not None and self.cut_ns is not None and vote.at_ns > self.cut_ns:
+            return vote.at_ns - self.cut_ns  # one server has led from its start
+        if vote is not None:
+            return vote.at_ns - self.started_ns.get(vote.server, vote.at_ns)
+        first = self._first_request
+        return 0 if first is None else first.at_ns - self.started_ns.get(first.source, first.at_ns)
+
+    def _take(self, line: Logged) -> None:
+        values = self._values[line.server]
+        match _decode(line.text):
+            case "listens", int(port), _:
+                self.ports[line.server].append(port)
+            case "calls", str(address), _:
+                self.calls[line.server].append(address)
+            case "warns", str(text), _:
+                self.warnings[text] = None
+            case "answer", str(text), _:
+                self.answer = self.answer or text
+            case "set", str(path), None:
+                values.pop(path, None)
+            case "set", str(path), tuple(summary) if _PATH.fullmatch(path) and ".__" not in path:
+                values[path] = summary
+            case ("append" | "vote" | "rests") as occasion, (int() | None) as term, (int() | None) as commit:
+                self.looks.append(Look(line.server, line.at_ns, occasion, term, commit, dict(values)))

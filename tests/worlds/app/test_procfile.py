@@ -1,0 +1,206 @@
+"""A Procfile is data: its lines mean what a shell would make of them, or they are refused. No app runs here."""
+
+import shlex
+from unittest.mock import Mock
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from raftkit.commands.new_app_adapter import is_as_written, read_project
+from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
+from raftkit.commands.new_app_adapter._compose import compose_draft
+from raftkit.commands.new_app_adapter._procfile import MOST_BYTES, ProcessLine, Procfile, read_procfile
+from raftkit.commands.new_app_adapter._submit import submit_for
+from raftkit.errors import ContractError
+
+SERVERS = "a: python node.py 1\nb: python node.py 2\nc: python node.py 3\n"
+
+
+@pytest.fixture(scope="module")
+def read(tmp_path_factory):
+    file = tmp_path_factory.mktemp("app") / "Procfile"
+
+    def write_and_read(text):
+        file.write_bytes(text if isinstance(text, bytes) else text.encode())
+        return read_procfile(file)
+
+    return write_and_read
+
+
+def adapter_of(draft, me=0):
+    exec(draft.text, names := {})
+    return names["Raft"](Mock(), me, len(draft.procfile.servers))
+
+
+@pytest.mark.parametrize(("command", "argv", "env"), [
+    ("python3.12 -u node.py --peers 'a b' \"c\\\"d\" e\\ f  # the last", ["node.py", "--peers", "a b", 'c"d', "e f"], {}),
+    ("ID=c URL='a=b' .venv/bin/python -m kv.node x=1", ["-m", "kv.node", "x=1"], {"ID": "c", "URL": "a=b"}),
+    ("env ID=c uv run uvicorn main:app --host [::]", ["uvicorn", "main:app", "--host", "[::]"], {"ID": "c"}),
+    ("./node.py '$HOME; *' a#b ''", ["./node.py", "$HOME; *", "a#b", ""], {}),
+])  # fmt: skip
+def test_a_line_is_split_as_by_a_shell(read, command, argv, env):
+    line = read(f"{SERVERS}d: {command}").servers[3]
+    assert (list(line.argv), dict(line.env), line.number) == (argv, env, 4)
+
+
+@pytest.mark.parametrize("encode", [
+    lambda text: text.replace("\n", "\r\n").encode("utf-8-sig"),
+    lambda text: text.encode("utf-16"),
+    lambda text: text.replace("\n", " \t\r").encode(),
+    lambda text: text.replace(" ", "\xa0").encode(),
+    lambda text: (text + "# caf\xe9").encode("latin-1"),
+])  # fmt: skip
+def test_the_editor_makes_no_difference(read, encode):
+    assert read(encode(SERVERS)) == read(SERVERS)
+
+
+@pytest.mark.parametrize(("line", "named", "advised"), [
+    ("d: cd src && python node.py", "`&&`", "move the Procfile"),
+    ("d: python node.py &", "`&`", "remove it"),
+    ("d: python node.py > out.log", "`>`", "raftkit logs"),
+    ("d: python node.py $PORT", "`$PORT`", "the value itself"),
+    ('d: python node.py "$(id)"', "`$(`", "the value itself"),
+    ("d: python node.py `id`", "```", "the value itself"),
+    ("d: python node.py *.json", "`*`", "quotes"),
+    ("d: python node.py ~/data", "`~`", "write out"),
+    ("d: python node.py $WORD", "`$WORD`", "Only the line `client`"),
+    ("d: echo 1 | python node.py", "`|`", "only the line `client`"),
+    ("d: python node.py || true", "`||`", "one command"),
+    ("d: python node.py 'a", "not closed", "close it"),
+    ("d: python node.py \\", "backslash", "one line"),
+    ("d: python node.py \u201ca\u201d", "quote for prose", "instead"),
+    ("d: python node.py \x1b[2J", "U+001B", "remove it"),
+    ("d: python -c pass", "option -c", "name a script"),
+    ("d: go run .", "`go`", "python FILE"),
+    ("d: ID=1", "no program", "a: python"),
+    ("python node.py 4", "name and a colon", "a: python"),
+    ("a: python node.py 4", "line 1", "a name of its own"),
+    ("client: cat a | python client.py", "`|`", "echo"),
+    ("client: python client.py $LEADER", "`$LEADER`", "$SERVER_HOST"),
+    ("client: curl -u me a", "option -u", "-X"),
+    ("client: curl a -d @file", "on this line", "value=$WORD"),
+    ("d: python node.py " + "a" * 4_000, "4,000 characters", "into a file"),
+], ids=lambda value: value[:25])  # fmt: skip
+def test_a_mistake_is_named_with_its_line_and_a_remedy(read, line, named, advised):
+    with pytest.raises(ContractError) as refused:
+        read(SERVERS + line)
+    assert refused.value.where.endswith("Procfile:4")
+    assert named in refused.value.message
+    assert advised in refused.value.advice
+    assert "\x1b" not in str(refused.value)
+
+
+@pytest.mark.parametrize(("text", "named"), [
+    ("", "starts 0"),
+    ("a: python node.py\nclient: python client.py", "starts 1"),
+    ("".join(f"s{number}: python node.py\n" for number in range(10)), "starts 10"),
+    (SERVERS + "#" * MOST_BYTES, "64 KiB"),
+], ids=["empty", "one server", "ten servers", "too large"])  # fmt: skip
+def test_the_size_is_limited(read, text, named):
+    with pytest.raises(ContractError, match=named):
+        read(text)
+
+
+def test_a_procfile_for_heroku_starts_no_cluster(read):
+    assert read("web: gunicorn app:app --bind :$PORT") is None
+
+
+def test_a_missing_script_is_looked_for(tmp_path):
+    (tmp_path / "src").mkdir()
+    (tmp_path / "src" / "node.py").touch()
+    (tmp_path / "Procfile").write_text(SERVERS)
+    with pytest.raises(ContractError) as refused:
+        read_project(tmp_path)
+    assert refused.value.where.endswith("Procfile:1")
+    assert refused.value.advice.endswith("src/node.py")
+
+
+WORDS = st.text("ab1 '\"\\$`{}#|&;<>*~=:\xe9\U0001f600", max_size=8)
+
+
+@settings(max_examples=60)
+@given(st.lists(WORDS, max_size=4), WORDS)
+def test_any_words_come_through_a_draft_and_its_adapter_unchanged(read, words, value):
+    lines = tuple(ProcessLine(name, ("node.py", *words), (("ID", value),)) for name in "abc")
+    adapter = adapter_of(AdapterDraft(read(Procfile(lines, source="a test").draft_text)), me=2)
+    assert (adapter.argv(), adapter.env()) == (["node.py", *words], {"ID": value})
+
+
+@settings(max_examples=150)
+@given(st.text("ab '\"\\$`{},|&;>*~", max_size=10))
+def test_a_line_is_refused_or_has_the_words_that_shlex_finds(read, rest):
+    try:
+        line = read(f"{SERVERS}d: python node.py {rest}").servers[3]
+    except ContractError:
+        return
+    if not any(
+        escaped in rest for escaped in ("\\$", "\\`")
+    ):  # within quotes, shlex differs from a shell there
+        assert list(line.argv[1:]) == shlex.split(rest)
+
+
+@settings(max_examples=50)
+@given(st.binary(max_size=30))
+def test_any_bytes_are_read_or_refused_with_advice(read, data):
+    try:
+        advice = read(SERVERS.encode() + data) and "none is needed"
+    except ContractError as refused:
+        advice = refused.advice
+    assert advice
+
+
+def submitted(read, client):
+    procfile = read(f"{SERVERS}client: {client}")
+    adapter = adapter_of(
+        AdapterDraft(procfile, ("h:1", "h:2", "h:3"), submit=submit_for(procfile.client)), me=1
+    )
+    adapter.submit("w")
+    return adapter._raftkit
+
+
+def test_the_client_gets_its_variables(read):
+    app = submitted(
+        read, """echo 'set {k} $WORD\\nexit' | A=${WORD}s python client.py "$SERVER_HOST":$SERVER_PORT"""
+    )
+    env = {"WORD": "w", "SERVER_HOST": "h", "SERVER_PORT": "2", "A": "ws"}
+    app.run_client.assert_called_once_with(["client.py", "h:2"], "set {k} w\nexit\n", env)
+
+
+def test_a_command_of_curl_becomes_a_request(read):
+    app = submitted(
+        read, """curl -sL -XPUT http://$SERVER_HOST:$SERVER_PORT/kv/k?a=1 --json '{"v": "$WORD"}'"""
+    )
+    app.http.assert_called_once_with("PUT", "/kv/k?a=1", '{"v": "w"}', {"content-type": "application/json"})
+
+
+def test_a_changed_adapter_is_told_from_a_written_one(read):
+    text = AdapterDraft(read(SERVERS)).text
+    assert is_as_written(text)
+    assert not any(map(is_as_written, (text + "    saves = True\n", "mine", "")))
+
+
+def test_a_compose_file_gives_a_draft(tmp_path):
+    (tmp_path / "raft").mkdir()
+    (tmp_path / "raft" / "main.py").touch()
+    (tmp_path / "raft" / "Dockerfile").write_text('CMD ["python3", "/app/main.py"]')
+    (tmp_path / ".env").write_text("PORT = 80\n")
+    (tmp_path / "compose.yaml").write_text(
+        "services:\n"
+        "  db: {image: redis}\n"
+        "  n1: {build: raft, environment: [ID=1, PORT]}\n"
+        "  n2: {build: {context: raft}, environment: {ID: 2, PORT: '${PORT}'}}\n"
+        "  n3: {build: raft, command: 'python main.py ${SEED:-n1}'}\n"
+        "  client: {build: ., command: python client.py}\n"
+    )
+    assert [(line.name, line.command) for line in compose_draft(tmp_path).servers] == [
+        ("n1", "ID=1 PORT=80 python raft/main.py"),
+        ("n2", "ID=2 PORT=80 python raft/main.py"),
+        ("n3", "python raft/main.py n1"),
+    ]
+
+
+@pytest.mark.parametrize("text", ["", "[", "- 1", "services: 1", "services: {1: 2, a: {command: [[python]]}, b: {build: [1]}}"])  # fmt: skip
+def test_a_malformed_compose_file_gives_none(tmp_path, text):
+    (tmp_path / "compose.yaml").write_text(text)
+    assert compose_draft(tmp_path) is None
