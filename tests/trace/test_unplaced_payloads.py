@@ -26,6 +26,7 @@ def last_index(schedule=8, **more):
         {"Snapshot": b"state", "SnapshotIndex": 9},
         {"Blob": b"state"},
         {"Snapshot": {"Index": 9, "Data": b"state"}},
+        pytest.param({"LastIncludeIndex": 9}, id="the bytes are in the first entry"),
         {"Pieces": [b"sta", b"te"]},
         {"Snapshot": (9, 1, b"state")},
         {"Snapshot": "c3RhdGU="},
@@ -43,6 +44,7 @@ def test_entries_behind_unplaced_bytes_have_no_index(more):
     [
         ({"Snapshot": b"", "SnapshotIndex": 0}, 1),
         ({"Snapshot": "(0 bytes)"}, 1),
+        ({"SnapshotIndex": 9, "PrevLogIndex": 12, "Sequence": 70}, 13),
         ({"Snapshot": "", "Kind": "heartbeat", "Match": [0, 1]}, 1),
         ({"Leader": b"10.0.0.1", "RPCHeader": {"ID": b"a"}}, 1),
         ({"Snapshot": b"state", "LastIncludedIndex": 9, "PrevLogIndex": 9}, 10),
