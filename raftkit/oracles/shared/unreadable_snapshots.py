@@ -94,8 +94,6 @@ class UnplacedPayloads:
         """What the oracles could not judge."""
         if self._key is None or not self._oracles:
             return ()
-        instead = (
-            f"an AppendEntries has bytes in {self._key!s:.40}, and raftkit cannot tell where they belong"
-        )
+        instead = f"an AppendEntries has {self._key!s:.40}, and so may bring a snapshot with its entries"
         what = "an AppendEntries with only entries; or with a snapshot that ends at prev_log_index"
         return (NotJudged(what=what, instead=instead, oracles=self._oracles),)
