@@ -15,6 +15,7 @@ FIRST_SCHEDULE = 1
 """Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
 LEARNING_SCHEDULE = 0
 """For the runs that learn the names in messages. They are as plain as the first, whatever the command's schedule is."""
+_LAST_WITH_SHARED_LEARNING = 7
 KNOWN_SCHEDULES = range(FIRST_SCHEDULE, SCHEDULE + 1)
 
 
@@ -27,7 +28,19 @@ class ScheduleChange:
 
     def is_in(self, schedule: int) -> bool:
         """Whether runs of this schedule have the change."""
-        return self.is_in_learning if schedule == LEARNING_SCHEDULE else schedule >= self.since
+        if schedule > LEARNING_SCHEDULE:
+            return schedule >= self.since
+        return self.is_in_learning and max(-schedule, _LAST_WITH_SHARED_LEARNING) >= self.since
+
+
+def learning_schedule(schedule: int) -> int:
+    """Return the schedule of the runs that learn names for a run of this one.
+
+    What they learn is a part of that run, so they must not have a later row. From 8 on, the number is negated.
+    """
+    if schedule <= LEARNING_SCHEDULE:
+        return schedule
+    return LEARNING_SCHEDULE if schedule <= _LAST_WITH_SHARED_LEARNING else -schedule
 
 
 FIRST_ORACLES = ScheduleChange(1)

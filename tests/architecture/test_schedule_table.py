@@ -30,3 +30,12 @@ def test_every_row_is_asked_for_and_belongs_to_a_known_schedule():
     asked = set(re.findall(r"\b([A-Z_]+)\.is_in\(|schedules\.([A-Z_]+)", "".join(SOURCES.values())))
     assert rows.keys() <= {name for pair in asked for name in pair}
     assert all(row.since in schedules.KNOWN_SCHEDULES for row in rows.values())
+
+
+@pytest.mark.parametrize("schedule", schedules.KNOWN_SCHEDULES)
+def test_the_runs_that_learn_names_for_a_released_schedule_get_no_new_row(schedule):
+    learning = schedules.learning_schedule(schedule)
+    assert schedules.learning_schedule(learning) == learning
+    assert schedules.OWN_FOLDER.is_in(learning)
+    assert not schedules.CODE_TAKES_TIME.is_in(learning)
+    assert schedules.APP_WHOLE_WRITES.is_in(learning) is schedules.APP_WHOLE_WRITES.is_in(schedule)
