@@ -12,7 +12,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.contract import has_own_service
+from raftkit.contract import WATCHING_ADAPTER_FILE, has_own_service
+from raftkit.errors import ContractError
 from raftkit.model import Result
 from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.explaining.explained import explained
@@ -53,6 +54,11 @@ def run_and_explain(
         ContractError: The implementation cannot be plugged in.
     """
     test = find_test(asked)
+    if asked.location.path.name == WATCHING_ADAPTER_FILE and not asked.conditions.is_trial:
+        raise ContractError(
+            f"{WATCHING_ADAPTER_FILE} is left over from a `raftkit new` that was killed, and gives no verdict",
+            advice="run `raftkit new --adapter .` again, which removes it",
+        )
     if is_learning(asked):
         asked, test = as_learning_run(asked, test)
     # The user may have named a service for a test of its Raft, or a Raft for a test of a service.

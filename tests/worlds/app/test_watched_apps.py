@@ -6,6 +6,7 @@ import pytest
 from app_runs import AGREE, changed_example, run_steps
 
 from raftkit.commands.new_app_adapter import AdapterTrial, TrialStage, _trial, read_project
+from raftkit.errors import ContractError
 from raftkit.model import Verdict
 
 pytestmark = pytest.mark.slow
@@ -120,3 +121,10 @@ def test_a_trial_that_runs_out_of_time_leaves_an_adapter_and_nothing_else(plug_i
     monkeypatch.setattr(_trial, "MOST_SECONDS", 0)
     assert plug_in("with_tcp", {}, BY_NUMBER).failure == _trial.OUT_OF_TIME
     assert [file.name for file in tmp_path.glob("raftkit_*")] == ["raftkit_adapter.py"]
+
+
+def test_the_adapter_of_a_killed_trial_gives_no_verdict(child, tmp_path):
+    changed_example(tmp_path, "with_tcp", {})
+    (tmp_path / "raftkit_adapter.py").rename(tmp_path / "raftkit_watching.py")
+    with pytest.raises(ContractError, match="left over"):
+        run_steps(child, tmp_path, "check_one_leader")
