@@ -20,7 +20,7 @@ from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.installing import install_command
-from raftkit.support.text import sanitize_line
+from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.worlds.sandbox import Level, isolation_here
 
 LAST_LINES = 5
@@ -84,7 +84,7 @@ def _print_findings(outcome: TrialOutcome) -> None:
     for warning in [*outcome.run.warnings][:LAST_LINES] if outcome.run else ():
         print_text(f"warning: {sanitize_line(warning)}")
     if outcome.mistake is not None:
-        print_text(str(_shortened(outcome.mistake)))
+        print_text(sanitize_lines(str(_shortened(outcome.mistake))))
     elif outcome.failure == OUT_OF_TIME:
         print_text("the app is too slow to finish a trial. If a loop polls, add `time.sleep(0.01)` to it")
     elif outcome.stage < TrialStage.TALKS:

@@ -30,9 +30,8 @@ def compose_draft(project: Path) -> Procfile | None:
         services = yaml.safe_load(read_text(file)[:MOST_BYTES]).get("services")
     by_program = defaultdict[tuple[str, ...], list[ProcessLine]](list)
     for name, service in services.items() if isinstance(services, dict) else ():
-        with suppress(
-            LineMistake, ValueError, TypeError, AttributeError
-        ):  # it runs no Python, or is malformed
+        # It runs no Python, or is malformed.
+        with suppress(LineMistake, ValueError, TypeError, AttributeError, OSError, RecursionError):
             line = _line_of(project, re.sub(r"[^A-Za-z0-9_-]", "-", name), service)
             by_program[line.argv[:2] if line.argv[0] == "-m" else line.argv[:1]].append(line)
     lines = max(by_program.values(), key=len, default=[])
@@ -43,7 +42,7 @@ def _line_of(project: Path, name: str, service: dict[str, Any]) -> ProcessLine:
     known = _variables_in(project / ".env")
 
     def filled(text: Any) -> str:
-        if isinstance(text, list | dict):
+        if isinstance(text, list | dict | tuple):
             raise TypeError
         plain = str(text).lower() if isinstance(text, bool) else str(text)
         return _VARIABLE.sub(lambda found: known.get(found[1] or found[3], found[2] or ""), plain)
@@ -66,7 +65,8 @@ def _line_of(project: Path, name: str, service: dict[str, Any]) -> ProcessLine:
         argv[0] = next((path for path in inside if (project / path).is_file()), inside[0]).as_posix()
     elif folder != ".":
         env.setdefault("PYTHONPATH", folder)
-    if not all(map(str.isprintable, [*argv, *env.values()])) or not all(map(str.isidentifier, env)):
+    words = [*argv, *env.values(), *(value for _, value in line.env)]
+    if not all(map(str.isprintable, words)) or not all(map(str.isidentifier, env)):
         raise ValueError
     return replace(line, argv=tuple(argv), env=(*env.items(), *line.env))
 

@@ -32,7 +32,7 @@ def submit_for(client: ProcessLine, client_ports: Sequence[int] = ()) -> str:
         method, path, body, headers = read_curl(client.argv)
         pairs = ", ".join(f"{quoted(name)}: {_filled(value)}" for name, value in headers.items())
         call = f"self.http({quoted(method)}, {_filled(path)}, {_filled(body)}, {{{pairs}}})"
-        return "\n".join([*lines, call]) if re.search("{host}|{port}", call) else call
+        return "\n".join([*lines, call]) if re.search(r"\b(?:host|port)[},]", call) else call
     env = [f"{quoted(name)}: {local}" for name, local in _LOCAL_NAMES.items()]
     env += [f"{quoted(name)}: {_filled(value)}" for name, value in client.env]
     typed = f", input={_filled(client.typed)}" if client.typed else ""

@@ -7,7 +7,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from raftkit.commands.new_app_adapter import is_as_written, read_project
+from raftkit.cli.app_adapter import _print_findings
+from raftkit.commands.new_app_adapter import TrialOutcome, is_as_written, read_project
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
 from raftkit.commands.new_app_adapter._compose import compose_draft
 from raftkit.commands.new_app_adapter._procfile import MOST_BYTES, ProcessLine, Procfile, read_procfile
@@ -204,3 +205,24 @@ def test_a_compose_file_gives_a_draft(tmp_path):
 def test_a_malformed_compose_file_gives_none(tmp_path, text):
     (tmp_path / "compose.yaml").write_text(text)
     assert compose_draft(tmp_path) is None
+
+
+@pytest.mark.parametrize("service", [
+    r'{command: ["A=1\nclient: python other.py #", python, node.py]}',
+    r'{command: ["A=\e[2J\udc80", python, node.py]}',
+    "{command: !!pairs [{A.py: [a]}], entrypoint: python}",
+], ids=["a new line", "no text", "a nested value"])  # fmt: skip
+def test_a_compose_file_puts_only_plain_words_into_a_draft(tmp_path, service):
+    (tmp_path / "compose.yaml").write_text(f"services:\n  a: {service}")
+    assert compose_draft(tmp_path) is None
+
+
+def test_curl_may_have_a_variable_as_a_whole_value(read):
+    app = submitted(read, 'curl $SERVER_HOST/k/$WORD -H "Host: $SERVER_HOST"')
+    app.http.assert_called_once_with("GET", "/k/w", "", {"host": "h"})
+
+
+def test_the_error_of_a_trial_has_no_commands_for_the_terminal(read, capsys):
+    mistake = ContractError("it ends with \x1b[2J", found="\x1b]0;title\x07a", advice="set \x9b2JA")
+    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake))
+    assert capsys.readouterr().out.replace("\n", "").isprintable()
