@@ -16,13 +16,14 @@ pytestmark = pytest.mark.slow
 
 SOUND = (impls_dir() / "reference" / "raft.py").read_text()
 CUTS = "                self.log.truncate(index)\n"
-SAVES_OLD_TAIL = """\
-                self.log = Log(0, 0, [*self.log.entries[: index - 1], entry, *self.log.entries[index:]])
-                self._save()
+TAKES_TERM = "            self.current_term = term\n"
+SAVES_FREE_VOTE = """\
+            self.voted_for = None  # too early
+            self._save()
 """
-WRONG = SOUND.replace(CUTS, SAVES_OLD_TAIL + CUTS)
-"""It saves a new entry with the old tail behind it, and only then cuts the log. Only a crash in between would tell."""
-LINE = SOUND[: SOUND.index(CUTS)].count("\n") + 1
+WRONG = SOUND.replace(TAKES_TERM, SAVES_FREE_VOTE + TAKES_TERM)
+"""It saves a free vote with its old term, and only then takes the new term. Only a crash in between would tell."""
+LINE = SOUND[: SOUND.index(TAKES_TERM)].count("\n") + 1
 TEST = "TestRejoin2B"
 
 
@@ -144,10 +145,10 @@ def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, opti
 
 
 def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
-    clears_vote = "                if dropped: self.voted_for = None\n"
-    (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, clears_vote + CUTS))
+    lowers_term = "                if dropped: self.current_term -= 1; self._save(); self.current_term += 1\n"
+    (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, lowers_term + CUTS))
     _, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all")
-    assert sorted(lines_of(report)) == [LINE, LINE + 2]
+    assert sorted(lines_of(report)) == [LINE, WRONG[: WRONG.index(CUTS)].count("\n") + 1]
 
 
 def test_a_named_test_is_not_checked(lab):
@@ -164,7 +165,7 @@ def test_a_sound_raft_has_no_finding(tmp_path):
     ("source", "verdict"),
     [
         pytest.param(WRONG, "REPEATED", id="same"),
-        pytest.param(WRONG.replace(", *self.log.entries[index:]]", "]"), "PASSES NOW", id="mended"),
+        pytest.param(WRONG.replace("None  # too early", "self.voted_for"), "PASSES NOW", id="mended"),
         pytest.param(WRONG.replace("(0.5, 0.8)", "(0.5, 0.81)"), "NOT REPEATED", id="only-another-timeout"),
         pytest.param(SOUND.replace("(0.5, 0.8)", "(0.5, 0.81)"), "ANOTHER RUN", id="differs-before-the-step"),
     ],

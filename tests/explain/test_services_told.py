@@ -123,7 +123,7 @@ def test_a_wrong_raft_below_a_correct_service_is_blamed(
     assert "snapshot()" not in failure.observed
     if function:
         assert failure.code is not None
-        assert failure.code.function == function
+        assert (failure.code.led_by or failure.code).function == function
 
 
 CHANGES = {

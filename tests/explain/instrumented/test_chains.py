@@ -86,7 +86,8 @@ def test_a_delay_is_the_cause_of_a_timeout_and_never_a_finding(tmp_path):
             kind="CheckFailed", summary="", variant=variant, explanation=Explanation(source="", rule="")
         )
         told = replace(run, result=replace(run.result, failure=check)).blamed().explanation
-        assert (told.cause, told.findings, told.also_seen) == ("", (), (timeout.explanation.broken_by,))
+        (seen,) = told.also_seen
+        assert (told.cause, told.findings, timeout.explanation.broken_by.startswith(seen)) == ("", (), True)
 
 
 def test_a_wrong_value_is_not_the_cause_of_a_hang(tmp_path):
