@@ -69,7 +69,8 @@ def test_a_failure_is_told_once_for_all_tests_that_it_broke(tmp_path):
     """What, where, expected, observed, how to repeat, what to try; and the picture beside it."""
     page = page_of(broken(tmp_path), tmp_path)
     assert page.text.count("LeaderCompletenessViolated: the leader of term 2 lacks the committed entry") == 1
-    assert "TestPersist12C 2 runs TestFigure82C 2 runs" in page.text
+    assert "TestPersist12C 1 run These runs" in page.text  # only that one was examined
+    assert "may be another one: TestPersist12C (1 run), TestFigure82C (2 runs)." in page.text
     for label in (
         "where 2C.yaml:",
         "expected 11 at index 1",
