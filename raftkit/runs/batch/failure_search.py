@@ -1,4 +1,4 @@
-"""Explains the first failure of each kind as soon as it is in the journal."""
+"""Explains the first failure of each kind while a batch goes on."""
 
 from abc import abstractmethod
 from collections.abc import Callable
@@ -12,11 +12,17 @@ from raftkit.runs.batch.workers.pool import W
 
 
 class FailureSearch(BackgroundSearch[W, Found]):
-    """A command says what a search costs, and makes it. When the batch has ended, it explains whatever is left."""
+    """A command says what a search costs, and makes it. When the batch has ended, it explains whatever is left.
+
+    "First" is meant in the planner's order. So a failure waits for the runs that began before it, and the same one is
+    explained and shown whichever worker ends first.
+    """
 
     def __init__(self, progress: RunProgress, make_worker: Callable[[Callable[[], bool]], W]) -> None:
         super().__init__(progress, make_worker)
-        self._searched: dict[tuple[str, ...], Entry] = {}  # by kind
+        self._waiting: dict[tuple[str, ...], Entry] = {}
+        """The earliest failure of each kind that has not had its search."""
+        self._searched_kinds: set[tuple[str, ...]] = set()
         self._has_long_search = False
 
     @abstractmethod
@@ -24,9 +30,25 @@ class FailureSearch(BackgroundSearch[W, Found]):
         """Return what it takes to explain a failure; None if a second run can add nothing."""
 
     def add(self, entry: Entry, printed: str = "") -> None:
-        if entry.broke is None or not self._needs_search(entry.broke.key):
+        if entry.broke is None or not (entry.has_failed and entry.folder):
             return
-        if not (entry.has_failed and entry.folder and self._folder_of(entry).is_dir()):
+        kind = entry.broke.key
+        if self._needs_search(kind):
+            self._waiting[kind] = min(self._waiting.get(kind, entry), entry, key=self._turn_of)
+
+    def show(self, progress: RunProgress) -> None:
+        for kind, entry in sorted(self._waiting.items(), key=lambda item: self._turn_of(item[1])):
+            if progress.planner.is_done_up_to(entry.test, entry.seed):
+                del self._waiting[kind]
+                self._choose(kind, entry)
+        super().show(progress)
+
+    def close(self) -> None:
+        self._waiting.clear()
+        super().close()
+
+    def _choose(self, kind: tuple[str, ...], entry: Entry) -> None:
+        if not (self._needs_search(kind) and self._folder_of(entry).is_dir()):
             return
         cost = self._cost_of(entry)
         if cost is not None and not cost.is_quick:
@@ -34,16 +56,15 @@ class FailureSearch(BackgroundSearch[W, Found]):
             if self._has_long_search or cost.seconds >= cost.most_seconds:
                 return
             self._has_long_search = True
-        self._searched[entry.broke.key] = entry
+        self._searched_kinds.add(kind)
         if cost is not None:
             self._begin(entry)
 
     def _needs_search(self, kind: tuple[str, ...]) -> bool:
-        searched = self._searched.get(kind)
-        if searched is None:
-            return len(self._searched) < MOST_KINDS_AT_ONCE
-        # Of each kind, only the folders with the lowest seeds are kept, and those may have ended later.
-        return not self._folder_of(searched).is_dir()
+        return kind not in self._searched_kinds and len(self._searched_kinds) < MOST_KINDS_AT_ONCE
+
+    def _turn_of(self, entry: Entry) -> tuple[int, int]:
+        return self._progress.planner.turn_of(entry.test, entry.seed)
 
     def _folder_of(self, entry: Entry) -> Path:
         return (self._progress.folder / entry.folder).absolute()

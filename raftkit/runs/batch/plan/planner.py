@@ -121,6 +121,20 @@ class Planner:
         """Return where a report lists a run: by its seed, and then in the order of the tests."""
         return seed, self._places[test]
 
+    def turn_of(self, test: str, seed: int) -> tuple[int, int]:
+        """Return a key that sorts runs in the order in which they begin."""
+        index = self._spec.seeds.index_of(seed)
+        place = self._places[test]
+        return (place, index) if self._spec.in_turn else (index, place)
+
+    def is_done_up_to(self, test: str, seed: int) -> bool:
+        """Whether this run has ended, and so have all that begin before it."""
+        first_missing = next(self.missing(), None)
+        if first_missing is None:
+            return True
+        missing_test = self._spec.tests[first_missing.test].name
+        return self.turn_of(test, seed) < self.turn_of(missing_test, first_missing.seed)
+
     def missing(self) -> Iterator[PlannedRun]:
         """Yield the missing runs in the order in which they begin; without end if the seeds have none."""
         seeds = self._spec.seeds
