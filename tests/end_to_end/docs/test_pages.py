@@ -7,6 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from quoted_output import COMMAND, is_quoted_from
 from raftkit_command import run_raftkit
 
 from raftkit.cli.commands_page import commands_page
@@ -16,53 +17,47 @@ ROOT = Path(__file__).parents[3]
 PAGES = sorted([
     *ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "impls").glob("**/*.md"), *(ROOT / "tests").glob("**/README.md")
 ])  # fmt: skip
-AFTER_A_FAILURE = ("logs", "timeline", "export", "runs", "replay", "debug", "why")
+README = ROOT / "README.md"
 
 
 def blocks(page: Path, language: str) -> list[str]:
     return re.findall(rf"```{language}\n(.*?)```", page.read_text(), re.DOTALL)
 
 
-def readme_commands() -> list[str]:
-    """Every ``raftkit ...`` line in the README's shell blocks."""
-    lines = [line for block in blocks(ROOT / "README.md", "sh") for line in block.splitlines()]
-    return [line.strip() for line in lines if line.startswith("raftkit ")]
-
-
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A user's folder: an implementation, and what the README's first command makes."""
-    folder = tmp_path_factory.mktemp("user")
-    shutil.copy(ROOT / "impls/reference/raft.py", folder / "raft.py")
-    run(folder, "raftkit new mylab", 0)
-    return folder
-
-
 def run(folder: Path, command: str, expected: int) -> str:
-    arguments = shlex.split(command)[1:]
-    done = run_raftkit(*arguments, cwd=folder, input="c\n" if "debug" in command else "")
+    """Run a command as a user would; return what it printed."""
+    done = run_raftkit(*shlex.split(command)[1:], cwd=folder)
     assert done.returncode == expected, f"{command}\n{done.stdout}{done.stderr}"
     return done.stdout
 
 
-def lighter(command: str) -> str:
-    """The same command with less to do."""
-    command = command.replace("stress 2C -n 100", "stress TestPersist32C -n 4")
-    return "raftkit test 2A" if command == "raftkit test" else command
+@pytest.fixture
+def folder(tmp_path: Path) -> Path:
+    """The folder of the README's reader, with a Raft, a class of one, and the two files that the README shows."""
+    (tmp_path / "submissions/student").mkdir(parents=True)
+    for name in ("my_raft.py", "submissions/student/raft.py"):
+        shutil.copy(ROOT / "impls/reference/raft.py", tmp_path / name)
+    for name, text in zip(("rubric.yaml", "my.yaml"), blocks(README, "yaml"), strict=True):
+        (tmp_path / name).write_text(text)
+    return tmp_path
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", [line for line in readme_commands() if " new " not in line])
-def test_the_readmes_commands_run(folder, command):
-    """All pass but those on the skeleton, which fail tests and nothing else."""
-    if command.split()[1] in AFTER_A_FAILURE:
-        run(folder, "raftkit test TestReElection2A --impl mylab", 1)
-    run(folder, lighter(command), 1 if "mylab" in command else 0)
+def test_the_readme_quotes_what_its_commands_print(folder):
+    """The tutorial's test has the lab for the third example, that of gotest."""
+    *examples, last = COMMAND.findall("".join(blocks(README, "console")))
+    assert [command.split()[1] for command, _ in (*examples, last)] == ["test", "test", "logs", "gotest"]
+    for command, quote in examples:
+        printed = run(folder, command, 0)
+        assert is_quoted_from(quote, printed), printed
 
 
-def test_the_readme_has_commands():
-    """The test above tests something."""
-    assert len(readme_commands()) > 6
+@pytest.mark.slow
+def test_the_readmes_stress_loop_and_grading_run(folder):
+    """Both get less to do."""
+    stress, grade = re.findall(r"^raftkit .*", "".join(blocks(README, "sh")), re.MULTILINE)
+    run(folder, stress.replace("2C", "TestPersist32C").replace("-n 100", "-n 4"), 0)
+    assert "student" in run(folder, f"{grade} --dry-run", 0)
 
 
 @pytest.mark.slow

@@ -68,7 +68,7 @@ def test_the_tutorial_goes_as_it_is_written(tmp_path):
                 )
                 assert is_quoted_from(TYPED.sub("", quote), printed), f"{command}\n{printed}"
 
-    ((_, block),) = BLOCK.findall((ROOT / "README.md").read_text())
+    *_, (_, block) = BLOCK.findall((ROOT / "README.md").read_text())
     ((command, quote),) = COMMAND.findall(block)
     assert is_quoted_from(quote, outputs[command]), outputs[command]
 
