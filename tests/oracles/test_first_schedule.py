@@ -24,6 +24,7 @@ RELEASED = {
     5: (),
     6: (),
     7: (),
+    8: (),
 }  # fmt: skip
 """The oracles that came with each schedule that a release has had. Never add a name to one of these rows."""
 TEST = SuiteTest(id="", part="", title="", suite="", line=0, servers=3, steps=())
