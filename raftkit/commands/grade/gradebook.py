@@ -6,7 +6,7 @@
     DIR/grades.csv  canvas.csv  moodle.csv              points, for people and for the course's system
     DIR/import.csv                                      the roster that the system exported, with the points in it
     DIR/feedback.zip                                    the students' reports, for Canvas and Moodle to hand out
-    DIR/decisions.yaml                                  what the staff decides; raftkit reads it, and never changes it
+    DIR/decisions.yaml                                  what the staff decides; raftkit adds only comments to it
     DIR/decided.json                                    which submission each of those lines was about
     DIR/students/KEY/junit.xml                          for one student: what the rubric lets it see
     DIR/students/KEY/results.json                       for Gradescope, which hides what is marked as hidden

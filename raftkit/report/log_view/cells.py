@@ -28,6 +28,11 @@ def chop(text: str, room: int) -> tuple[str, str]:
     return text, ""
 
 
+def cut(text: str, room: int) -> str:
+    """Return the text, or else as much of it as fits, with an ellipsis."""
+    return text if width(text) <= room else chop(text, room - 1)[0].rstrip() + "…"
+
+
 def wrap(spans: list[Span], room: int) -> list[list[Span]]:
     """Break spans into rows of at most ``room`` cells, between words where that is possible."""
     rows: list[list[Span]] = [[]]

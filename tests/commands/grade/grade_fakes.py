@@ -9,6 +9,7 @@ from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.gradebook import Gradebook
 from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output import write_class
+from raftkit.commands.grade.output.offered_choices import MARGIN, offer_choices
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.errors import Refusal
@@ -137,3 +138,14 @@ def graded(
     book = grading.gradebook()
     write_class(book, folder / out)
     return book
+
+
+def prose_of(decisions: Path) -> str:
+    """The text of a file of decisions in one line, without the margins at which its comments were wrapped."""
+    return " ".join(decisions.read_text().replace(MARGIN, "").split())
+
+
+def offered_text(book: Gradebook, folder: Path) -> str:
+    """What a teacher reads about the open questions in ``decisions.yaml``."""
+    offer_choices(folder / "offered.yaml", book.to_decide)
+    return prose_of(folder / "offered.yaml")

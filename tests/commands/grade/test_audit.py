@@ -264,7 +264,7 @@ def test_a_full_audit_catches_a_submission_that_forges_its_results(
         (0, True),
     ]
     assert all(one.tests[0].runs[0].trace for one in (bob, eve))
-    assert "differences in the audit (1)" in capsys.readouterr().out
+    assert capsys.readouterr().out.count("  Differences in the audit: ") == 1
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ from grade_fakes import RUBRIC, FakePool, graded, hand_in_texts
 
 from raftkit.commands.grade.gradebook import Gradebook
 from raftkit.commands.grade.output import write_student
-from raftkit.commands.grade.output.summary import last_lines
+from raftkit.commands.grade.output.question_lines import brief_lines
 
 NOT_UNDERSTOOD = {("ada", seed): "is not understood" for seed in range(10_000)}
 HEADING = "checks skipped messages that raftkit cannot read"
@@ -31,7 +31,7 @@ def test_checks_that_could_not_judge_are_shown_everywhere(tmp_path: Path) -> Non
     saved = json.loads((out / "grades.json").read_text())["students"][0]
     assert saved["tests"][0]["runs"][0]["not_judged"][0]["oracles"] == ["commit_safety"]
     assert f"{HEADING}: commit_safety" in (out / "index.html").read_text()
-    assert (f"  ada: these {HEADING}: commit_safety", "") in last_lines(book, "out", 1)
+    assert (f"  Skipped checks: ada: these {HEADING}: commit_safety", "") in brief_lines(book.to_decide, None)
     ada, bob = reports(book, out)
     assert "1 check skipped messages that raftkit cannot read" in ada
     assert "&lt;b&gt;Reply(Err)" in ada

@@ -82,7 +82,7 @@ def test_what_is_told_is_harmless_and_says_why(whole: subprocess.CompletedProces
     assert "\x1b" not in whole.stdout
     assert "a file would be written outside the submission's folder: ../../raft.py" in whole.stdout
     assert "10 graded: median" in whole.stdout
-    assert "no grade (3)" in whole.stdout
+    assert whole.stdout.count("  No grade: ") == 3
 
 
 def test_a_failure_repeats_for_the_student_with_the_command_that_is_told(

@@ -13,7 +13,8 @@ from raftkit.commands.grade import GradeError
 from raftkit.commands.grade.execution.fingerprint import lock_results
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.output.edited_tables import keep_edited_tables
-from raftkit.commands.grade.output.summary import last_lines
+from raftkit.commands.grade.output.question_lines import brief_lines
+from raftkit.commands.grade.output.summary import class_lines
 from raftkit.model import CHECKS, SCHEDULE
 from raftkit.runs.batch.record.folder_lock import FolderInUse
 
@@ -136,7 +137,7 @@ def test_nothing_that_a_submission_does_to_its_runs_raises_their_rate(
     told = {("alice", seed): end for seed, end in enumerate(ends, start=1)}
     book = graded(folder, FakePool(told))
     assert book.students[0].points == points
-    summary = "\n".join(text for text, _ in last_lines(book, "out", 1.0))
+    summary = "\n".join(text for text, _ in brief_lines(book.to_decide, None))
     page = (folder / "out/index.html").read_text()
     is_doubtful = set(ends) != {"fails"}
     assert ("alice: " in summary, "<bdi>alice</bdi></a>: " in page) == (is_doubtful, is_doubtful)
@@ -161,7 +162,7 @@ def test_a_run_in_which_nothing_happened_is_repeated_with_another_seed(folder: P
     assert failed is not None
     assert failed.failure is not None
     assert "2 × the situation of the test never happened with one" in "\n".join(
-        text for text, _ in last_lines(book, "out", 1.0)
+        text for text, _ in class_lines(book)
     )
     again = FakePool(ends)
     assert graded(folder, again, resume=True).students[0] == alice

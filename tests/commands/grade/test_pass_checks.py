@@ -6,7 +6,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 import pytest
-from grade_fakes import FakePool
+from grade_fakes import FakePool, offered_text
 from small_course import make_course, raft
 
 from raftkit.commands.grade.course_tests.pass_checks import NOT_YET
@@ -14,7 +14,7 @@ from raftkit.commands.grade.execution.worker import GradingOutcome
 from raftkit.commands.grade.gradescope_autograder import DeadlinePool
 from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output import write_class, write_student
-from raftkit.commands.grade.output.summary import last_lines
+from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.support.paths import impls_dir
@@ -62,7 +62,7 @@ def test_the_staff_is_told_and_the_student_is_not(tmp_path):
     book = graded(tmp_path, CheckingPool(found=FOUND))
     page, own = (tmp_path / "grades/index.html").read_text(), tmp_path / "grades/students/one"
     results = json.loads((own / "results.json").read_text())
-    for_staff = page, str(results.pop("extra_data")), str(book.warnings), str(list(last_lines(book, "", 0)))
+    for_staff = page, str(results.pop("extra_data")), str(book.warnings), offered_text(book, tmp_path)
     assert all("server 1 applied" in text and "raft/raft.go:14" in text for text in for_staff)
     assert (page.count("server 1 applied &lt;b&gt;"), ": func len() {}" in page) == (1, True)
     for_student = str(results), (own / "report.html").read_text(), (own / "junit.xml").read_text()
@@ -84,7 +84,10 @@ def test_a_check_that_was_not_made_is_no_suspicion_and_is_tried_again(tmp_path):
     make_course(tmp_path, {"one": raft()})
     assert ran(tmp_path, CheckingPool()).students("one")[0].messages_not_checked == NOT_YET
     book = graded(tmp_path, CheckingPool(unjudged="the disk is full"))
-    assert (book.warnings, "its messages were not checked" in str(list(last_lines(book, "", 0)))) == (
+    assert (
+        book.warnings,
+        "its messages were not checked" in str(list(brief_lines(book.to_decide, None))),
+    ) == (
         (),
         True,
     )

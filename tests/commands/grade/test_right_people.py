@@ -91,7 +91,7 @@ def test_a_number_with_another_name_gives_no_grade_until_it_is_decided(
     assert course.grade(files, roster) == 3
     said = capsys.readouterr().out
     assert "the number 7 belongs to Ann Idle in roster.csv" in said
-    assert "Red: {group: [21]}" in said
+    assert "\n# Red: {group: [21]}\n" in (course.out / "decisions.yaml").read_text()
     assert course.cells("import.csv", "Grade") == course.cells("moodle.csv", "Grade") == []
     assert not (course.out / "feedback.zip").exists()
     course.grade(files, roster, "Red-7: {group: [Bo Red]}\n")

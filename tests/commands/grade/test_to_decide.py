@@ -1,4 +1,4 @@
-"""A made-up class of twelve goes from the download to the upload, with lines that are pasted from the screen."""
+"""A made-up class of twelve goes from the download to the upload, with the choices that raftkit offers."""
 
 import csv
 import html
@@ -11,10 +11,12 @@ from random import Random
 
 import msgspec
 import pytest
-from grade_fakes import FakePool, hand_in_texts
+from grade_fakes import FakePool, hand_in_texts, prose_of
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade import read_gradebook
+from raftkit.commands.grade.output.question_lines import brief_lines
+from raftkit.commands.grade.output.summary import student_line
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.submissions.submission import Person, Submission
@@ -45,6 +47,7 @@ CLASS = {  # placeholders for names, each with the code that it submits, and its
 }
 DATES = {"Late": "Saturday, 5 September 2026, 3:00 AM", "Counter": "05/09/2026, 13:00", "Unlucky": "-"}
 OUT = Path("grades")
+DECISIONS = OUT / "decisions.yaml"
 
 
 class ClassPool(FakePool):
@@ -100,19 +103,17 @@ def grade(*options):
     )
 
 
-def paste(screen, *starts):
-    """Copy the screen's lines that begin so, with their indentation and comments."""
+def take(*starts):
+    """Uncomment the lines of ``decisions.yaml`` that begin so, or copy them to the rubric if they belong there."""
     for start in starts:
-        before_stamp = start.removesuffix("}")
-        found = re.search(rf"^( +in the rubric: +)?( *{re.escape(before_stamp)}.*)", screen, re.MULTILINE)
+        text, before_stamp = DECISIONS.read_text(), re.escape(start.removesuffix("}"))
+        found = re.search(rf"^(?:#|(##\|  )) ({before_stamp}.*)", text, re.MULTILINE)
         assert found, start
-        file = Path("rubric.yaml") if found[1] else OUT / "decisions.yaml"
-        kept = (
-            re.sub(rf"(?m)^{start.partition(':')[0]}:.*\n", "", file.read_text())
-            if found[1]
-            else file.read_text()
-        )
-        file.write_text(f"{kept}{found[2]}\n")
+        if found[1]:
+            kept = re.sub(rf"(?m)^{start.partition(':')[0]}:.*\n", "", Path("rubric.yaml").read_text())
+            Path("rubric.yaml").write_text(f"{kept}{found[2]}\n")
+        else:
+            DECISIONS.write_text(text[: found.start()] + text[found.start() + 1 :])
 
 
 def table_row(name):
@@ -130,32 +131,34 @@ def table_row(name):
         ("Moodle", ["Renamedd: {group: [4]}"], ["whole class: {checked: dates}"]),
     ],
 )
-def test_pasted_lines_empty_the_list(pool, capsys, system, first, second):
+def test_the_offered_choices_empty_the_list(pool, capsys, system, first, second):
     download(system)
     assert grade() == 3
     screen, page = capsys.readouterr().out, html.unescape((OUT / "index.html").read_text())
+    offered = prose_of(DECISIONS)
     for question in read_gradebook(OUT).to_decide:
+        assert question.text in screen
         for text in (question.text, question.if_undecided, *(each.lines[0] for each in question.choices)):
-            assert (text in screen, text in page) == (True, True), text
-    assert screen.count("is this student's") == 2
-    assert "ContractError" not in screen + page
+            assert (text in offered, text in page) == (True, True), text
+    assert offered.count("is this student's") == 2
+    assert "ContractError" not in screen + offered + page
     assert table_row("Broken")[-2] == "–"  # tests failed
     pool.made, pool.compared = [], []
-    paste(screen, *first, "late: 10%", "limits:", "3: {points: 0}", "6: {group: [5]}", "7: {points: 0}")
-    paste(
-        screen,
+    take(*first, "late: 10%", "limits:", "3: {points: 0}", "6: {group: [5]}", "7: {points: 0}")
+    take(
         "9: {apart: false}",
         "10: {points: 0}",
         "11: {tests:",
         "12: {checked: runs}",
         "12: {checked: checks}",
     )
-    paste(screen, "6: {group: [5]}")  # both twins have this choice
+    DECISIONS.write_text(DECISIONS.read_text() + "6: {group: [5]}\n")  # also pasted, from the class page
     assert grade("--resume") == 0
     assert table_row("Counter")[1] == "decide"  # days late
-    paste(capsys.readouterr().out, *second, "scale_to:", "9: {late: 1}")
+    take(*second, "scale_to:", "9: {late: 1}")
     assert grade("--resume") == 0
     assert read_gradebook(OUT).to_decide == ()
+    assert "##|" not in DECISIONS.read_text()
     assert capsys.readouterr().out.endswith("nothing is left to decide\n")
     assert table_row("Late")[:2] == ["54", "1"]
     # Only the runs that the machine had starved were made again.
@@ -170,14 +173,39 @@ def test_pasted_lines_empty_the_list(pool, capsys, system, first, second):
 
 
 @pytest.mark.slow
-def test_the_preview_has_the_lines_of_the_last_screen(capsys):
+def test_the_preview_has_the_questions_and_choices_of_the_grading(capsys):
     download("Moodle", f"{RUBRIC}late: 10%\n")
     grade("--dry-run")
     _, *groups, _ = capsys.readouterr().out.split("\n\n")
     grade()
     assert len(groups) == 6
-    screen = capsys.readouterr().out  # its comments go on with the effects
-    assert [line for line in "\n".join(groups).splitlines() if f"\n{line}" not in screen] == []
+    offered = prose_of(DECISIONS)  # its comments go on with the effects
+    for line in "\n".join(groups).splitlines():
+        for part in line.replace("in the rubric:", "").replace("→", "->").split("  # "):
+            assert " ".join(part.split()) in offered
+
+
+@pytest.mark.slow
+def test_a_terminal_gets_one_row_for_each_student_and_each_question():
+    download("Canvas")
+    grade()
+    book = read_gradebook(OUT)
+    rows = [*(student_line(each, 80) for each in book.students), *brief_lines(book.to_decide, 80)]
+    assert len(rows) == len(book.students) + 1 + len(book.to_decide)
+    assert [text for text, _ in rows if fit(text, 80) != text or "about:" in text] == []
+
+
+@pytest.mark.slow
+def test_a_question_cites_the_line_that_a_taken_choice_has_afterwards():
+    download("Canvas")
+    grade()
+    take("10: {points: 0}")
+    with zipfile.ZipFile("download.zip", "a") as archive:
+        archive.writestr("Broken_10_6_notes.txt", "new")
+    grade("--resume")
+    (question,) = (each for each in read_gradebook(OUT).to_decide if each.topic == "changed")
+    number = int(question.text.rpartition(" line ")[2])
+    assert DECISIONS.read_text().splitlines()[number - 1].startswith(" 10: {points: 0")
 
 
 @pytest.mark.slow
@@ -207,13 +235,13 @@ def test_dates_without_a_deadline_are_asked_about():
     assert question.choices[0].lines[0].startswith("deadline:")
 
 
-def test_a_choice_among_versions_can_be_pasted(capsys):
+def test_a_choice_among_versions_can_be_taken():
     with zipfile.ZipFile("download.zip", "w") as archive:
         for name in ("a/old/raft.py", "a/new, final/raft.py", "b.py", "b/raft.py"):
             archive.writestr(name, "unlucky" if "old" in name else name)
     Path("rubric.yaml").write_text(RUBRIC)
     assert grade() == 3
-    paste(capsys.readouterr().out, 'a: {run: "new', "b: {attempt: b.py}")
+    take('a: {run: "new', "b: {attempt: b.py}")
     assert (grade("--resume"), read_gradebook(OUT).to_decide) == (0, ())
 
 

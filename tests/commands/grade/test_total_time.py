@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import msgspec
 import pytest
-from grade_fakes import FakePool, graded, hand_in_texts
+from grade_fakes import FakePool, graded, hand_in_texts, offered_text
 from packages import ROOT, needs_go
 from raftkit_command import run_raftkit
 from small_course import make_course, raft, write
@@ -14,7 +14,7 @@ from small_course import make_course, raft, write
 from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.gradebook import OverTotalLimit
 from raftkit.commands.grade.output import write_student
-from raftkit.commands.grade.output.summary import last_lines
+from raftkit.commands.grade.output.summary import class_lines
 from raftkit.errors import SuiteError
 from raftkit.model import SECOND
 
@@ -57,8 +57,8 @@ def test_the_teacher_is_told_who_has_crossed_it(tmp_path, limit, seconds, is_tol
     crossed = OverTotalLimit(seed=1, test="TestReElection2A", lab_seconds=903, limit_seconds=600)
     assert book.students[0].over_total_limit == (crossed,) * is_told
     assert book.enforces_total_limit == bool(limit)
-    screen = "\n".join(text for text, _ in last_lines(book, "out", 1))
-    for text in (screen, (tmp_path / "out/index.html").read_text()):
+    told = "\n".join(text for text, _ in class_lines(book)) + offered_text(book, tmp_path)
+    for text in (told, (tmp_path / "out/index.html").read_text()):
         assert ("903.0 s of 600 s with seed 1" in text) == is_told
         assert ("limits: {total: 600s}" in text) == (is_told and not limit)
 

@@ -80,6 +80,13 @@ def test_a_laptop_shows_first_who_has_lost_points(open_page, tmp_path, count):
     assert page.locator("#tests").bounding_box()["y"] < page.locator("#distribution").bounding_box()["y"]
 
 
+def test_a_laptop_shows_the_grades_and_their_causes_above_the_questions(open_page, folder):
+    page = open_page(folder / "index.html", ready=READY, viewport={"width": 1366, "height": 768})
+    cause = page.locator("#students ~ .scroll tr", has_text="Ben").locator(".why p").first
+    assert "in TestPersist12C" in cause.inner_text()
+    assert cause.bounding_box()["y"] < min(768, page.locator("#to-decide").bounding_box()["y"])
+
+
 def test_a_report_begins_with_its_failures(open_page, tmp_path):
     """Notes about files come last, and hidden files are not listed."""
     files = {".gitignore": "a" * 64, "raft.py": "b" * 64}

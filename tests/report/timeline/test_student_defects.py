@@ -1,13 +1,14 @@
 """A student's report has the defects of ``raftkit test``, in the names of the rubric."""
 
+import re
 from pathlib import Path
 
 import pytest
-from example_classes import failed, graded, student
+from example_classes import book, failed, graded, student
 
 from raftkit.commands.grade import TestGrade
+from raftkit.commands.grade.output.pages import write_class_page, write_student_page
 from raftkit.commands.grade.output.pages._failure_groups import student_problems
-from raftkit.commands.grade.output.pages._student import write_student_page
 from raftkit.course import names
 from raftkit.model import Code, Failure
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -52,3 +53,19 @@ def test_a_run_that_was_not_examined_inherits_no_cause(tmp_path: Path) -> None:
     assert (problem.tests, problem.unexamined_tests) == ({"TestPersist12C": 1}, {"TestPersist22C": 1})
     write_student_page(bob, "Lab 2", tmp_path)
     assert "were not examined" in (tmp_path / "students/bob/report.html").read_text()
+
+
+def test_the_class_page_gives_a_cause_only_for_the_test_that_has_shown_it(tmp_path: Path) -> None:
+    examined = failing("TestPersist12C", "A", 7)
+    broke = examined.runs[0].broke
+    alike = graded("TestPersist22C", "2C", 0.0, 10.0, (failed(1, broke),))
+    same_symptom = graded("TestPersist12C", "2C", 0.0, 10.0, (failed(1, broke),))
+    write_class_page(
+        book(student("Bob", "bob", examined, alike), student("Cy", "cy", same_symptom)), tmp_path
+    )
+    page = (tmp_path / "index.html").read_text()
+    bob, cy = re.findall(r'<td class="why">(.*?)</td>', page, re.DOTALL)
+    assert ("raft.py:7" in bob, "TestPersist12C" in bob, "TestPersist22C" in bob) == (True, True, False)
+    assert "no cause is known for 1 other test" in bob
+    assert ("raft.py:7" in cy, "no cause is known" in cy) == (False, True)
+    assert re.findall(r'<p class="why">.*?<bdi>(\w+)', page) == ["Bob"]

@@ -1,14 +1,37 @@
-"""The list of what to decide, on the console."""
+"""The list of what to decide, on the console: one line for each question, or in a preview with all choices."""
 
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from raftkit.commands.grade.question import TITLES, GradeQuestion, PasteChoice, Topic, under_headings
-from raftkit.support.text import pluralize
+from raftkit.report.log_view import cells
+from raftkit.support.text import pluralize, sanitize_line
 
 MOST_DETAILS = 5
 """Of one question. The class page has all."""
+LONGEST_NAMES = 32
+"""On a terminal, the line of a question only counts a group whose names are longer."""
+
+
+def brief_lines(questions: Sequence[GradeQuestion], width: int | None) -> Iterator[tuple[str, str]]:
+    """Yield a heading, and a line for each question, with their styles. A pipe gets the whole text of each."""
+    if questions:
+        yield f"{pluralize(len(questions), 'question')} to decide before you upload:", "bold yellow"
+    for question in questions:
+        yield _brief_line(question, width), ""
+
+
+def _brief_line(question: GradeQuestion, width: int | None) -> str:
+    who = question.who
+    if width is not None and len(question.students) > 1 and len(who) > LONGEST_NAMES:
+        who = pluralize(len(question.students), "student")
+    start = "  " + sanitize_line(": ".join(filter(None, (TITLES[question.topic], who))))
+    text = sanitize_line(question.text)
+    if width is None or cells.width(f"{start}: {text}") <= width:
+        return f"{start}: {text}"
+    fact = text.partition("; ")[0]  # advice follows the semicolon
+    return cells.cut(f"{start}: {fact}", width)
 
 
 def question_lines(questions: Sequence[GradeQuestion], width: int | None = None) -> Iterator[tuple[str, str]]:

@@ -1,31 +1,44 @@
-"""A grading on the console: a line a student, and what the class as a whole comes to."""
+"""A grading on the console: a row for each student, and a summary of the class."""
 
 import statistics
 from collections import Counter
 from collections.abc import Iterator
 
 from raftkit.commands.grade.execution.worker import CANNOT_RUN
-from raftkit.commands.grade.gradebook import OTHER_SEED, Gradebook, StudentGrade, TestGrade
+from raftkit.commands.grade.gradebook import OTHER_SEED, Gradebook, PartGrade, StudentGrade, TestGrade
 from raftkit.commands.grade.output._tables import number
-from raftkit.commands.grade.output.question_lines import question_lines
 from raftkit.commands.grade.submissions.delivery_preview import name_column
+from raftkit.report.log_view import cells
 from raftkit.support.text import pluralize, sanitize_line
 
-MOST_FAILING = 8
+ROW_WIDTH = 80
+"""Of a student's row, where no terminal says how wide it is."""
 
 Line = tuple[str, str]
 """A text and its style."""
 
 
-def student_line(grade: StudentGrade) -> Line:
-    """One student, in a line: points, parts, and what broke most or why nothing was run."""
+def student_line(grade: StudentGrade, width: int | None = None) -> Line:
+    """Return a student's row: the points, and then the parts that have lost some, or why nothing was run."""
+    name = name_column(grade.student, grade.id or grade.login)
     points = f"{number(grade.points) or '?':>6} of {number(grade.max_points)}"
-    parts = "  ".join(f"{sanitize_line(part.name)} {number(part.points) or '?':<5}" for part in grade.parts)
-    style = "yellow" if grade.points is None else "green" if grade.points == grade.max_points else ""
-    return (
-        f"{name_column(grade.student, grade.id or grade.login)}{points}   {parts} {_remark(grade)}".rstrip(),
-        style,
-    )
+    style = ""
+    if grade.points is None:
+        style = "yellow"
+    elif grade.points == grade.max_points:
+        style = "green"
+    return _with_remarks(name + points, _remarks(grade), width or ROW_WIDTH), style
+
+
+def _with_remarks(row: str, remarks: list[str], width: int) -> str:
+    """Only the first remark is cut. The others are left out if they do not fit."""
+    if not remarks:
+        return row
+    row = cells.cut(f"{row}  {remarks[0]}", max(width, cells.width(row) + 1))
+    for remark in remarks[1:]:
+        if cells.width(f"{row}  {remark}") <= width:
+            row += f"  {remark}"
+    return row
 
 
 def _name(grade: StudentGrade) -> str:
@@ -34,15 +47,24 @@ def _name(grade: StudentGrade) -> str:
     return sanitize_line(f"{grade.student} {number}" if number else grade.student)
 
 
-def _remark(grade: StudentGrade) -> str:
+def _remarks(grade: StudentGrade) -> list[str]:
     if grade.decision:
-        return f"decided: {sanitize_line(grade.decision)}"
+        return [f"decided: {sanitize_line(grade.decision)}"]
     if grade.refused or grade.unreadable:
-        return sanitize_line(grade.why_refused or grade.unreadable)
-    kinds = Counter(kind for test in grade.tests for kind in _kinds(test))
-    told = [f"{count} × {kind}" for kind, count in kinds.most_common(2)]
-    told += [f"{pluralize(grade.inconclusive, 'test')} inconclusive"] if grade.inconclusive else []
-    return ", ".join(told)
+        return [sanitize_line(grade.why_refused or grade.unreadable)]
+    remarks = []
+    lost = [part for part in grade.parts if part.points != part.max_points]
+    if lost:
+        remarks.append(", ".join(map(_part_points, lost)))
+    if grade.inconclusive:
+        remarks.append(f"{pluralize(grade.inconclusive, 'test')} inconclusive")
+    # Every complaint of the course's tests has the same kind, which says nothing.
+    kinds = Counter(kind for test in grade.tests for kind in _kinds(test) if kind != "TestFailed")
+    return remarks + [f"{count} × {kind}" for kind, count in kinds.most_common(2)]
+
+
+def _part_points(part: PartGrade) -> str:
+    return f"{sanitize_line(part.name)} {number(part.points) or '?'}/{number(part.max_points)}"
 
 
 def _kinds(test: TestGrade) -> list[str]:
@@ -51,9 +73,8 @@ def _kinds(test: TestGrade) -> list[str]:
     return ["unusable code" if kind == CANNOT_RUN else kind for kind in kinds]
 
 
-def last_lines(book: Gradebook, folder: str, seconds: float, width: int | None = None) -> Iterator[Line]:
-    """The class: which tests fail most, how points are spread, what is open, where everything is."""
-    yield from _failing(book)
+def class_lines(book: Gradebook) -> Iterator[Line]:
+    """Yield the spread of the points, and what else the teacher should know about them."""
     known = [grade.points for grade in book.students if grade.points is not None]
     if known:
         spread = (
@@ -66,30 +87,6 @@ def last_lines(book: Gradebook, folder: str, seconds: float, width: int | None =
         yield f"{replaced} × {OTHER_SEED}", ""
     if book.audit and book.is_complete and not any(grade.audit_difference for grade in book.students):
         yield "the audit found no difference; index.html says what a cheat could gain", ""
-    yield from question_lines(book.to_decide, width)
-    took = f"{seconds // 60:.0f} min {seconds % 60:.0f} s" if seconds >= 60 else f"{seconds:.0f} s"
-    files = "index.html, grades.csv, grades.json, and a folder for each student"
-    yield f"results are in {sanitize_line(folder)}: {files}   {took}", ""
-    if not book.is_complete:
-        yield (
-            f"{pluralize(book.not_run, 'run')} still missing: to continue, use the same command with --resume",
-            "bold yellow",
-        )
-
-
-def _failing(book: Gradebook) -> Iterator[Line]:
-    failing: Counter[str] = Counter()
-    reasons: dict[str, Counter[str]] = {}
-    for grade in book.students:
-        for test in grade.tests:
-            if kinds := _kinds(test):
-                failing[test.name] += 1
-                reasons.setdefault(test.name, Counter()).update(set(kinds))
-    if failing:
-        yield "tests that failed most often, with the number of students:", ""
-    for name, count in failing.most_common(MOST_FAILING):
-        told = ", ".join(f"{kind} {students}" for kind, students in reasons[name].most_common(3))
-        yield f"{count:6}  {sanitize_line(name):<34} {told}", ""
 
 
 def _over_total_limit(book: Gradebook) -> Iterator[Line]:

@@ -32,7 +32,7 @@ DECISIONS_FILE, DECISIONS_TABLE = "decisions.yaml", "decisions.csv"
 WHOLE_CLASS = "whole class"
 """In place of a student, for what was checked for everybody."""
 START = """\
-# Paste lines from the list of questions here, or write your own. Begin with the number, login, e-mail address or name.
+# Your decisions. A line begins with a student's number, login, e-mail address or name.
 # Then run the same command with --resume. Examples:
 #   some-name: {points: 0, reason: nothing could be run}    # set the points by hand
 #   other-name: {tests: {TestBackup2B: 5}}                  # set the points of one test; the others stay

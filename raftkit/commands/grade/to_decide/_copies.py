@@ -32,7 +32,10 @@ def copies(facts: ClassFacts) -> Questions:
         }
         if stamps:
             submissions = [facts.by_key[key].submission for key in keys]
-            text, *details = dict.fromkeys(_text(copy, keys) for key in keys for copy in found[key])
+            asks_all = all(person in stamps for one in submissions for person in one.people)
+            text, *details = dict.fromkeys(
+                _text(copy, keys, asks_all=asks_all) for key in keys for copy in found[key]
+            )
             yield GradeQuestion(
                 topic=Topic.COPY,
                 students=tuple(person.key for person in stamps),
@@ -62,9 +65,12 @@ def _linked(partners: Mapping[str, Sequence[str]]) -> Iterator[list[str]]:
         yield sorted(keys)
 
 
-def _text(copy: SameCode, keys: Sequence[str]) -> str:
+def _text(copy: SameCode, keys: Sequence[str], *, asks_all: bool) -> str:
+    """Name the submitters only if they are not the very people whom the question names."""
     if len(keys) == 1:
         return f"it has {copy.what.removesuffix(',')}"
+    if asks_all and {one.key for one in copy.submissions} >= set(keys):
+        return f"they have {copy.what.removesuffix(',')}"
     return f"{copy.what} was submitted by {some_names([one.student for one in copy.submissions if one.key in keys])}"
 
 

@@ -1,4 +1,4 @@
-"""The staff's page of the class: what to decide, which tests fail and why, and the spread of points."""
+"""The staff's page of the class: the grades with their causes, what to decide, and which tests fail."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -7,7 +7,15 @@ from pathlib import Path
 from statistics import fmean, median
 
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, TestGrade
-from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, failing, problems
+from raftkit.commands.grade.output.pages._failure_groups import (
+    Case,
+    KnownCause,
+    Problem,
+    failing,
+    known_cause,
+    known_causes,
+    problems,
+)
 from raftkit.commands.grade.output.pages._templates import points, write_page
 from raftkit.commands.grade.question import Topic, under_headings
 
@@ -16,6 +24,8 @@ BINS = 10
 TALLEST = 160
 """Height of the highest bar, in the picture's units."""
 MOST_REASONS = 8
+MOST_CAUSES = 2
+"""In the row of a student, whose report has all."""
 MOST_NAMED = 5
 """Students who are named beside a reason; the table has all."""
 
@@ -31,6 +41,21 @@ class Bin:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class LostPoints:
+    """Why a student has lost points.
+
+    Attributes:
+        causes: Those that examined runs have shown.
+        unexplained: The failed tests of which no run has shown a cause.
+        symptom: What the first of those tests has seen.
+    """
+
+    causes: Sequence[KnownCause]
+    unexplained: Sequence[str]
+    symptom: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ClassTest:
     """One test, over the class.
 
@@ -41,6 +66,7 @@ class ClassTest:
         pass_rate: Of all runs that were judged, in percent.
         mean_points: Of those of whom it is known; None when there are none.
         problems: What broke, that of most students first.
+        causes: The first known cause of each student who has one in this test.
     """
 
     name: str
@@ -52,6 +78,7 @@ class ClassTest:
     pass_rate: int
     mean_points: float | None
     problems: Sequence[Problem]
+    causes: Sequence[tuple[StudentGrade, KnownCause]]
 
     @property
     def lost(self) -> float:
@@ -81,6 +108,8 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
         has_refused=any(student.refused for student in book.students),
         namesakes={name for name, count in names.items() if count > 1},
         by_points=sorted(book.students, key=lambda student: (student.points is not None, student.points)),
+        lost={student.key: _lost_points(student) for student in book.students},
+        most_causes=MOST_CAUSES,
         bins=_bins(known, book.max_points),
         summary=_summary(known, book),
         tests=sorted(_tests(book.students), key=lambda test: -test.lost),
@@ -89,6 +118,17 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
         runs=len(runs),
         cpu_seconds=sum(run.cpu_seconds for run in runs),
         lab_seconds=sum(run.lab_seconds for run in runs),
+    )
+
+
+def _lost_points(student: StudentGrade) -> LostPoints:
+    cases = list(failing([student]))
+    explained = {case.test.name for case in cases if known_cause(case)}
+    others = [case for case in cases if case.test.name not in explained]
+    return LostPoints(
+        causes=known_causes(cases),
+        unexplained=list(dict.fromkeys(case.test.name for case in others)),
+        symptom=Problem((others[0],)).headline if others else "",
     )
 
 
@@ -133,10 +173,14 @@ def _tests(students: Sequence[StudentGrade]) -> list[ClassTest]:
     cases: dict[tuple[str, str], list[Case]] = {}
     for case in failing(students):
         cases.setdefault((case.test.part, case.test.name), []).append(case)
-    return [_test(grades[key], problems(cases.get(key, ()))) for key in grades]
+    return [_test(grades[key], cases.get(key, [])) for key in grades]
 
 
-def _test(grades: Sequence[TestGrade], found: Sequence[Problem]) -> ClassTest:
+def _test(grades: Sequence[TestGrade], cases: Sequence[Case]) -> ClassTest:
+    causes: dict[str, tuple[StudentGrade, KnownCause]] = {}
+    for case in cases:
+        if cause := known_cause(case):
+            causes.setdefault(case.student.key, (case.student, cause))
     known = [grade.points for grade in grades if grade.points is not None]
     judged = sum(grade.judged for grade in grades)
     return ClassTest(
@@ -148,5 +192,6 @@ def _test(grades: Sequence[TestGrade], found: Sequence[Problem]) -> ClassTest:
         open=len(grades) - len(known),
         pass_rate=round(100 * sum(grade.passed for grade in grades) / judged) if judged else 0,
         mean_points=fmean(known) if known else None,
-        problems=sorted(found, key=lambda problem: -len(problem.students)),
+        problems=sorted(problems(cases), key=lambda problem: -len(problem.students)),
+        causes=list(causes.values()),
     )

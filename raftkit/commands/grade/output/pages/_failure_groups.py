@@ -9,7 +9,7 @@ from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Result
 from raftkit.report.defects import find_defects
-from raftkit.report.failure.short_failure import cause_of, has_cause
+from raftkit.report.failure.short_failure import cause_of, has_cause, short_place
 from raftkit.report.failure.source_listing import code_place
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -19,6 +19,7 @@ COMPLAINTS = ("TestFailed", "TestLimitExceeded")
 NOT_LINEARIZABLE = "a client got an answer that no order of the operations explains"
 """Instead of that check's summary, which consists of raw values."""
 LONGEST_HEADLINE = 160
+LONGEST_CAUSE = 240
 
 
 class Case(NamedTuple):
@@ -94,6 +95,37 @@ class Problem:
         if label == "hint":
             said = f"hint: {text}"
         return "; ".join(filter(None, [said, code_place(failure.code) if failure.code else ""]))
+
+
+class KnownCause(NamedTuple):
+    """What an examined run has shown, and where in the student's code; ``place`` may be empty."""
+
+    text: str
+    place: str
+    test: str
+
+
+def known_cause(case: Case) -> KnownCause | None:
+    """Return the cause of this very run, or a hint that says so; None if the run has only a symptom."""
+    failure = case.run.failure
+    if failure is None or not has_cause(failure):
+        return None
+    label, text = cause_of(failure)
+    if label == "hint":
+        text = f"hint: {text}"
+    elif failure.code and failure.code.headline:
+        text = failure.code.headline
+    elif label != "cause":
+        text = Problem((case,)).headline  # a crash, whose line is known
+    return KnownCause(shorten(text, LONGEST_CAUSE), short_place(failure), case.test.name)
+
+
+def known_causes(cases: Iterable[Case]) -> list[KnownCause]:
+    """Return the causes of one student's runs, each once. Two at the same line are one."""
+    causes: dict[str, KnownCause] = {}
+    for cause in filter(None, map(known_cause, cases)):
+        causes.setdefault(cause.place or cause.text, cause)
+    return list(causes.values())
 
 
 def _has_own_cause(case: Case) -> bool:
