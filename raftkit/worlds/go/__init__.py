@@ -28,8 +28,10 @@ from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._lab_files import (
+    DATA_LIMITS,
     SUBMITTED,
     LabFile,
+    data_beyond_limits,
     is_lab_data,
     make_working_folder,
     read_lab_files,
@@ -67,6 +69,7 @@ from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, InstrumentedGoWorld, RaceGoWorld
 
 __all__ = [
+    "DATA_LIMITS",
     "FIELDS_OF_ALL",
     "NOT_OPTIMIZED",
     "NO_SERVERS",
@@ -100,6 +103,7 @@ __all__ = [
     "cached",
     "check_toolchain",
     "compile_library",
+    "data_beyond_limits",
     "debugger_flags",
     "find_toolchain",
     "forget_recorded_processes",

@@ -26,6 +26,7 @@ SUBMITTED = ".submitted"
 MOST_FOLDERS = MOST_FILES = 100
 MOST_BYTES = 1 << 20
 """Each process pays for its copy. A file that does not fit is most likely an old log, and begins empty."""
+DATA_LIMITS = f"{MOST_FILES} files and {MOST_BYTES >> 20} MiB"
 _NO_DATA = (*BUILT, ".mod", ".sum", ".test", ".html")
 """Code, and what ``go test`` leaves behind. An old page would be taken for the history that this run has drawn."""
 _LEFT_OUT = (DAEMONS, WORKING_FOLDER, "vendor")
@@ -75,6 +76,15 @@ def read_lab_files(package: Path, root: Path, schedule: int, hidden: Collection[
         *(LabFile(EntryKind.FILE, name_of(file), data) for file, data in files),
         LabFile(EntryKind.LINK, package.name),
     ]
+
+
+def data_beyond_limits(package: Path, root: Path) -> list[Path]:
+    """Return the data files below ``root`` that a process of this package would not get, or would get empty."""
+    beside_root = {str(path) for path in root.parent.iterdir()} if package == root else set()
+    folders = [sizes for _, sizes in _folders(package, beside_root)]
+    sizes = {file: size for own in folders for file, size in own.items()}
+    copied = dict(_contents({file: size for own in folders[:MOST_FOLDERS] for file, size in own.items()}))
+    return sorted(file for file, size in sizes.items() if file not in copied or len(copied[file]) < size)
 
 
 def without_secrets(files: list[LabFile], root: Path) -> list[LabFile]:

@@ -4,6 +4,7 @@ import ast
 import keyword
 import random
 import re
+import tomllib
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
@@ -13,7 +14,7 @@ from grade_fakes import FakePool, graded, hand_in_texts
 from small_course import make_course, write
 
 from raftkit.commands.grade.rubric.reader import load_rubric
-from raftkit.commands.grade.submissions import similar_structures
+from raftkit.commands.grade.submissions import shipped_solutions, similar_structures
 from raftkit.commands.grade.submissions.code_structure import structure_of
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.commands.grade.submissions.same_code import same_code
@@ -127,10 +128,21 @@ def test_own_work_is_no_shipped_solution(tmp_path: Path) -> None:
         a={"raft.py": shipped("skeleton/raft.py") + "x = 1\n", "kv.py": shipped("skeleton_kv/kv.py")},
         b=GO | go,
         c={"raft.py": RAFT, "notes/theirs.py": shipped("reference/raft.py")},
-        d={"raft.py": (impls_dir().parent / "bench/ordinary_raft.py").read_text()},
     )
-    assert [bool(one.implementation) for one in prepared] == [True] * 4
+    assert [bool(one.implementation) for one in prepared] == [True] * 3
     assert list(map(str, same_code(prepared))) == []
+
+
+def test_each_whole_python_raft_in_a_clone_is_recognised_also_from_a_wheel() -> None:
+    root = impls_dir().parent
+    files = [*root.glob("impls/*/*.py"), *root.glob("bench/*.py")]
+    rafts = [
+        file for file in files if "\nclass Raft:" in file.read_text() and "skeleton" not in file.parent.name
+    ]
+    assert root / "bench/ordinary_raft.py" in rafts
+    assert [file for file in rafts if not shipped_solutions.shipped_solutions([file])] == []
+    wheel = tomllib.loads((root / "pyproject.toml").read_text())["tool"]["hatch"]["build"]["targets"]["wheel"]
+    assert all(name.startswith(tuple(wheel["force-include"])) for name in shipped_solutions.SOLUTIONS)
 
 
 def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
@@ -244,7 +256,9 @@ def test_any_bytes_have_a_structure(tmp_path: Path, name: str) -> None:
         assert len(structure_of([tmp_path / name])) <= len(data)
 
 
-def test_a_disguised_python_copy_is_a_question_and_costs_no_points(tmp_path: Path) -> None:
+def test_a_disguised_python_copy_is_a_question_and_costs_no_points(tmp_path: Path, monkeypatch) -> None:
+    """Each whole Raft here is a shipped one, so this test lets raftkit know none."""
+    monkeypatch.setattr(shipped_solutions, "_solutions", dict)
     own = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
     hand_in_texts(tmp_path, {"a": own, "b": disguised(own), "c": RAFT})
     book = graded(tmp_path, FakePool())

@@ -75,12 +75,12 @@ def course(tmp_path, monkeypatch):
     return Course(desk)
 
 
-def test_zeros_are_one_question_with_every_first_error(course, capsys):
+def test_zeros_are_one_question_with_every_first_error(course):
     files = {f"{key}/raft.py": f"dead by {key}" for key in "abcde"}
     files |= {"f/raft.py": "dead in term 1", "g/raft.py": "dead in term 2", "h/raft.py": FLAKY}
     assert course.grade(files) == ["zero a b c d e f g"]
     assert course.book.to_decide[0].details[0] == "f; g: dead in term 1"
-    assert "e: dead by e" in capsys.readouterr().out
+    assert "e: dead by e" in (OUT / "decisions.yaml").read_text()
     decide(*course.choices[0].lines, folder=Path())
     assert course.grade() == course.grade(out=MINE) == []
 
@@ -294,3 +294,19 @@ def test_a_withdrawn_line_that_lives_on_in_a_copy_is_asked_about(course, holder)
     (OUT / "decisions.yaml").unlink()
     next((OUT / "joined").rglob("mine/decisions.yaml")).unlink()
     assert (course.grade(), course.points["y"]) == ([], 10)
+
+
+@pytest.mark.parametrize("folder", ["venv", ".venv", "env"])
+def test_a_raft_in_a_virtual_environment_is_asked_about(course, folder):
+    work = {f"{folder}/raft.py": "good\ndef get_state", f"{folder}/pyvenv.cfg": ""}
+    files = {f"{key}/{name}": text for key in "abc" for name, text in work.items()}
+    files |= {"a/raft.py": SKELETON, "c/raft.py": GOOD}
+    files |= {
+        "d/raft.py": SKELETON,
+        f"d/{folder}/pyvenv.cfg": "",
+        f"d/{folder}/lib/x/raft.py": "def get_state",
+    }
+    assert course.grade(files) == ["no-grade b", "which a"]
+    assert all(f"{folder}/raft.py" in f"{each.text} {each.details}" for each in course.book.to_decide)
+    decide(*course.choices[0].lines)
+    assert course.grade() == ["no-grade b"]

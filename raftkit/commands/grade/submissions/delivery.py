@@ -23,7 +23,13 @@ from raftkit.commands.grade.submissions.delivery_receipts import (
     sakai_moment,
 )
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, key_for, text_of
-from raftkit.commands.grade.submissions.unpack import JUNK, MISNAMED, MOST_NESTED, nested_too_deeply
+from raftkit.commands.grade.submissions.unpack import (
+    JUNK,
+    MISNAMED,
+    MOST_NESTED,
+    may_be_own_raft,
+    nested_too_deeply,
+)
 
 MOST_INDEX_BYTES = 64 << 20
 """Of a class in one zip file: some half a million names."""
@@ -112,13 +118,15 @@ def _with_own_keys(submissions: list[Submission]) -> list[Submission]:
 
 
 def _without_junk(files: Iterable[PackedFile]) -> list[PackedFile]:
-    return [
-        file
-        for file in files
-        if not any(part in JUNK or part.startswith("._") for part in file.name.split("/")[:-1])
-        and file.name.rpartition("/")[2] not in JUNK
-        and not file.name.rpartition("/")[2].startswith("._")
-    ]
+    return [file for file in files if not _is_junk(file)]
+
+
+def _is_junk(file: PackedFile) -> bool:
+    """A Raft in a student's ``venv`` stays for now, so that the teacher hears of it when it is left out."""
+    parts = file.name.split("/")
+    if not any(part in JUNK or part.startswith("._") for part in parts):
+        return False
+    return parts[0] in JUNK or not may_be_own_raft(file)
 
 
 # -- People whom a system names

@@ -13,10 +13,16 @@ from raftkit.course.go.text import built_files
 from raftkit.support.paths import impls_dir
 
 SOLUTIONS = (
-    "reference/raft.py", "reference_asyncio/raft.py", "complete/raft.py", "kv/kv.py", "kv/sound/waits_by_index.py",
-    "apps/*/node.py", *(f"go/*/src/{folder}" for folder in folders_of("raft", "kvraft")),
-)  # fmt: skip
-"""Below impls/. The other sound Rafts and the mutants import one of these."""
+    "impls/reference/raft.py",
+    "impls/reference_asyncio/raft.py",
+    "impls/complete/raft.py",
+    "impls/kv/kv.py",
+    "impls/kv/sound/waits_by_index.py",
+    "impls/apps/*/node.py",
+    *(f"impls/go/*/src/{folder}" for folder in folders_of("raft", "kvraft")),
+    "bench/ordinary_raft.py",
+)
+"""In a clone. The wheel must have them, too. The other sound Rafts and the mutants import one of these."""
 LEAST_SHARE = 0.5
 """Of 30 published Go Rafts, none has more than 0.09 of a solution's sequences."""
 
@@ -26,17 +32,16 @@ def shipped_solutions(files: Iterable[Path]) -> dict[str, Structure]:
     own = structure_of(files)
     shares = {name: len(known & own) / len(known) for name, known in _solutions().items()}
     best = {"kv" in name: name for name in sorted(shares, key=shares.__getitem__)}
-    return {
-        f"impls/{name}": _solutions()[name] for _, name in sorted(best.items()) if shares[name] >= LEAST_SHARE
-    }
+    return {name: _solutions()[name] for _, name in sorted(best.items()) if shares[name] >= LEAST_SHARE}
 
 
 @cache
 def _solutions() -> dict[str, Structure]:
+    root = impls_dir().parent
     return {
-        path.relative_to(impls_dir()).as_posix(): structure_of(
+        path.relative_to(root).as_posix(): structure_of(
             file for file in built_files(path) or [path] if file.name != "persister.go"
         )
         for pattern in SOLUTIONS
-        for path in impls_dir().glob(pattern)
+        for path in root.glob(pattern)
     }

@@ -43,6 +43,8 @@ JUNK = frozenset({
 """What systems, editors and tools leave behind."""
 ENVIRONMENT = "pyvenv.cfg"
 """Lies in the folder of each virtual environment, whatever that is called."""
+_NO_OWN_CODE = (JUNK - {"venv", ".venv"}) | {"lib", "lib64", "Lib"}
+"""Folders that no student works in. The last three hold the library of an environment."""
 CODE = (".py", ".go", ".mod", ".sum")
 MISNAMED = ".py.txt"
 """What browsers and mail programs make of ``.py``."""
@@ -63,6 +65,7 @@ class Unpacked:
         empty_folders: The folders that were made although no file lies in them.
         links: Links and devices that were left out.
         left_out: Other files that were, each with the reason.
+        misplaced: The Rafts that were left out with a virtual environment.
         notes: What else was done to what was handed in.
         digest: SHA-256 over names and contents of the files.
         handed_in: SHA-256 of each file as it was handed in, by its name; an archive as a whole.
@@ -73,6 +76,7 @@ class Unpacked:
     empty_folders: tuple[str, ...] = ()
     links: tuple[str, ...] = ()
     left_out: list[str] = field(default_factory=list)
+    misplaced: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     digest: str = ""
     handed_in: dict[str, str] = field(default_factory=dict)
@@ -118,6 +122,16 @@ def without_junk(files: Sequence[PackedFile]) -> Iterator[PackedFile]:
             yield file
 
 
+def may_be_own_raft(file: PackedFile) -> bool:
+    """Whether a file among the junk may be the student's work: some write their code into the folder ``venv``."""
+    if any(part in _NO_OWN_CODE or part.startswith("._") for part in PurePosixPath(file.name).parts):
+        return False
+    try:
+        return _is_raft(file)
+    except (OSError, SubmissionError):
+        return False  # damaged junk must not keep the code beside it from being graded
+
+
 def _environments(files: Sequence[PackedFile]) -> set[str]:
     return {
         str(PurePosixPath(file.name).parent) for file in files if PurePosixPath(file.name).name == ENVIRONMENT
@@ -127,7 +141,12 @@ def _environments(files: Sequence[PackedFile]) -> set[str]:
 def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile]:
     """Those that are not left behind by tools, under names that any system takes."""
     names: set[str] = set()
-    for file in without_junk(files):
+    kept = list(without_junk(files))
+    kept_names = {file.name for file in kept}
+    misplaced = [file.name for file in files if file.name not in kept_names and may_be_own_raft(file)]
+    found.misplaced += misplaced
+    found.left_out += [f"{name}: it lies in a virtual environment" for name in misplaced]
+    for file in kept:
         path = PurePosixPath(file.name)
         parts = _parts(path)
         if (

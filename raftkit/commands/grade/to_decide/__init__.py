@@ -44,6 +44,7 @@ _ABOUT_A_SUBMISSION = (
     _lateness.late_work,
     _points.no_grade,
     _points.better_rafts,
+    _points.misplaced_rafts,
     _points.apart_only,
     _points.total_limit,
     _points.doubtful_runs,

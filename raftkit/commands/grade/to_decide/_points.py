@@ -61,6 +61,23 @@ def better_rafts(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         )
 
 
+def misplaced_rafts(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
+    """Ask about a Raft that was left out with a virtual environment, unless the graded one has earned all points."""
+    grade = facts.grade_of(one)
+    if not one.misplaced or one.refused:
+        return  # a refusal lists what was left out
+    if grade and all(test.points == test.max_points for test in grade.tests):
+        return
+    yield from facts.ask(
+        Topic.WHICH,
+        facts.undecided(one),
+        f"{one.misplaced[0]} is not graded, because it lies in a virtual environment; "
+        "if it is the real work, move it out in the download, and add --resume",
+        otherwise="the Raft that `raftkit test` finds counts",
+        about=" ".join(one.misplaced),
+    )
+
+
 def _with_same_tests(facts: ClassFacts, people: Sequence[Person]) -> list[list[Person]]:
     """Split the authors of a submission by what was decided about their tests."""
     found: dict[object, list[Person]] = {}
