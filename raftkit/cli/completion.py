@@ -39,12 +39,14 @@ def complete_fields(context: typer.Context, incomplete: str) -> list[str]:
     """The fields whose changes are stored with the failure that the command line names. Nothing is run for this."""
     from raftkit.errors import RaftkitError
     from raftkit.runs.past.lookup import find_failure
+    from raftkit.runs.past.open_failure import earlier_open_failure
     from raftkit.runs.past.stored_fields import load_changes
 
     # While an option lacks its value, the parser leaves the arguments before it unread.
-    run = context.args[0] if context.args else context.params.get("run") or "last"
+    run = context.args[0] if context.args else context.params.get("run")
     try:
-        names = load_changes(find_failure(run)).names
+        earlier = None if run else earlier_open_failure()
+        names = load_changes(earlier.run if earlier else find_failure(run or "last")).names
     except (RaftkitError, OSError):
         return []
     return [name for name in names if name.startswith(incomplete) and _FIELD.fullmatch(name)]

@@ -10,6 +10,7 @@ import typer
 
 from raftkit.cli import restart_like_runner_child
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 from raftkit.course.names import rename_tests
@@ -25,12 +26,12 @@ DELVE_PORT = 2345
 """The default of VS Code and GoLand, too."""
 
 FailedRun = Annotated[
-    str,
+    str | None,
     typer.Argument(
         metavar="RUN",
         autocompletion=complete_runs,
         help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a failure's "
-        "folder. Default: the failure that the last run listed first.",
+        "folder. " + DEFAULT_FAILURE,
         show_default=False,
     ),
 ]
@@ -78,7 +79,7 @@ BreakServer = Annotated[
 
 
 def debug(
-    run: FailedRun = "last",
+    run: FailedRun = None,
     impl: OtherImplementation = None,
     no_isolate: WithoutIsolation = False,
     break_at: BreakAt = None,
@@ -146,12 +147,13 @@ def debug_options(
     )
 
 
-def open_debugger(run: str, options: DebugOptions) -> Exit:
+def open_debugger(run: str | None, options: DebugOptions) -> Exit:
     """Debug the failure of this name."""
     from raftkit.commands.debug.session import debug_failure
     from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_failure
 
+    run = choose_failure(run).name
     answer_about_run(run)
     trace_if_needed(run)
     failure = find_failure(run)

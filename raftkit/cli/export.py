@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.options import OUTPUT_NAMES, duration_ns, parse_option
 from raftkit.cli.tracing import traced_source
 from raftkit.support.workflow_commands import escape_commands
@@ -25,7 +26,7 @@ def export(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, or - for standard "
-            "input. Default: the failure that the last run listed first.",
+            "input. " + DEFAULT_FAILURE,
         ),
     ] = None,
     shiviz: Annotated[
@@ -49,12 +50,14 @@ def export(
 ) -> int:
     """Convert a trace for ShiViz or Perfetto, two programs that draw traces."""
     from raftkit.report.export import chrome_trace, shiviz_log
-    from raftkit.runs.past.log_source import resolve
+    from raftkit.runs.past.log_source import is_stdin, resolve
     from raftkit.trace import name_of, read_trace
 
     if shiviz == chrome:
         raise typer.BadParameter("use either --shiviz or --chrome-trace", param_hint="the format")
     first, last = parse_option("--from", duration_ns, start) or 0, parse_option("--to", duration_ns, end)
+    if not is_stdin(source):
+        source = choose_failure(source).name
     path = resolve(traced_source(source))
     events = _between(read_trace(path), first, last)
     _write(shiviz_log(events) if shiviz else chrome_trace(events, name_of(path)), output)

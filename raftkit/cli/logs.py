@@ -5,6 +5,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import duration_ns, parse_option, pattern, servers, terms, topics
 from raftkit.cli.tracing import traced_source
@@ -17,7 +18,7 @@ def logs(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, a log, or - for "
-            "standard input. Default: the failure that the last run listed first.",
+            "standard input. " + DEFAULT_FAILURE,
         ),
     ] = None,
     columns: Annotated[
@@ -120,6 +121,7 @@ def logs(
     """
     from raftkit.report.log_view import LogFilter
     from raftkit.runs.past.log_session import LogsOptions, show_logs
+    from raftkit.runs.past.log_source import is_stdin
 
     first, last = parse_option("--from", duration_ns, start), parse_option("--to", duration_ns, end)
     if first is not None and last is not None and last < first:
@@ -138,8 +140,12 @@ def logs(
         raise typer.BadParameter(
             "this option does not work with --follow: the file still grows", param_hint="--around-failure"
         )
-    answer_about_run(source or "last")
     notes: list[str] = []
+    if not is_stdin(source):
+        source, note = choose_failure(source)
+        if note:
+            notes.append(note)
+    answer_about_run(source or "last")
     traced = traced_source(source, notes)
     return show_logs(
         LogsOptions(

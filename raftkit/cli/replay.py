@@ -18,6 +18,7 @@ from raftkit.cli.debug import (
     debug_options,
     open_debugger,
 )
+from raftkit.cli.default_failure import choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
 from raftkit.cli.tracing import trace_if_needed
@@ -26,7 +27,7 @@ from raftkit.report.screen.terminal import print_text
 
 
 def replay(
-    run: FailedRun = "last",
+    run: FailedRun = None,
     impl: OtherImplementation = None,
     no_isolate: WithoutIsolation = False,
     break_at: BreakAt = None,
@@ -72,6 +73,7 @@ def replay(
             run, debug_options(impl, no_isolate, break_at, break_on, break_before_failure, server)
         )
     workers = parse_option("--jobs", parse_jobs, jobs)
+    run = choose_failure(run).name
     answer_about_run(run)
     found, plan = find_run(run), None
     if not when_decided and found.is_gotest(found.selected_test):

@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run, answer_as_asked
 from raftkit.cli.options import OUTPUT_NAMES, JobsOption, parse_jobs, parse_option
 from raftkit.support.option_values import parse_duration, parse_seed
@@ -20,7 +21,7 @@ def shrink(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a failure's folder. "
-            "Default: the failure that the last run listed first.",
+            + DEFAULT_FAILURE,
         ),
     ] = None,
     test: Annotated[
@@ -74,7 +75,8 @@ def shrink(
     if test:
         answer_as_asked(impl, test)
     else:
-        answer_about_run(run or "last")
+        run = choose_failure(run or None).name
+        answer_about_run(run)
     return run_shrink(
         ShrinkOptions(
             run=run or "last",

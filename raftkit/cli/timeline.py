@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import OUTPUT_NAMES
 from raftkit.cli.tracing import traced_source
@@ -15,15 +16,15 @@ from raftkit.report.screen.terminal import print_text
 
 def timeline(
     run: Annotated[
-        str,
+        str | None,
         typer.Argument(
             metavar="RUN|FILE",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a trace. Default: the "
-            "failure that the last run listed first.",
+            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a trace. "
+            + DEFAULT_FAILURE,
             show_default=False,
         ),
-    ] = "last",
+    ] = None,
     output: Annotated[
         Path | None,
         typer.Option(
@@ -42,6 +43,7 @@ def timeline(
     from raftkit.runs.past.lookup import find_trace
     from raftkit.support.paths import RESULT_FILE, TRACE_FILE, relative_path
 
+    run = choose_failure(run).name
     answer_about_run(run)
     trace = find_trace(traced_source(run) or run)
     # Traces that --trace keeps lie in one folder, under names of their own, without results.

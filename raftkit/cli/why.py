@@ -6,21 +6,22 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_fields, complete_runs
+from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 
 
 def why(
     run: Annotated[
-        str,
+        str | None,
         typer.Argument(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A failure's id (k7x2m), a run ('last' or its id), a test of the last run (TestBackup2B), or a "
-            "test of any run (<run>/<test>-<seed>). Default: the failure that the last run listed first.",
+            "test of any run (<run>/<test>-<seed>). " + DEFAULT_FAILURE,
             show_default=False,
         ),
-    ] = "last",
+    ] = None,
     field: Annotated[
         str | None,
         typer.Option(
@@ -47,6 +48,7 @@ def why(
 
     if server is not None and field is None:
         raise typer.BadParameter("it needs --field NAME", param_hint="--server")
+    run, note = choose_failure(run)
     answer_about_run(run)
     trace_if_needed(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
@@ -65,5 +67,6 @@ def why(
         screen.line(row, line_style(row))
     if size and len(rows) >= size.lines:  # the beginning has left the screen
         screen.line("\nIn short:", "bold")
-        for row in failure_in_short(failure, size.columns, size.lines - 1):
+        note_rows = fit(note, size.columns).splitlines()
+        for row in (*note_rows, *failure_in_short(failure, size.columns, size.lines - 1 - len(note_rows))):
             screen.line(row, line_style(row))

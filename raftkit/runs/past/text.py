@@ -61,11 +61,11 @@ def _row(run: SavedRun, last: str) -> tuple[str, ...]:
     name += " *" if run.id == last else ""
     report = run.report
     if report is None:
-        return (name, _when(run), "?", "", "", _seed(run), "its run.json is missing or damaged")
+        return (name, start_time(run), "?", "", "", _seed(run), "its run.json is missing or damaged")
     passed = "{}/{}".format(*report.share_passed)
     return (
         name,
-        _when(run),
+        start_time(run),
         _verdict(run, report),
         passed,
         f"{report.lab_seconds:.1f}",
@@ -100,8 +100,8 @@ def _verdict(run: SavedRun, report: RunReport) -> str:
     return sanitize_line(verdict_word(report.verdict, report.share_passed[0]))
 
 
-def _when(run: SavedRun) -> str:
-    """When it began, by the clock on the wall here."""
+def start_time(run: SavedRun) -> str:
+    """Return when a run began, in local time."""
     name = RUN_NAME.fullmatch(run.id)
     try:
         began = datetime.strptime(name["stamp"] if name else "", "%Y%m%dT%H%M%SZ")
@@ -129,7 +129,9 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
         raise NoSuchRun(
             f"run {run.id}: its run.json is missing or damaged", advice=f"ls {relative_path(str(run.path))}"
         )
-    yield f"run      {sanitize_line(run.id)}" + (f"  ({_when(run)})" if RUN_NAME.fullmatch(run.id) else "")
+    yield f"run      {sanitize_line(run.id)}" + (
+        f"  ({start_time(run)})" if RUN_NAME.fullmatch(run.id) else ""
+    )
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
