@@ -32,7 +32,8 @@ OPTION_GROUPS = {
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
     "When to stop": "--until-fail --watch --for --loop",
-    "What to check": "--oracles --condition --preempt --race --disk --fail-on-remarks --check-determinism",
+    "What to check": "--oracles --condition --preempt --race --disk --no-held-calls --fail-on-remarks "
+    "--check-determinism",
     "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
     "--calm --schedule -s",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",

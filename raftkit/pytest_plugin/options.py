@@ -46,7 +46,15 @@ _METAVARS = {
     "--trace-dir": "DIR",
     "--result-json": "FILE",
 }
-_FLAGS = ("--isolate", "--apart", "--preempt", "--race", "--fail-on-remarks", "--check-determinism")
+_FLAGS = (
+    "--isolate",
+    "--apart",
+    "--preempt",
+    "--no-held-calls",
+    "--race",
+    "--fail-on-remarks",
+    "--check-determinism",
+)
 _CHOICES: dict[str, dict[str, Any]] = {
     "--oracles": {"choices": [oracles.value for oracles in OracleSet]},
     "--clock": {"choices": [clock.value for clock in Clock]},
@@ -153,6 +161,7 @@ def _mode(config: pytest.Config) -> RunMode:
         apart=bool(_given(config, "--apart")),
         oracles=OracleSet(_given(config, "--oracles") or OracleSet.ALL),
         preempt=bool(_given(config, "--preempt")),
+        holds_calls=not _given(config, "--no-held-calls"),
         race=bool(_given(config, "--race")),
         clock=Clock(_given(config, "--clock") or Clock.VIRTUAL),
         schedule=_given(config, "--schedule") or SCHEDULE,

@@ -25,6 +25,7 @@ RUN_OPTIONS = {
     "--oracles": f"{WHICH_ORACLES} The servers' fields are checked in a sample of the "
     "passing runs, or in all of them if you give --oracles all explicitly.",
     "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
+    "--no-held-calls": "In tests with slow places, hold no call before its arguments are encoded, as in a grading.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "
     "passes the lab's tests although the lab's instructions forbid it.",
@@ -81,6 +82,7 @@ def mode_options(mode: RunMode) -> list[str]:
         "--apart": mode.apart,
         f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL or mode.checks_rules,
         "--preempt": mode.preempt,
+        "--no-held-calls": not mode.holds_calls,
         "--race": mode.race,
         "--calm": mode.calm,
         "--harsh": mode.harsh is True,

@@ -55,7 +55,7 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     line = (
         "2A.yaml --impl raft.py --seeds 3..4 --test-limit 7s --total-limit 9s --cpu-limit 5s --memory-limit 2GiB "
         "--isolate --apart --oracles lab --preempt --race --clock-factor 2 --disk power --schedule 6 "
-        "--fail-on-remarks --check-determinism"
+        "--fail-on-remarks --check-determinism --no-held-calls"
     )
     arguments = line.split()
     handed: list[Settings] = []

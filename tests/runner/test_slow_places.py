@@ -4,6 +4,7 @@ import shutil
 import textwrap
 from contextlib import closing
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from altered import IMPLS, wrong
@@ -17,8 +18,10 @@ from raftkit.model.slow_places import SLOWNESS
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.setup.slow_runs import begin_slow_places
 from raftkit.runs.batch.record.result_order import ResultOrder
 from raftkit.suite import load_suite, suites_dir
+from raftkit.support.paths import impls_dir
 from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
 from raftkit.worlds.go import find_toolchain
 
@@ -124,6 +127,16 @@ def test_a_lock_that_a_thread_does_not_hold_leaves_it_its_gaps(runs, before, sch
 def test_there_is_no_gap_under_a_lock_that_was_taken_without_waiting(runs):
     source = raft(f"outer = threading.Lock(); outer.acquire(False)\n{GAP}\nouter.release()")
     assert {each.is_in_gap for each in pauses(runs(source))} == {False}
+
+
+@pytest.mark.parametrize("holds_calls", [True, False])
+def test_a_mode_can_turn_held_calls_off(holds_calls):
+    test = next(each for each in load_suite(suites_dir() / "storm.yaml").tests if each.slow_places)
+    slowness, place = Mock(), locate(str(impls_dir() / "reference/raft.py"))
+    for seed in range(30):
+        request = Mock(seed=seed, mode=RunMode(holds_calls=holds_calls), location=place)
+        begin_slow_places(request, test, slowness)
+    assert {call.kwargs["holds_calls"] for call in slowness.begin.call_args_list} == {False, holds_calls}
 
 
 def test_each_caller_of_a_helper_is_a_place(runs):

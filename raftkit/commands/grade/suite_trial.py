@@ -18,7 +18,7 @@ from raftkit.commands.grade.execution.run_conditions import run_conditions
 from raftkit.commands.grade.execution.worker import LOST, GradingOutcome, GradingTask
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.contract import locate
-from raftkit.model import CHECKS, USUAL_MODE, Limits
+from raftkit.model import CHECKS, Limits
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.batch.record.run_folder import case_folder, remove_run_folder
 from raftkit.runs.batch.workers.pool import Pool
@@ -71,7 +71,7 @@ class SuiteTrials:
 
     def __init__(self, rubric: Rubric, folder: Path, schedule: int) -> None:
         self._folder = folder
-        self._mode = replace(USUAL_MODE, schedule=schedule)  # raftkit's own code needs no isolation
+        self._mode = rubric.usual_mode(schedule)  # raftkit's own code needs no isolation
         self._limits = Limits(test_ns=rubric.limits.test_ns)  # the other limits may be meant for Go
         own = [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
         terms = run_conditions(self._limits, self._mode)

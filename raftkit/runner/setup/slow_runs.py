@@ -61,7 +61,7 @@ def begin_slow_places(request: RunRequest, test: Test, slowness: Slowness) -> No
     pauses = request.conditions.pauses
     last_pause = pauses if isinstance(pauses, LastPause) else None
     may_hold_calls = schedules.HELD_CALLS.is_in(test.schedule_in(request.mode.schedule))
-    holds_calls = may_hold_calls and (seed + 1) % HELD_CALLS_ONE_IN == 0
+    holds_calls = may_hold_calls and request.mode.holds_calls and (seed + 1) % HELD_CALLS_ONE_IN == 0
     slowness.begin(seed, last_pause, servers=test.servers, line=test.line, holds_calls=holds_calls)
 
 

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
-from grade_fakes import FakePool, hand_in_texts
+from grade_fakes import FakePool, graded, hand_in_texts
 from typer.testing import CliRunner
 
 from raftkit.cli import app
@@ -125,3 +125,25 @@ def test_the_autograder_has_the_rubrics_schedule(course, tmp_path):
 def test_runs_of_kv_from_release_1_2_still_count():
     digests = _test_digests(suites_dir() / "kv.yaml", 4)
     assert digests["TestBasic3A"] == "d5cf72b1cbce80b219dbd1d3a196a73dcb57e7370c24f8ec003a188ccae2e113"
+
+
+@pytest.mark.parametrize(
+    ("rubric", "is_turned_off"),
+    [
+        ("parts: {storm: 1}", True),
+        ("parts: {storm: 1}\nschedule: 7", False),
+        ("parts: {TestReElection2A: 1}", False),
+    ],
+)
+def test_a_grading_holds_no_calls_and_its_commands_say_so_where_a_test_would(tmp_path, rubric, is_turned_off):
+    modes = set()
+
+    class Pool(FakePool):
+        def end_of(self, task):
+            modes.add(task.mode.holds_calls)
+            return "fails"
+
+    hand_in_texts(tmp_path, {"ada": "wrong"}, f"seeds: 1\n{rubric}")
+    (grade,) = graded(tmp_path, Pool()).students
+    assert modes == {not is_turned_off}
+    assert {"--no-held-calls" in test.runs[0].repeat for test in grade.tests} == {is_turned_off}

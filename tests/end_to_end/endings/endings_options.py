@@ -9,7 +9,7 @@ WITHOUT_EFFECT = {
     "It only chooses tests, as the drawn names do.": "-k -run --profile --no-storm",
     "It changes what happens within a run. The ending follows from that run's verdict, which a script stands for.": (
         "--apart --preempt --race --calm --real --clock --clock-factor --disk --schedule --cpu-limit --memory-limit "
-        "--check-determinism"
+        "--check-determinism --no-held-calls"
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",

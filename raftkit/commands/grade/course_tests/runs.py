@@ -24,9 +24,17 @@ NEEDS_TRUST = (
 
 
 def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL, *, calm: bool = True) -> RunMode:
-    """Return how the course's tests run in a grading. Nothing but their own verdict counts."""
+    """Return how the course's tests run in a grading. Nothing but their own verdict counts.
+
+    The settings that only raftkit's suites know get their defaults, because ``gotest`` has no option for them.
+    """
     return replace(
-        mode, apart=False, fail_on_remarks=False, clock=clock, calm=calm and clock is Clock.VIRTUAL
+        mode,
+        apart=False,
+        holds_calls=True,
+        fail_on_remarks=False,
+        clock=clock,
+        calm=calm and clock is Clock.VIRTUAL,
     )
 
 

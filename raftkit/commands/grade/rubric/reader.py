@@ -261,8 +261,9 @@ class _Reader:
                 points_for=terms.points_for,
                 sees=terms.sees,
                 suite_part="" if one.lab else one.part,
+                has_slow_places=isinstance(test, Test) and test.slow_places,
             )
-            for one, (_, part, points, terms) in zip(named, self._found, strict=True)
+            for one, (test, part, points, terms) in zip(named, self._found, strict=True)
         )
 
     def part(self, key: Scalar, node: YamlNode) -> None:
