@@ -3,11 +3,13 @@
 ``option_groups.py`` gives these groups to a command. ``many_runs.py`` has a further one, for batches.
 """
 
+import functools
 from dataclasses import dataclass, replace
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 
+from raftkit.cli.option_groups import Command
 from raftkit.cli.options import (
     ApartOption,
     ClockFactorOption,
@@ -27,6 +29,7 @@ from raftkit.cli.options import (
     TestLimitOption,
     is_typed,
 )
+from raftkit.errors import RaftkitError
 from raftkit.model import SCHEDULE, Clock, DiskModel, OracleSet, RunMode
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.files import check_writable, remove_reports
@@ -97,6 +100,22 @@ class CommonOptions:
         )
 
 
+def with_refusal_as_json(command: Command) -> Command:
+    """Let a command with the parameter ``common`` tell the reader of ``--json -`` why it cannot run its tests."""
+
+    @functools.wraps(command)
+    def run(**values: Any) -> int:
+        try:
+            return command(**values)
+        except RaftkitError as error:
+            from raftkit.report.files.refusal import write_refusal
+
+            write_refusal(error, values["common"].json)
+            raise
+
+    return run
+
+
 @dataclass(frozen=True, kw_only=True)
 class SuiteOptions:
     """The options of the commands that run raftkit's own tests: all but ``gotest``."""
@@ -105,6 +124,9 @@ class SuiteOptions:
     apart: ApartOption = False
     oracles: OraclesOption = OracleSet.ALL
     preempt: PreemptOption = False
+    no_held_calls: Annotated[bool, typer.Option("--no-held-calls", help=RUN_OPTIONS["--no-held-calls"])] = (
+        False
+    )
     race: RaceOption = False
     clock_factor: ClockFactorOption = 1
     disk: DiskOption = DiskModel.KILL
@@ -117,6 +139,7 @@ class SuiteOptions:
             # `all` is also the default, which checks only a sample of the runs.
             checks_rules=self.oracles is OracleSet.ALL and is_typed(common.context, "oracles"),
             preempt=self.preempt,
+            holds_calls=not self.no_held_calls,
             race=self.race,
             clock_factor=self.clock_factor,
             disk=self.disk,

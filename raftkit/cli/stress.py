@@ -9,11 +9,12 @@ from raftkit.cli.many_runs import ManyRuns, SequentialOption
 from raftkit.cli.naming import answer_as_asked, or_default
 from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import GoRunOption, KeywordOption, TotalLimitOption
-from raftkit.cli.run_options import CommonOptions, SuiteOptions
+from raftkit.cli.run_options import CommonOptions, SuiteOptions, with_refusal_as_json
 from raftkit.runs.options import USUAL_LIMITS
 
 
 @with_option_groups()
+@with_refusal_as_json
 def stress(
     common: CommonOptions,
     many: ManyRuns,

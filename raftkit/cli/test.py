@@ -25,7 +25,7 @@ from raftkit.cli.options import (
     refuse_beside_last_failed,
     required,
 )
-from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions
+from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
 from raftkit.course.name_filter import NO_LAB_DEMANDS
 from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
@@ -50,6 +50,7 @@ if TYPE_CHECKING:
     quiet="Print only failures, remarks, and one line at the end.",
     verbose="Also print what the implementation logs. Only one test runs at a time.",
 )
+@with_refusal_as_json
 def run_tests(
     common: CommonOptions,
     suite: SuiteOptions,

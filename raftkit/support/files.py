@@ -19,6 +19,7 @@ def encode_json(value: Any) -> bytes:
 
 
 _OPEN_FILES = Path("/dev/fd")
+_used_streams: set[Path] = set()
 
 
 def take_standard_output(path: Path | None) -> Path | None:
@@ -38,6 +39,11 @@ class AtomicFile:
         self.is_special = path.parent == _OPEN_FILES or (path.exists() and not path.is_file())
         """Whether it is a device or a pipe: written to once, at the end, and never replaced."""
         self.path = path if self.is_special else Path(os.path.realpath(path))  # a link stays a link
+
+    @property
+    def is_unused_stream(self) -> bool:
+        """Whether it is a device or a pipe to which this process has not written yet."""
+        return self.is_special and self.path not in _used_streams
 
     def check(self) -> None:
         """Try to write beside it.
@@ -65,6 +71,7 @@ class AtomicFile:
             OSError: It could not; the content before is still there.
         """
         if self.is_special:
+            _used_streams.add(self.path)
             self.path.write_bytes(escape_commands_in_json(data))  # as with `--json -`, it may lead to the log
             return
         temporary = self._temporary

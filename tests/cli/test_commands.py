@@ -142,6 +142,12 @@ def test_windows_is_led_to_wsl() -> None:
     ("arguments", "says"),
     [
         (["test", "--resume"], "It is an option of raftkit gotest, raftkit stress, "),
+        (["help"], "Use `raftkit --help`"),
+        (["run", "2A"], "Use `raftkit test`"),
+        (["test", "--parallel", "4"], "--jobs sets how many"),
+        (["stress", "--timeout=5s"], "--for limits the real time"),
+        (["gotest", "--timeout", "5s"], "--test-limit limits"),
+        (["chaos", "2C"], "use `raftkit stress 2C`"),
         (["bisect", "--seed", "5"], "Possible options: --seeds"),
         (["test", "mine"], "write --impl mine"),
         (["stress", "mine"], "write --impl mine"),

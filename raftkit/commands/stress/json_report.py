@@ -4,6 +4,7 @@ from typing import Any
 
 from raftkit.report.checks.finding_text import defects_json, findings_json
 from raftkit.report.files.json_report import VERSIONS
+from raftkit.report.files.refusal import refusal_json
 from raftkit.runs.batch.tally.counts import RunCount
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.tally.statistics import CONFIDENCE, Interval
@@ -17,6 +18,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         "implementation": progress.spec.versions[0].named,
         "seeds": str(progress.spec.seeds),
         **progress.ending.as_json(),
+        **refusal_json(progress.refusal, progress.spec.versions[0].spec),
         "confidence": CONFIDENCE,
         "wall_seconds": round(progress.seconds, 3),
         "folder": str(progress.folder),

@@ -26,6 +26,7 @@ from raftkit.report.ending import CommandEnding
 from raftkit.report.failure.crash_rows import own_frames
 from raftkit.report.failure.short_failure import PLAIN_WIDTH, WHOLE, headline
 from raftkit.report.failure.source_listing import path_from_here, with_paths
+from raftkit.report.files.refusal import refused_lines
 from raftkit.report.screen.last_screen import Report, defect_report
 from raftkit.report.screen.terminal import print_error
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines, shorten
@@ -39,7 +40,6 @@ SUMMARY_BYTES = 1024 * 1024
 """For all commands of one step together. The runner rejects a larger summary as a whole."""
 SUMMARY_IS_FULL = b"GitHub limits the size of this summary. The log of the step has the rest.\n\n"
 
-_FILE_AND_LINE = re.compile(r"^ {0,20}(?:where +)?(\S[^:\n]{0,500}):(\d{1,9})\b", re.MULTILINE)
 _MARKDOWN_PUNCTUATION = re.compile(r"[\\`*_\[\]<>&~#$|]")
 
 
@@ -106,16 +106,10 @@ def finding_annotations(checks: CheckSummary, ending: CommandEnding) -> list[Ann
 
 
 def publish_refusal(text: str, package: str = "") -> None:
-    """Report why no test could run. A compile error or a mistake in a suite appears on the first line that it names.
-
-    ``package`` is the folder of a Go lab. Go's compiler names files from the root of the module, which is above it.
-    """
+    """Report why no test could run. A compile error or a mistake in a suite appears on the first line that it names."""
     if not is_github_actions():
         return
-    folders = [Path(), Path(package), *Path(package).parents]
-    place = _first_in_repository(
-        (folder / file, int(line)) for file, line in _FILE_AND_LINE.findall(text) for folder in folders
-    )
+    place = _first_in_repository((named.file, named.line) for named in refused_lines(text, package))
     annotation = Annotation(title=text.partition("\n")[0], message=text, place=place)
     _annotate([annotation])
     _append_summary(["## raftkit could not run the tests\n\n", _section(annotation)])

@@ -11,6 +11,7 @@ import msgspec
 from raftkit import __version__
 from raftkit.model import SECOND, Clock, Result
 from raftkit.report.ending import CommandEnding
+from raftkit.report.files.refusal import refusal_json
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.files import encode_json
 
@@ -40,6 +41,7 @@ def json_report(
         "seed": seeds[0],
         "seeds": list(seeds),
         **ending.as_json(),
+        **refusal_json(ending.refusal, implementation),
         # Programs rely on how these four are summed, which differs from `counts`.
         "passed": counts.passed,
         "failed": counts.failed + counts.over_limit,
