@@ -12,6 +12,8 @@ jobs:
       - name: what was handed in
         uses: actions/checkout@v6
         with: {path: handed-in/raft}
+      # The job's own token opens no other private repository. If COURSE/RAFTKIT is private, save a token that can read
+      # it as a secret, and add `token: "${{ secrets.COURSE_TOKEN }}"` to `with`. Students can then use that token.
       - name: the course's raftkit, with rubric.yaml
         uses: actions/checkout@v6
         with: {repository: COURSE/RAFTKIT, path: raftkit, ref: main}
