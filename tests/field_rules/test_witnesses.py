@@ -13,9 +13,11 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules import logs, snapshots
 from raftkit.model import OracleSet, Verdict
+from raftkit.oracles import ORACLES, Record
+from raftkit.runner.judging import oracle_runner
 from raftkit.runner.side_runs import saved_disks
 from raftkit.support.paths import impls_dir
-from raftkit.trace import SnapshotTaken
+from raftkit.trace import Persisted, SnapshotTaken
 from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline._requests import _with_numbers
 
@@ -80,6 +82,52 @@ def test_without_a_copy_only_a_plain_fact_fails_a_test(tmp_path, monkeypatch):
 def test_a_copy_confirms_a_missed_save(mutant, tmp_path):
     failure = run_with_fields(raft_of(mutant, tmp_path), "TestPersist12C").result.failure
     assert failure.witness.startswith(f"a copy of S{failure.servers[0]}")
+
+
+def overtaken_by_heartbeats(folder, *, saves_at_once):
+    """Entries get a late reply, so a leader commits by the success of a heartbeat. That also makes the follower save."""
+    edits = {
+        "                self._save()\n                return\n": f"                {saves_at_once} and self._save()\n"
+        "                return\n",
+        "        reply = self._peers[peer].call(method, args)\n": """        reply = self._peers[peer].call(method, args)
+        time.sleep(0.02)
+""",
+        "    def append_entries(": """    def append_entries(self, args):
+        reply = self._append_entries(args)
+        if args.entries:
+            time.sleep(0.3)
+            self._lock_and_save()
+        else:
+            threading.Timer(0.005, self._lock_and_save).start()
+        return reply
+
+    def _lock_and_save(self):
+        with self._lock:
+            self._save()
+
+    def _append_entries(""",
+    }
+    return raft_of(edits, folder)
+
+
+@slow
+def test_a_copy_starts_from_the_disk_of_the_heartbeat_that_a_commit_relies_on(tmp_path):
+    run = run_with_fields(overtaken_by_heartbeats(tmp_path, saves_at_once=False), "TestPersist12C")
+    failure = run.result.failure
+    assert (failure.kind, failure.variant) == ("AnsweredBeforeSaving", "entry")
+    assert f"votes for a log without index {failure.index}" in failure.witness
+    later_events = run.events[failure.evidence.promise.line :]
+    assert failure.servers[0] in {event.server for event in later_events if type(event) is Persisted}
+
+
+@slow
+def test_a_copy_clears_a_heartbeat_whose_save_was_missed(tmp_path, monkeypatch):
+    monkeypatch.setattr(oracle_runner, "ORACLES", {"commit_safety": ORACLES["commit_safety"]})
+    monkeypatch.setattr(Record, "saved_since", lambda *_: False)
+    raft = overtaken_by_heartbeats(tmp_path, saves_at_once=True)
+    assert run_with_fields(raft, "TestPersist12C", schedule=7).result.failure.kind == "AnsweredBeforeSaving"
+    result = run_with_fields(raft, "TestPersist12C").result
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
 
 
 @slow

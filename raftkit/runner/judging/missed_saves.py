@@ -34,7 +34,7 @@ def with_witness(failure: Failure, record: Record, copies: Copies, line: int) ->
     testimony = SILENCE
     if record.first_ballot is not None and record.has_saved(promise.server):
         trial = CopyTrial(copies, record.first_ballot, record.quorum.members, min(record.numbering.given, 0))
-        testimony = trial.testimony(promise, line)
+        testimony = trial.testimony(promise, promise.line or line)
     if testimony.is_kept or (testimony.is_kept is None and not promise.is_plainly_unsaved):
         raise SaveExcused(promise, is_kept=bool(testimony.is_kept))
     return replace(failure, witness=testimony.text)

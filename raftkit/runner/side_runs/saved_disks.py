@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from functools import partial
 from typing import Any
@@ -51,14 +51,20 @@ class SavedDisks(Instrument):
 
 
 class LastDisks:
-    """The disks at the end of a run. An oracle ends the run before its server saves again."""
+    """The disks at the end of a run. Most oracles end the run before its server saves again.
 
-    def __init__(self, run: SimulatedRun) -> None:
+    Args:
+        kept: The earlier disks that an oracle has asked for, by the server and the line of the trace.
+    """
+
+    def __init__(self, run: SimulatedRun, kept: Mapping[tuple[int, int], Disk]) -> None:
         self._run = run
+        self._kept = kept
 
     def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
         """Return the replies of a copy that starts from a server's disk."""
-        return _replies(self._run, server, self._run.cluster.saved(server), requests)
+        disk = self._kept.get((server, line)) or self._run.cluster.saved(server)
+        return _replies(self._run, server, disk, requests)
 
 
 def _replies(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numbers]) -> list[Any]:

@@ -1,5 +1,7 @@
 """The trace of a course's test says what its calls returned, and the oracles judge only what it can know."""
 
+import re
+
 import msgspec
 import pytest
 
@@ -22,7 +24,7 @@ def making(number):
     return taps.Making(0, number, number % 3, [10 * number + peer for peer in range(3)], 0, 0, 0)
 
 
-def tapped(*run, schedule=SCHEDULE, is_loose=False, has_service=False):
+def tapped(*run, schedule=SCHEDULE, is_loose=False, has_service=False, rerun=lambda **_: []):
     setting = Setting(
         result=Result(id="T", part="", title="", verdict=Verdict.PASSED, seed=1),
         schedule=schedule,
@@ -30,6 +32,7 @@ def tapped(*run, schedule=SCHEDULE, is_loose=False, has_service=False):
         is_loose=is_loose,
         names=NameTranslator,
         statement=lambda file, line: "",
+        rerun=rerun,
     )
     return TappedRun([*map(making, range(3)), *run, taps.Ended(0, -1)], setting)
 
@@ -70,12 +73,12 @@ def test_the_vote_of_a_killed_raft_counts_if_it_arrives(schedule, arrives, end, 
     assert (type(last), objection(run), run.judge_groups().blind_spot) == (end, kind, "")
 
 
-def heartbeat(call, term, leader, follower, *, commit=0, entries=()):
+def heartbeat(call, term, leader, follower, *, previous=0, commit=0, entries=()):
     args = {
         "Term": term,
         "LeaderId": leader,
-        "PrevLogIndex": 0,
-        "PrevLogTerm": 0,
+        "PrevLogIndex": previous,
+        "PrevLogTerm": term if previous else 0,
         "Entries": entries,
         "LeaderCommit": commit,
     }
@@ -96,6 +99,58 @@ def replicated(call, term, leader, follower):
         taps.Replied(0, call, follower, reply),
         taps.Returned(0, call, True),
     ]
+
+
+class Copy:
+    """Stands for the two runs behind a copy, which gives these answers before those to the two controls."""
+
+    def __init__(self, *grants):
+        self.grants = [*grants, True, True]
+        self.saves = None
+
+    def rerun(self, recorded_servers, **_):
+        order, *details = recorded_servers.split(":")
+        if order == "disk":
+            self.saves = int(details[-1])
+            return [taps.SavedDisk(0, b"", b"")]
+        terms = map(int, re.findall(r"\bTerm=(\d+)", details[-1]))
+        answers = zip(terms, self.grants, strict=True)
+        return [taps.CopyReplied(0, {"Term": term, "VoteGranted": grant}) for term, grant in answers]
+
+
+SAVED = taps.SaveReturned(0, 1, 9, 0, False)
+RESTARTED = [taps.Stopped(0, 2), making(5), taps.Made(0, 5)]
+
+
+@pytest.mark.parametrize(("votes_for_a_rival", "kind"), [(False, None), (True, "AnsweredBeforeSaving")])
+def test_a_copy_decides_on_a_vote_that_had_no_save_after_its_request(votes_for_a_rival, kind):
+    run = tapped(*RESTARTED, SAVED, *election(1, 0, 1), rerun=Copy(votes_for_a_rival).rerun)
+    assert (objection(run), run.judge_groups().not_judged) == (kind, ())
+
+
+def commit_by_a_heartbeat(*save):
+    """S1 saves its vote. It confirms an entry only by a heartbeat, and saves again before its reply has arrived."""
+    asked, delivered, *granted = election(1, 0, 1)
+    success = msgspec.Raw(msgspec.msgpack.encode({"Term": 1, "Success": True}))
+    return [
+        *[*RESTARTED, asked, delivered, *save, *granted],
+        *heartbeat(7, 1, 0, 1, entries=[{"Term": 1, "Command": 5}]),
+        *heartbeat(8, 1, 0, 1, previous=1),
+        *[taps.Replied(0, 8, 1, success), *save, taps.Returned(0, 8, True)],
+        *heartbeat(9, 1, 0, 1, previous=1, commit=1),
+    ]
+
+
+@pytest.mark.parametrize(("lacks_entry", "kind"), [(False, None), (True, "AnsweredBeforeSaving")])
+def test_a_copy_decides_on_a_heartbeat_that_a_commit_relies_on(lacks_entry, kind):
+    copy = Copy(lacks_entry, lacks_entry, True)
+    run = tapped(*commit_by_a_heartbeat(SAVED), rerun=copy.rerun)
+    assert (objection(run), copy.saves) == (kind, 1)
+
+
+def test_a_commit_by_a_heartbeat_is_not_judged_by_saves_that_the_taps_cannot_see():
+    assert objection(tapped(*commit_by_a_heartbeat())) == "AnsweredBeforeSaving"
+    assert objection(tapped(taps.Unseen(0, "saves", "no Persister"), *commit_by_a_heartbeat())) is None
 
 
 UNELECTED = taps.GetStateReturned(0, 2, 9, True)

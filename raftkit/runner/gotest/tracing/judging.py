@@ -76,6 +76,7 @@ class Judge:
         self._oracles = OracleRunner(test, self._judged, mode, Quorum.of_size(servers))
         self.record = self._oracles.record
         self.record.excused.update(excused)
+        self.record.keep_disk = lambda server: trace.lines  # a copy gets its disk by repeating the run
         self._killed_senders = killed_senders
         self._killed = KilledRafts(killed_senders, self.record)
         self.killed_line: int | None = None

@@ -116,6 +116,9 @@ class TappedRun:
         self._run, self._setting = self.unseen.run, setting
         self.layout = RunLayout(self._run)
         self._excused: dict[PromiseKind, bool] = {}
+        if self.unseen.hides_saves:
+            # commit_safety still runs, and must miss no save. ``unseen.reason`` already names what is left out.
+            self._excused[PromiseKind.ENTRY] = True
 
     def place_at(self, at_ns: int) -> taps.Reached | None:
         """Return where the test was at a time."""

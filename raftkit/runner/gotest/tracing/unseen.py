@@ -47,7 +47,12 @@ class UnseenParts:
     @property
     def blind_oracles(self) -> tuple[str, ...]:
         """Those that would object to what is missing from the trace."""
-        return _ORACLES_OF_SAVES if "saves" in self._reasons else ()
+        return _ORACLES_OF_SAVES if self.hides_saves else ()
+
+    @property
+    def hides_saves(self) -> bool:
+        """Whether a server may have saved although the trace has no save."""
+        return "saves" in self._reasons
 
     @property
     def hides_restored_snapshots(self) -> bool:
