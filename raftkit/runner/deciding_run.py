@@ -42,6 +42,7 @@ def run_and_explain(
     on_log: OnLog | None = None,
     on_failure: OnFailure | None = None,
     instruments: Sequence[Instrument] = (),
+    missed_saves: MissedSaves | None = None,
 ) -> Result:
     """Return the result of a request. A failure has the cause that its trace shows.
 
@@ -49,6 +50,7 @@ def run_and_explain(
         on_log: Gets each line that a server logs, as it happens.
         on_failure: Gets a failed result as soon as its verdict is known, before it is explained.
         instruments: These take part in each try, besides those that the request needs.
+        missed_saves: That of an earlier run of the same request. The tries that it has excused are not made again.
 
     Raises:
         ContractError: The implementation cannot be plugged in.
@@ -67,18 +69,23 @@ def run_and_explain(
     _remove_old_states(request)
 
     request = _without_dropped_tries(request, test, lessons)
-    request, ended = _try_until_one_counts(request, test, lessons, on_log, instruments)
+    missed_saves = missed_saves or MissedSaves()
+    request, ended = _try_until_one_counts(request, test, lessons, missed_saves, on_log, instruments)
     result = _with_cause(request, test, ended, on_failure)
     result = _with_side_runs(result, request, lessons)
     return _with_stand_in_warning(result, asked, request)
 
 
 def _try_until_one_counts(
-    request: RunRequest, test: Test, lessons: Lessons, on_log: OnLog | None, given: Sequence[Instrument]
+    request: RunRequest,
+    test: Test,
+    lessons: Lessons,
+    missed_saves: MissedSaves,
+    on_log: OnLog | None,
+    given: Sequence[Instrument],
 ) -> tuple[RunRequest, EndedRun]:
     """Return the try that counts, with the request that repeats it at once."""
     output = ServerOutput(on_log, test.servers)
-    missed_saves = MissedSaves()
     while True:
         try:
             instruments = choose_instruments(request, test, lessons, missed_saves, output, *given)

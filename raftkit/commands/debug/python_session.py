@@ -12,7 +12,9 @@ from raftkit.report.screen.terminal import say
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
 from raftkit.runner.instruments.line_visits import LineStop, Visit
+from raftkit.runner.instruments.missed_saves import MissedSaves
 from raftkit.runner.purpose import ForDebugger
+from raftkit.runner.request import RunRequest
 from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
 from raftkit.runs.past.replay_text import replay_lines
 from raftkit.support.paths import TRACE_FILE
@@ -21,14 +23,19 @@ from raftkit.support.paths import TRACE_FILE
 def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exit:
     """Debug the failure in the folder ``stored``."""
     show_failure(replay)
+    # A dry run finds out which tries a copy excuses, so that the debugger stops only in the one that counts.
+    missed_saves = MissedSaves()
     if options.names_a_stop:
         breakpoints = options.breakpoints(replay.kept)
+        if not (_may_never_end(replay) or replay.changes):
+            _run_under(TimeDebugger(Breakpoints(), is_dry_run=True), replay.request, missed_saves)
         show_stop("", PDB_COMMANDS, is_reported_run=True)
     else:
-        breakpoints = _reported_stop(replay, searches_for(replay.kept, stored / TRACE_FILE, options))
+        searches = searches_for(replay.kept, stored / TRACE_FILE, options)
+        breakpoints = _reported_stop(replay, searches, missed_saves)
     request = replace(replay.request, trace_file=str(replay_file(stored)))
     debugger = TimeDebugger(breakpoints)
-    result = debugger.run(lambda: run_and_explain(replace(request, purpose=ForDebugger(debugger))))
+    result = _run_under(debugger, request, missed_saves)
     if result is None:
         return Exit.INTERRUPTED
     if not debugger.has_stopped:
@@ -43,15 +50,24 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
     return Exit.PASSED if done.is_repeated else Exit.FAILED
 
 
+def _run_under(debugger: TimeDebugger, request: RunRequest, missed_saves: MissedSaves) -> Result | None:
+    debugged = replace(request, purpose=ForDebugger(debugger))
+    return debugger.run(lambda: run_and_explain(debugged, missed_saves=missed_saves))
+
+
+def _may_never_end(replay: ReplayPlan) -> bool:
+    """Whether the run has hung or died. Then there must be no dry run: this process has no watchdog."""
+    return replay.kept.verdict == Verdict.BUSY or not replay.kept.trace_digest
+
+
 def _lacks_last_checks(result: Result, replay: ReplayPlan) -> bool:
     """Whether a debugged run may have passed only because it asks no copy of a server what it has saved."""
     return result.verdict is Verdict.PASSED and replay.kept.verdict != Verdict.PASSED
 
 
-def _reported_stop(replay: ReplayPlan, searches: list[StopSearch]) -> Breakpoints:
+def _reported_stop(replay: ReplayPlan, searches: list[StopSearch], missed_saves: MissedSaves) -> Breakpoints:
     """Make the dry run, and say where the next run will stop."""
-    if replay.kept.verdict == Verdict.BUSY or not replay.kept.trace_digest:
-        # A dry run might never end: this process has no watchdog.
+    if _may_never_end(replay):
         before = next(each for each in searches if not each.file)
         show_stop(
             "This is shortly before the run hung or died.", PDB_COMMANDS, is_reported_run=not replay.changes
@@ -59,7 +75,7 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch]) -> Breakpoint
         return Breakpoints(at_ns=before.at_ns, server=before.server)
     line = LineStop(searches[0].file, searches[0].line) if searches[0].file else None
     counter = TimeDebugger(Breakpoints(line=line), is_dry_run=True)
-    result = counter.run(lambda: run_and_explain(replace(replay.request, purpose=ForDebugger(counter))))
+    result = _run_under(counter, replay.request, missed_saves)
     if result is not None and _lacks_last_checks(result, replay):
         result = run_and_explain(replay.request)
     is_same = result is not None and result.trace_digest == replay.kept.trace_digest

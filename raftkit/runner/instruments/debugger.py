@@ -179,6 +179,8 @@ class TimeDebugger:
     def attach(self, world: DebuggedServers, group: RaftGroup) -> None:
         """Learn what is debugged, once it has been built."""
         self._world, self._group = world, group
+        self.visits.clear()  # those of a try that did not count
+        self.steps.clear()
         if self._breaks.line is not None:
             sys.settrace(line_tracer(self._breaks.line, self._on_visit))
 

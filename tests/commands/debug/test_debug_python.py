@@ -82,6 +82,26 @@ def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> No
     assert "(raftkit t=" in run_raftkit("debug", cwd=tmp_path, input="exit\n", timeout=30).stdout
 
 
+def test_it_does_not_stop_in_a_try_that_a_copy_excuses(tmp_path):
+    impls = WRONG.parents[1]
+    shutil.copy(impls / "reference/raft.py", tmp_path / "reference.py")
+    shutil.copy(impls / "sound/saves_its_vote_ahead.py", tmp_path / "design.py")
+    (tmp_path / "mine.py").write_text(
+        """from design import Raft as Design
+class Raft(Design):
+    def start(self, command):
+        return super().start(command + 0 // (command - 16))
+"""
+    )
+    done = run_raftkit("test", "TestPersist12C", "--impl", "mine.py", "--seed", "1", cwd=tmp_path)
+    assert "ZeroDivisionError" in done.stdout
+    failure = tmp_path / ".raftkit/runs/last/TestPersist12C-1"
+    screens = session(failure, "continue; " * 200, "--break-on", "request_vote")
+    times = [float(time) for time in re.findall(r"-- t=(\S+)s: ", "".join(screens))]
+    assert len(times) > 1
+    assert times == sorted(times)
+
+
 def test_a_failure_that_shows_only_after_the_test_is_repeated(tmp_path):
     wrong = WRONG.with_name("does_not_save_its_vote.py")
     done = run_raftkit("test", "TestPersist22C", "--impl", wrong, "--seed", "1", cwd=tmp_path)
