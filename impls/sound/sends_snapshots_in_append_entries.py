@@ -5,18 +5,12 @@ In such a request, ``prev_log_index`` and ``prev_log_term`` mean nothing, and ar
 
 from dataclasses import dataclass
 
-from reference import AppendEntriesArgs, AppendEntriesReply, Entry, InstallSnapshotArgs
+from reference import AppendEntriesArgs, AppendEntriesReply, InstallSnapshotArgs
 from reference import Raft as Reference
 
 
 @dataclass(slots=True)
-class Request:
-    term: int
-    leader_id: int
-    prev_log_index: int
-    prev_log_term: int
-    entries: list[Entry]
-    leader_commit: int
+class Request(AppendEntriesArgs):
     snapshot: bytes = b""
     snapshot_index: int = 0
     snapshot_term: int = 0
