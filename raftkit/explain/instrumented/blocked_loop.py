@@ -16,6 +16,13 @@ from raftkit.model import Failure, seconds
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.trace import FaultBegan
 
+_AWAITED_FORMS = {
+    BlockingKind.CALL: "`await peer.call_async(...)`",
+    BlockingKind.APPLY: "`await apply_ch.put_async(...)`",
+    BlockingKind.SLEEP: "`await asyncio.sleep(...)`",
+    BlockingKind.OTHER: "`await asyncio.to_thread(...)`",
+}
+"""The cause names these, too, because a small screen has no room for the remedy."""
 _REMEDIES = {
     BlockingKind.CALL: "in a coroutine, write `await peer.call_async(...)` instead of `peer.call(...)`",
     BlockingKind.APPLY: "in a coroutine, write `await apply_ch.put_async(...)` instead of `apply_ch.put(...)`",
@@ -92,7 +99,8 @@ def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) ->
     site = history.program.sites[number]
     text = (
         f"{end.who} blocked its event loop at {site.file}:{site.line} for {seconds(blocked_ns)}, between "
-        f"t={seconds(begin_ns)} and t={seconds(end_ns)}. While that call waits, no other task of the loop can run"
+        f"t={seconds(begin_ns)} and t={seconds(end_ns)}. Unlike {_AWAITED_FORMS[call.kind]}, that call lets no other "
+        "task run"
     )
     step = Taken(replace(end, stack=call.stack), flaw=Flaw.EXACT)
     return WrongStep(Breach.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])

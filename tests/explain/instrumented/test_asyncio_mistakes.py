@@ -6,6 +6,7 @@ import pytest
 from watching import marked, watch
 
 from raftkit.model import SECOND, CodeBasis, Failure, Limits
+from raftkit.report.failure.short_failure import Detail, cause_and_code
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
@@ -73,6 +74,7 @@ def test_a_blocking_call_is_marked_instead_of_the_tasks_that_it_holds_up(tmp_pat
     failure = failure_of(tmp_path, "TestOldLeader", (old, new))
     assert failure.explanation.cause == "event_loop_blocked", (failure.summary, failure.explanation.broken_by)
     assert (new in marked(failure), remedy in failure.advice, failure.explanation.waits) == (True, True, ())
+    assert remedy in "".join(cause_and_code(failure, "", 2, 80, Detail(has_advice=False)))
 
 
 def test_an_error_in_nested_task_groups_is_shown_at_its_line(tmp_path):
