@@ -57,6 +57,28 @@ def test_a_missing_statement_has_its_place_and_no_mark(old, test, beside, tmp_pa
     assert {"pass", beside} <= {*on_screen(failure)}
 
 
+@pytest.mark.parametrize(
+    ("test", "right", "typo"),
+    [
+        ("TestOldLeader", "self.current_term = term", "self.current_trem = term"),
+        ("TestAgree", "self.commit_index = index", "self.comit_index = index"),
+        ("TestAgree", "self.role = CANDIDATE", "self.rol = CANDIDATE"),
+        ("TestAgree", "self.role = LEADER", "self.role == LEADER"),
+    ],
+)
+def test_a_write_with_a_typo_is_the_place_of_the_missing_step(test, right, typo, tmp_path):
+    failure = watch(edited(tmp_path, (right, typo)), test, tmp_path).blamed()
+    assert [row.text.strip() for row in listing(around_marked(failure.code, 1))] == [typo]
+
+
+def test_a_similar_field_that_is_read_is_no_typo(tmp_path):
+    other_field = "self.commit_index2 = index\n        assert self.commit_index2"
+    failure = watch(
+        edited(tmp_path, ("self.commit_index = index", other_field)), "TestAgree", tmp_path
+    ).blamed()
+    assert "commit_index2" not in listing(around_marked(failure.code, 1))[0].text
+
+
 def test_a_condition_that_skips_the_yes_is_marked_and_why_shows_what_ran(tmp_path):
     run = watched(tmp_path, "args.LastLogIndex >= last.Index", "args.LastLogIndex > last.Index")
     failure = run.blamed()

@@ -34,6 +34,11 @@ _TOGETHER = ((Field.TERM, Field.VOTE, Field.ROLE), OF_THE_LOG, (Field.NEXT, Fiel
 """Variables that Raft mostly changes in one step."""
 
 
+def _changed_together(missing: Omitted) -> list[Field]:
+    """Return the variables that mostly change in one step with those of a missing step."""
+    return [variable for group in _TOGETHER if {*group} & {*missing.variables} for variable in group]
+
+
 class Leads:
     """The search for one step.
 
@@ -69,7 +74,7 @@ class Leads:
     @cached_property
     def rivals(self) -> list[Lead]:
         """The place, if any, at which a missing statement would explain the step as well as the shown line does."""
-        searches = (self._constructor, self._empty_branch, self._half_moved_log)
+        searches = (self._typo, self._constructor, self._empty_branch, self._half_moved_log)
         return next(filter(None, ([*search()] for search in searches)), [])
 
     def better_place(self) -> Statement | None:
@@ -115,12 +120,7 @@ class Leads:
         if isinstance(missing.place, Write):
             yield from self._at(missing.place, CLOSE)
         names = {self._history.name(each) for each in missing.variables}
-        others = {
-            self._history.name(each)
-            for group in _TOGETHER
-            if {*group} & {*missing.variables}
-            for each in group
-        }
+        others = {self._history.name(each) for each in _changed_together(missing)}
         writing = [
             each for each in self._way if any(self._program.sets_own(each.site, name) for name in others)
         ]
@@ -134,6 +134,17 @@ class Leads:
         ends = [each for each in self._way if each.site.function == function]
         if not writing and ends:
             yield from self._leads([max(ends, key=lambda each: each.site.line)], CLOSE)
+
+    def _typo(self) -> Iterator[Lead]:
+        """Yield a statement that has run, and would have set a variable of the missing step but for a typo."""
+        if self._missing is None or not self._missing.variables:
+            return
+        statements = [*self._way, *self._flow.execution.last_statements()]
+        for name in map(self._history.name, (*self._missing.variables, *_changed_together(self._missing))):
+            for statement in statements:
+                if self._ends.fails_to_set(statement.site, name):
+                    yield Lead(FIRST, self._flow.execution, statement)
+                    return
 
     def _empty_branch(self) -> Iterator[Lead]:
         """Yield the latest condition on the way that has led into an empty branch."""

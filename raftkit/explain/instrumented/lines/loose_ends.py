@@ -1,21 +1,24 @@
-"""Finds signs in the source that a statement is missing: an empty branch, or a value that nothing uses.
+"""Finds signs in the source that a statement is missing: an empty branch, a typo, or a value that nothing uses.
 
 Sound code has such loose ends, too. So they only choose among the lines of a failure, and no report speaks of them.
 """
 
 import re
+from difflib import SequenceMatcher
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.function_text import indentation_of, is_idle
 from raftkit.field_rules.recording.execution import Statement
 from raftkit.field_rules.recording.program import LONGEST_LINE, Program
-from raftkit.field_rules.recording.records import Site
+from raftkit.field_rules.recording.records import Site, SiteKind
 
 _HEADS = ("if ", "elif ", "} else if ", "for ", "while ")
 """A `case` is often empty on purpose."""
 _FILLER = re.compile(r"|pass|(//|#)(?!\s*[\w.]+\().*")
 """A print that is commented out is no filler: its branch was only ever meant for that."""
 LONGEST_BRANCH = 200
+LEAST_LIKENESS = 0.8
+"""Of a misspelled name and the right one. ``rol`` and ``role`` have 0.86, ``next_index`` and ``match_index`` 0.67."""
 
 
 class LooseEnds:
@@ -67,6 +70,17 @@ class LooseEnds:
         names = filter(_is_named, (*filled, *assigned))
         return any(all(each is site for each in self._users(site, name)) for name in names)
 
+    def fails_to_set(self, site: Site, field: str) -> bool:
+        """Whether a statement is a write of a field but for a typo: ``self.rol = LEADER``, ``self.role == LEADER``."""
+        node = site.syntax
+        if site.kind is SiteKind.PLAIN and node.form is Form.OPERATOR and node.name == "==":
+            return node.first.field == field
+        written = (target.field for target, _ in node.assigned() if target.field not in ("", field))
+        return any(_is_alike(name, field) and not self._is_read(name) for name in written)
+
+    def _is_read(self, field: str) -> bool:
+        return any(field in site.reads for site in self._program.sites)
+
     def _users(self, inside: Site, name: str) -> list[Site]:
         sites = (each for each in self._sites(inside.function) if not is_idle(self._program, each))
         return [
@@ -102,6 +116,10 @@ def fields_set_by(site: Site) -> set[str]:
     targets = [target for target, _ in site.syntax.assigned() if target.field]
     in_literals = {pair.name for pair in site.syntax.all(Form.PAIR)}
     return in_literals | {node.field for target in targets for node in target.walk()}
+
+
+def _is_alike(name: str, other: str) -> bool:
+    return SequenceMatcher(None, name.lower(), other.lower()).ratio() >= LEAST_LIKENESS
 
 
 def _is_named(variable: str) -> bool:
