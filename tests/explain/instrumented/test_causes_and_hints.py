@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from watching import edited, marked, watch
+from watching import edited, go_lab, marked, watch
 
 from raftkit.explain.instrumented.delays.timers import silent_senders
 from raftkit.field_rules.recording.variables import Field
@@ -98,6 +98,46 @@ def test_a_second_vote_is_not_blamed_on_a_field_that_it_does_not_depend_on(tmp_p
         ("self._me, last, self.log.term_at(last))", "self._me, last, self.current_term)"),
     ).failure
     assert failure.explanation.cause == "voted_twice"
+
+
+def test_the_flag_of_a_call_does_not_lead_to_the_arguments_of_that_call(tmp_path):
+    """The leader counts copies of old terms inside ``if ok``, and only the call's arguments come from its log."""
+    send = """prev := rf.nextIndex[peer] - 1
+        args := AppendEntriesArgs{
+            rf.currentTerm, rf.me, prev, rf.log.term(prev), rf.log.between(prev+1, rf.log.last()), rf.commitIndex,
+        }
+        go func() {
+            reply := AppendEntriesReply{}
+            ok := rf.peers[peer].Call("Raft.AppendEntries", &args, &reply)
+            if ok {
+                rf.onReply(peer, &reply)
+            }
+        }()"""
+    on_reply = """func (rf *Raft) onReply(peer int, reply *AppendEntriesReply) {
+        rf.mu.Lock()
+        defer rf.mu.Unlock()
+        if !rf.isAnswerTo(reply.Term, reply.Term) {
+            return
+        }
+        if reply.Success {
+            rf.matches(peer, reply.Stored)
+        } else {
+            rf.nextIndex[peer] = max(rf.matchIndex[peer]+1, reply.ConflictIndex)
+        }
+    }
+
+    // isAnswerTo says"""
+    lab = go_lab(
+        tmp_path,
+        (" && rf.log.term(n) == rf.currentTerm; n--", "; n--"),
+        ("go rf.sendEntries(peer, rf.entriesArgs(peer))", send),
+        ("// isAnswerTo says", on_reply),
+        ("\tConflictIndex int", "\tConflictIndex, Stored int"),
+        ("reply.Success = true", "reply.Success, reply.Stored = true, args.PrevLogIndex+len(args.Entries)"),
+    )
+    failure = watch(lab, "2C::TestFigure82C", tmp_path).blamed()
+    assert failure.explanation.cause == "committed_old_term"
+    assert "ok" not in marked(failure).split()
 
 
 def test_a_helper_that_only_locks_is_not_called_empty(tmp_path):

@@ -180,3 +180,19 @@ def test_an_unset_field_that_only_another_handler_reads_is_left_out(tmp_path: Pa
     history = watch(raft, AGREEMENT, tmp_path).history()
     facts = field_facts(history, Failure(kind="AgreementFailed", summary=""), None)
     assert "request_vote.leader_commit" not in [fact.name for fact in facts]
+
+
+def test_the_field_of_the_marked_line_comes_before_those_of_the_check(tmp_path: Path) -> None:
+    refusal = """            if prev < self.floor:
+                return AppendEntriesReply(self.current_term, False, base + 1)
+            if prev < base:
+                prev, entries"""
+    raft = edited(
+        tmp_path,
+        ("        self._restore()\n", "        self._restore()\n        self.floor = 0\n"),
+        ("        self._save(data)\n", "        self._save(data)\n        self.floor = index + len(data)\n"),
+        ("            if prev < base:\n                prev, entries", refusal),
+        ("self._send_from(peer, reply.conflict_index)", "self.next_index[peer] = reply.conflict_index"),
+    )
+    name, (_, source) = next(iter(facts_of(raft, "TestSnapshot", tmp_path).items()))
+    assert (name, source) == ("floor", "self.floor = index + len(data)")
