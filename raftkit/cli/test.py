@@ -27,7 +27,7 @@ from raftkit.cli.options import (
 )
 from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
 from raftkit.course.name_filter import NO_LAB_DEMANDS
-from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
+from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile, Result
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import (
     draw_seed,
@@ -174,7 +174,7 @@ def run_tests(
         quiet=common.quiet,
         verbose=common.verbose,
         on_single_failure=None if common.quiet else lambda folder: _say_when_decided(folder, jobs),
-        on_defects=lambda run, defects, warn: _find_needs(run, defects, jobs, warn),
+        on_defects=lambda run, defects, results, warn: _find_needs(run, defects, results, jobs, warn),
     )
     if last_failed:
         from raftkit.pytest_plugin.last_failed import last_failed_options
@@ -226,13 +226,16 @@ def _read_limits(common: CommonOptions, total_limit: str) -> Limits:
     )
 
 
-def _find_needs(run: Path, defects: "list[Defect]", jobs: int | None, warn: Callable[[str], None]) -> None:
+def _find_needs(
+    run: Path, defects: "list[Defect]", results: list[Result], jobs: int | None, warn: Callable[[str], None]
+) -> None:
     from raftkit.runs.course_tests import has_course_test
 
     if not all(has_course_test(each.result for each in defect.records) for defect in defects):
         from raftkit.commands.needs.session import find_needs  # slow to import
 
-        find_needs(run, defects, jobs, warn)
+        events = sum(result.events for result in results)
+        find_needs(run, defects, jobs, warn, runs=len(results), events=events)
 
 
 def _say_when_decided(folder: Path, jobs: int | None) -> None:

@@ -1,4 +1,4 @@
-"""Commands that read a past run first get it what it still lacks: its trace, or its line."""
+"""Commands that read a past run first get it what it still lacks: its trace, its line, or what it needs."""
 
 from contextlib import closing, suppress
 from typing import TYPE_CHECKING
@@ -71,3 +71,21 @@ def find_line_if_needed(failure: "SavedRun") -> None:
         with closing(open_screen()) as screen, interrupt_on_signals():
             screen.live(lambda: f"running {unexamined.result.id} again, to find the line")
             unexamined.make_with_picture()
+
+
+def complete_needs(failure: "SavedRun") -> list[str]:
+    """Make the open search for what a defect needs. Return the lines of the row ``needs``, if that has changed."""
+    from raftkit.commands.needs.session import complete_search  # slow to import
+    from raftkit.report.failure.failure_layout import needs_lines
+    from raftkit.report.failure.needs import load_needs
+    from raftkit.report.screen.terminal import open_screen, print_error
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
+
+    folder = failure.path / failure.case
+    before = load_needs(folder)
+    with interrupt_on_signals():
+        complete_search(failure, lambda text: print_error(f"warning: {text}"))
+    needs = load_needs(folder)
+    if needs is None or needs == before:
+        return []
+    return ["", *needs_lines(needs, open_screen().width)]

@@ -8,7 +8,10 @@ import typer
 from raftkit.cli.completion import complete_fields, complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
+from raftkit.cli.tracing import complete_needs, find_line_if_needed, trace_if_needed
+
+NEEDS_ROWS = 4
+"""The usual length of the row ``needs``, with its evidence and the empty line above it."""
 
 
 def why(
@@ -40,6 +43,7 @@ def why(
 
     If the failure's line is not known yet, raftkit first runs the test again to find it.
     """
+    from raftkit.report.failure.needs import OPEN_SEARCH_FILE
     from raftkit.report.failure.source_listing import line_style
     from raftkit.report.screen.folding import fit
     from raftkit.report.screen.terminal import open_screen, terminal_size
@@ -65,8 +69,14 @@ def why(
     rows = fit("\n".join(failure_lines(failure, screen.width)), screen.width).split("\n")
     for row in rows:
         screen.line(row, line_style(row))
-    if size and len(rows) >= size.lines:  # the beginning has left the screen
+    has_open_search = (failure.path / failure.case / OPEN_SEARCH_FILE).exists()
+    rows_below = NEEDS_ROWS if has_open_search else 0
+    if size and len(rows) + rows_below >= size.lines:  # the beginning leaves the screen
         screen.line("\nIn short:", "bold")
         note_rows = fit(note, size.columns).splitlines()
-        for row in (*note_rows, *failure_in_short(failure, size.columns, size.lines - 1 - len(note_rows))):
+        room = size.lines - 1 - len(note_rows) - rows_below
+        for row in (*note_rows, *failure_in_short(failure, size.columns, room)):
             screen.line(row, line_style(row))
+    if has_open_search:  # it comes last, so that the user can read the report meanwhile
+        for row in complete_needs(failure):
+            screen.line(row)

@@ -26,6 +26,7 @@ LAB_TESTS = {
 }
 """Only these tests have several names. A test in another suite has the one name that its author gave it."""
 _PART_OF = {f"Test{test}": part for part, tests in LAB_TESTS.items() for test in tests.split()}
+_NUMBERED_PART = re.compile(r"\d[A-E]")
 
 OWN_NAMING, PRESENT_NAMING, NO_PARTS = (EDITIONS[year].part_names for year in (2022, max(EDITIONS), 2016))
 
@@ -83,6 +84,18 @@ def names_of(test: str) -> list[str]:
 def is_lab_test(test: str) -> bool:
     """Whether one of the course's tests of Raft has this name, in any edition."""
     return re.sub(r"\d[A-Z]$", "", test) in _PART_OF
+
+
+def part_in_course(test: str, part: str) -> str:
+    """Return a name by which the course's parts sort, such as ``3B``; empty for a test outside them.
+
+    ``part`` may also be a rubric's own name or a package's, and the tests of 2016 have no part in their names.
+    """
+    if _NUMBERED_PART.fullmatch(part):
+        return part
+    if _NUMBERED_PART.fullmatch(test[-2:]):
+        return test[-2:]
+    return _PART_OF.get(test, "")
 
 
 def name_among(test: str, known: Collection[str]) -> str:

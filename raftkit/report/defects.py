@@ -15,7 +15,7 @@ from itertools import chain, product
 from pathlib import PurePath
 from typing import Any
 
-from raftkit.course.names import LAB_TESTS
+from raftkit.course.names import part_in_course
 from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, UnrelatedStep, Verdict
 from raftkit.model.failure_kinds import is_crash
 from raftkit.report.failure.crash_rows import own_frames
@@ -23,6 +23,9 @@ from raftkit.report.failure.short_failure import UNRELATED, has_cause
 from raftkit.report.files.places import report_json, with_json_paths
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.text import without_numbers
+
+OTHER_PARTS = "other"
+"""It sorts behind the course's parts, whose names begin with a digit."""
 
 
 @dataclass(slots=True)
@@ -59,10 +62,10 @@ class Defect:
         return (code := self.shown.failure.code) is not None and code.basis is CodeBasis.UNWRITTEN
 
     @property
-    def part(self) -> int:
-        """The position of the earliest part of the lab in which it fails a test. Other parts follow the lab's."""
-        parts = {each.result.part for each in self.records}
-        return next((place for place, part in enumerate(LAB_TESTS) if part in parts), len(LAB_TESTS))
+    def part(self) -> str:
+        """The earliest part of the course in which it fails a test, or else ``OTHER_PARTS``."""
+        results = (record.result for record in self.records)
+        return min(part_in_course(result.id, result.part) or OTHER_PARTS for result in results)
 
     @property
     def tests(self) -> list[str]:
@@ -229,7 +232,7 @@ def _check(failure: Failure) -> tuple[str, str]:
     return failure.title, without_numbers(failure.variant)
 
 
-def _rank(defect: Defect) -> tuple[int, ...]:
+def _rank(defect: Defect) -> tuple[int | str, ...]:
     is_unexplained = not has_cause(defect.shown.failure)
     is_last = defect.is_inconclusive, defect.is_total_limit
     points = (True, None, False).index(defect.shown.can_cost_points)
@@ -243,6 +246,8 @@ def _is_likely_from(results: Defect, reason: Defect) -> bool:
     ``Snapshot`` is empty. A failure that was too long to be examined goes with examined ones of the same check.
     """
     if all(each.result.verdict is Verdict.VACUOUS for each in results.records):
-        return reason.is_unwritten and reason.part == results.part
+        # The suite `kv` has tests of the course's parts, and others.
+        is_same_suite = reason.shown.result.part == results.shown.result.part
+        return reason.is_unwritten and (reason.part == results.part or is_same_suite)
     checks = {_check(each.failure) for each in reason.records}
     return all(each.failure.is_watch_deferred and _check(each.failure) in checks for each in results.records)

@@ -36,7 +36,7 @@ def test_one_failure_is_watched_with_any_number_of_jobs_and_why_watches_another(
         screens.append(without_names_and_times(run_raftkit(*RED, "-j", jobs).stdout))
         assert with_line(".raftkit/runs/last/run.json") == ["TestReElection2A"]
     assert screens[0] == screens[1]
-    assert (screens[0].count("FAILED --"), screens[0].count("not listed above: 2 tests")) == (1, 1)
+    assert re.findall(r"FAILED --.* (\w+)", screens[0]) == list(TESTS[1:])
     (defect,) = json.loads(Path(".raftkit/runs/last/run.json").read_text())["defects"]
     assert [[each["id"] for each in defect[name]] for name in ("tests", "likely")] == [
         [TESTS[1]],

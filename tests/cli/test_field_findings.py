@@ -66,7 +66,8 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:], *options)
     assert (done.returncode, lines_of(report)) == (code, [LINE])
     assert done.stdout.splitlines()[-1].startswith(f"{word}  1 passed, 1 finding")
-    assert done.stdout.splitlines()[-2].endswith("rules were checked in 1 run")
+    assert report["checked"]["with_fields"] == 1
+    assert done.stdout.splitlines()[-2].startswith("  more ")
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
 
 

@@ -34,7 +34,7 @@ def test_a_failure_of_stress_can_be_replayed_read_and_shrunk(tmp_path: Path) -> 
     write(tmp_path, raft=RAFT, kv=WRONG)
     stress = raftkit("stress", TEST, "--seeds", "1..3", "-j", "1", "--json", "out.json")
     assert stress.startswith("raftkit: kv.py ")
-    assert f"×  {FIRST_LINE}" in stress
+    assert FIRST_LINE in stress.partition("\n1 defect")[2]
     assert '"layer": "service"' in (tmp_path / "out.json").read_text()
     assert FIRST_LINE in raftkit("runs")
     assert FIRST_LINE in raftkit("replay")

@@ -44,7 +44,7 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
         "Test (2A): testfirst2a ...\n"
         "  ... Passed --   3.0  3   58   16840    0\n"
         "Test (2A): testsecond2a ...\n"
-        "  ... FAILED --   3.0  3   58   16840    0\n"
+        "  ... FAILED --   3.0  3   58   16840    0  TestSecond2A\n"
         "Test (2A): testthird2a ...\n"
         "  ... Passed --   3.0  3   58   16840    0\n"
         "numbers above: seconds, servers, RPCs, bytes, commands committed (0 if unknown)\n"

@@ -90,7 +90,7 @@ def test_the_defaults_in_the_help_are_the_usual_limits() -> None:
 
 @pytest.mark.slow
 def test_a_quiet_stress_leaves_out_its_first_line_its_table_and_its_advice(tmp_path: Path) -> None:
-    arguments = ("stress", "TestInitialElection2A", "--impl", "reference", "-n", "1", "-j", "1")
+    arguments = ("stress", "InitialElection2A", "ReElection2A", "--impl", "reference", "-n", "1", "-j", "1")
     usual, quiet = (run_raftkit(*arguments, *more, cwd=tmp_path).stdout for more in ((), ("-q",)))
     for text in ("1 at a time", "mean virtual s", "next, "):
         assert (text in usual, text in quiet) == (True, False)

@@ -219,6 +219,39 @@ def test_earlier_parts_come_first_then_unwritten_functions_then_causes_then_the_
 
 
 @pytest.mark.parametrize(
+    ("first", "second", "parts"),
+    [
+        pytest.param("TestReElection3A", "TestBasicAgree3B", ("3A", "3B"), id="since 2024"),
+        pytest.param("TestReElection", "TestBasicAgree", ("raft", "raft"), id="2016"),
+        pytest.param("TestReElection3A", "TestBasicAgree3B", ("votes", "log"), id="a rubric's own names"),
+        pytest.param("TestBasic4B", "TestSnapshotRPC4C", ("4B", "4C"), id="a service"),
+    ],
+)
+def test_earlier_parts_come_first_in_every_edition(first: str, second: str, parts: tuple[str, str]) -> None:
+    records = [failed(first), failed(second, code=code(7, CodeBasis.UNWRITTEN))]
+    early, late = (
+        replace(record, result=replace(record.result, part=part))
+        for record, part in zip(records, parts, strict=True)
+    )
+    assert grouped(late, early) == [[first], [second]]
+
+
+def test_every_failed_test_is_named_though_all_fail_alike() -> None:
+    tests = [f"Test{number}Agree2B" for number in range(12)]
+    rows = printed([failed(test, code=code(7)) for test in tests])
+    assert [row.split()[-1] for row in rows if "FAILED --" in row] == tests
+
+
+def test_the_warning_of_a_pass_stands_once_and_on_the_last_screen() -> None:
+    passes = [
+        Result(id=f"T{number}", part="2A", title="t", verdict=Verdict.PASSED, seed=1, warnings=("a gob",))
+        for number in range(20)
+    ]
+    rows = printed([ReportedResult(result=result, repeat="") for result in passes])
+    assert (rows.count("warning: a gob"), rows[-2]) == (1, "warning: a gob")
+
+
+@pytest.mark.parametrize(
     ("test", "basis", "tests"),
     [
         ("A2D", CodeBasis.UNWRITTEN, [["A2D", "B2D", "C2D"]]),
@@ -284,22 +317,21 @@ def crowded(basis: CodeBasis = CodeBasis.RULE) -> ReportedResult:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("basis", [CodeBasis.RULE, CodeBasis.STALE])
-def test_the_advice_gives_way_whole_and_before_the_facts(basis: CodeBasis) -> None:
+def test_the_broken_rule_stays_whole_while_the_rest_gives_way(basis: CodeBasis) -> None:
     record, lost = crowded(basis), []
     for rows in range(30, 14, -1):
-        lines = shrunk(lambda detail, _: short_report(record, 80, detail), 80, rows, ["a rate"])
+        lines = shrunk(lambda detail, _: short_report(record, 80, detail), 80, rows)
         text = " ".join(" ".join(lines).split())
-        assert (text.count(SENTENCE), text.count("think") in (0, 30), "> 20" in text) == (6, True, True)
+        assert (text.count("think"), "> 20" in text) == (30, True)
         shown = {
             "test": "cfg.one()" in text,
             "assumes": "assumes" in text,
-            "statistics": lines[0] != "a rate",
-            "try": "think" in text,
             "fields": "1 → 2" in text,
             "source": text.count("│") == 7,
+            "cause": text.count(SENTENCE) == 6,
         }
         lost += [name for name, is_shown in shown.items() if not is_shown and name not in lost]
-    assert lost == ["test", "assumes", "statistics", "try", "source"]
+    assert lost == ["test", "assumes", "fields", "source", "cause"]
 
 
 @pytest.mark.parametrize("rows", range(2, 7))
@@ -386,7 +418,8 @@ def test_a_line_of_a_megabyte_is_cut() -> None:
 )
 def test_no_line_says_pass_if_no_test_was_applicable(other: Verdict, word: str) -> None:
     results = [
-        Result(id="T", part="2A", title="t", verdict=each, seed=1) for each in (Verdict.NOT_APPLICABLE, other)
+        Result(id="T", part=part, title="t", verdict=verdict, seed=1)
+        for part, verdict in (("2A", Verdict.NOT_APPLICABLE), ("2B", other))
     ]
     screen = Terminal(None)
     Console(screen, implementation="x", seeds=[1], quiet=False).summary(
@@ -457,6 +490,15 @@ def test_the_screen_has_the_write_that_the_excerpt_lacks_and_why_has_all() -> No
     record = failed("A2B", code=code(20), fields=facts)
     assert "  fields  f90  1 → 2, raft.go:90" in short_report(record, 80, Detail(fields=1))
     assert failure_text(record).count("1 → 2") == len(facts)
+
+
+def test_only_why_has_the_fields_of_a_function_that_is_not_written() -> None:
+    facts = (FieldFact(name="term", text="0, unchanged since Make", at_ns=1),)
+    record = failed("A2A", code=code(20, CodeBasis.UNWRITTEN), fields=facts)
+    assert ("unchanged" in " ".join(short_report(record, 80)), "unchanged" in failure_text(record)) == (
+        False,
+        True,
+    )
 
 
 def test_a_deep_stack_keeps_both_ends() -> None:

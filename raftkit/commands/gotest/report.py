@@ -58,8 +58,11 @@ class OneSeedView(View):
 
     def summary(self, progress: RunProgress, next_step: str) -> None:
         records = list(map(self._record, progress.single_runs.values()))
+        defects = progress.find_defects().defects
+        # A failure that repeats another one has no trace either, because nobody has asked for it.
+        reported = {defect.shown.result.id for defect in defects}
         for record in records:
-            self._console.explained(record, in_full=not record.trace)
+            self._console.explained(record, in_full=record.result.id in reported and not record.trace)
         steps = [text for text, _ in left_lines(progress)]
         steps += [next_step] if next_step else []
         self._console.summary(
@@ -69,7 +72,7 @@ class OneSeedView(View):
             command_seconds(),
             "\n".join(steps),
             progress.session_cpu_seconds,
-            defects=progress.find_defects().defects,
+            defects=defects,
             checks=progress.check_summary(),
         )
 

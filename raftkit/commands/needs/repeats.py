@@ -35,13 +35,22 @@ class BoundReached(Exception):
     """The search has used all its events."""
 
 
+def dearest_repeat(longest: int) -> int:
+    """Return the events of a repeat that fails at the last moment, and is then made with a correct Raft, too."""
+    return 2 * (START_EVENTS + longest)
+
+
 class Repeats:
     """Runs variants of one failed test. Runs that were begun ahead of need count only when their result is used.
+
+    Attributes:
+        used_events: The work of the runs so far.
+        has_reached_bound: Whether a run was refused.
 
     Args:
         own: How the failures of the defect look.
         others: How those of the other defects look.
-        events: The bound for all runs together.
+        events: No run begins once all runs together have had so many.
         longest: The events after which a run is ended, and counts as passed.
     """
 
@@ -59,7 +68,9 @@ class Repeats:
         self._target = replace(target, sound_events=longest)
         self._own = own
         self._others = others
-        self._events_left = events
+        self._events = events
+        self.used_events = 0
+        self.has_reached_bound = False
         self._longest = longest
         self._begun: dict[tuple[str, int], Future[tuple[RepeatOutcome, Candidate, int]]] = {}
         self._counted: set[tuple[str, int]] = set()
@@ -78,16 +89,17 @@ class Repeats:
             if not ahead:
                 return
             name = ahead.popleft()
-            if name not in self._counted and self._events_left <= 0:
+            if name not in self._counted and self.used_events >= self._events:
+                self.has_reached_bound = True
                 raise BoundReached
             outcome, run, events = self._begun[name].result()
-            self._events_left -= 0 if name in self._counted else events
+            self.used_events += 0 if name in self._counted else events
             self._counted.add(name)
             yield outcome, run
 
     def _begin(self, tree: Tree, seed: int) -> tuple[str, int]:
         name = suite_text(tree), seed
-        if name not in self._begun and self._events_left > 0:
+        if name not in self._begun and self.used_events < self._events:
             self._begun[name] = self._runner.submit(self._run, tree, seed)
         return name
 

@@ -3,6 +3,9 @@
 There is no search for a defect that fails a test of the course, or the same check as another defect, and none under
 ``--last-failed`` or in the repeats of ``--watch``. For tests of ``reads`` and ``members``, the result says nothing
 about points.
+
+A command searches only with a share of its work, which is counted in events. So one that repeats a single run does not
+search at all. A search that this share has cut short is *open*, and ``raftkit why`` makes it in full.
 """
 
 import os
@@ -14,7 +17,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.needs.repeats import Repeats
+from raftkit.commands.needs.repeats import START_EVENTS, Repeats, dearest_repeat
 from raftkit.commands.needs.search import NeedsSearch
 from raftkit.commands.shrink.candidate_check import FailureKey, ShrinkTarget, failure_key
 from raftkit.commands.shrink.search import Candidate
@@ -22,9 +25,9 @@ from raftkit.commands.shrink.session import sound_for
 from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.errors import NoSuchRun, RaftkitError
-from raftkit.model import DISK, DiskModel, Verdict, is_storm
+from raftkit.model import DISK, DiskModel, Result, Verdict, is_storm
 from raftkit.report.defects import Defect
-from raftkit.report.failure.needs import NEEDS_FILE, Needs
+from raftkit.report.failure.needs import NEEDS_FILE, OPEN_SEARCH_FILE
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.setup.find_test import find_test
@@ -32,6 +35,7 @@ from raftkit.runs.after_verdict import after_verdict
 from raftkit.runs.batch.workers.cores_and_signals import cores
 from raftkit.runs.chaos import TEST
 from raftkit.runs.course_tests import has_course_test
+from raftkit.runs.past.examine_saved import is_in_place, result_to_repeat
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import ReplayPlan, plan_replay
 from raftkit.suite import Test
@@ -39,6 +43,9 @@ from raftkit.support.files import AtomicFile
 
 BOUND_VARIABLE, USUAL_EVENTS = "RAFTKIT_NEEDS_EVENTS", 100_000
 """The events of all runs for one defect: some 35 storms."""
+SHARE_OF_WORK = 5
+"""The searches of a command take at most one part in so many of its work, unless the user has set the bound."""
+SEARCH = "the search for what a defect needs"
 LONGEST_RUN = 6_000
 """Events, unless the failure itself had more than half as many. Most storms are shorter."""
 SECONDS_AN_EVENT = 0.002
@@ -50,32 +57,65 @@ MOST_JOBS = 4
 
 @dataclass(frozen=True, slots=True)
 class _Storm:
-    """A defect whose report shows a failed storm."""
+    """A failed storm that a report shows."""
 
-    defect: Defect
+    result: Result
     folder: Path
-    trace: Path
     plan: ReplayPlan
     test: Test
+    longest: int
+    """The events after which a repeat is ended."""
 
 
-def find_needs(run: Path, defects: Sequence[Defect], jobs: int | None, warn: Callable[[str], None]) -> None:
+class _OpenSearch(msgspec.Struct, frozen=True):
+    """How the failures of the defect look, and those of the others. Only the command that found them knows that."""
+
+    own: frozenset[FailureKey]
+    others: frozenset[FailureKey]
+
+
+def find_needs(
+    run: Path,
+    defects: Sequence[Defect],
+    jobs: int | None,
+    warn: Callable[[str], None],
+    *,
+    runs: int,
+    events: int,
+) -> None:
     """Search for the first defects that only storms have found, and store each result in its failure's folder.
 
     Args:
         run: The folder that has those of the failures.
         defects: All defects of that run.
+        runs: How many runs the command has made.
+        events: Those of all these runs.
     """
-    with after_verdict("the search for what a defect needs", warn):
-        if not (events := _bound()):
+    with after_verdict(SEARCH, warn):
+        if not (bound := _bound()):
             return
-        storms = [storm for defect in defects if (storm := _storm_of(run, defect))]
-        for storm in storms[:MOST_DEFECTS]:
-            if (storm.folder / NEEDS_FILE).exists():  # a batch was continued
-                continue
-            others = [defect for defect in defects if defect is not storm.defect]
-            if needs := _search(storm, others, min(jobs or cores(), MOST_JOBS), events):
-                AtomicFile(storm.folder / NEEDS_FILE).write_value(msgspec.to_builtins(needs))
+        # All are noted first, so that `why` can also make those searches that Ctrl-C keeps from beginning.
+        searches = _open_searches(run, defects)
+        work_left = (runs * START_EVENTS + events) // SHARE_OF_WORK
+        for storm, search in searches:
+            allowed = bound
+            if not os.environ.get(BOUND_VARIABLE):
+                # The last run may begin just below the bound.
+                allowed = min(bound, work_left - dearest_repeat(storm.longest))
+            if allowed > 0:
+                work_left -= _search(storm, search, jobs, allowed, is_last_try=allowed == bound)
+
+
+def complete_search(saved: SavedRun, warn: Callable[[str], None]) -> None:
+    """Make the open search for a saved failure, unless the implementation has changed since."""
+    with after_verdict(SEARCH, warn):
+        folder = saved.path / saved.case
+        search = msgspec.json.decode((folder / OPEN_SEARCH_FILE).read_bytes(), type=_OpenSearch)
+        bound = _bound()
+        storm = _storm_of(saved)
+        # A folder that has been moved may come from another person, and its result names the code to run.
+        if bound and storm and is_in_place(storm.plan.kept, folder) and os.access(folder, os.W_OK):
+            _search(storm, search, None, bound, is_last_try=True)
 
 
 def _bound() -> int:
@@ -87,60 +127,87 @@ def _bound() -> int:
     return int(text)
 
 
-def _storm_of(run: Path, defect: Defect) -> _Storm | None:
+def _open_searches(run: Path, defects: Sequence[Defect]) -> list[tuple[_Storm, _OpenSearch]]:
+    """Return the searches that these defects need, and note each in the folder of its failure."""
+    storms = [
+        (defect, storm)
+        for defect in filter(_is_only_in_storms, defects)
+        if (storm := _storm_of(SavedRun(run, defect.shown.folder)))
+    ]
+    searches = []
+    for defect, storm in storms[:MOST_DEFECTS]:
+        if (storm.folder / NEEDS_FILE).exists():  # a batch was continued
+            continue
+        implementation = storm.plan.request.implementation
+        others = _keys([other for other in defects if other is not defect], implementation)
+        # Repeats are not instrumented, so they cannot tell two defects apart that fail the same check.
+        if failure_key(storm.result, implementation) in others:
+            continue
+        search = _OpenSearch(own=_keys([defect], implementation) - others, others=others)
+        AtomicFile(storm.folder / OPEN_SEARCH_FILE).write(msgspec.json.encode(search))
+        searches.append((storm, search))
+    return searches
+
+
+def _is_only_in_storms(defect: Defect) -> bool:
+    results = (record.result for record in (*defect.records, *defect.likely))
+    return bool(defect.shown.folder) and not (has_course_test(results) or defect.is_inconclusive)
+
+
+def _storm_of(saved: SavedRun) -> _Storm | None:
     """A scripted scenario is left out: its title says what it does, and its steps depend on each other."""
-    shown, results = defect.shown, (each.result for each in (*defect.records, *defect.likely))
-    if has_course_test(results) or defect.is_inconclusive or not shown.folder:
-        return None
     try:
-        saved = SavedRun(run, shown.folder)
         plan, trace = plan_replay(saved), saved.trace
     except NoSuchRun:  # it was not stored, or cannot be repeated
         return None
-    is_slow_to_repeat = shown.result.verdict is Verdict.BUSY or not plan.kept.trace_digest
+    is_slow_to_repeat = plan.kept.verdict == Verdict.BUSY or not plan.kept.trace_digest
     if plan.changes or is_slow_to_repeat:
         return None
     test = find_test(plan.request)
-    is_random = test.drawn or is_storm(test.part, test.id) or test.id == TEST
-    return _Storm(defect, run / shown.folder, trace, plan, test) if is_random else None
-
-
-def _search(storm: _Storm, other_defects: Sequence[Defect], jobs: int, events: int) -> Needs | None:
-    request, result = storm.plan.request, storm.defect.shown.result
-    others = _keys(other_defects, request.implementation)
-    # Repeats are not instrumented, so they cannot tell two defects apart that fail the same check.
-    if failure_key(result, request.implementation) in others:
+    if not (test.drawn or is_storm(test.part, test.id) or test.id == TEST):
         return None
+    longest = max(LONGEST_RUN, 2 * trace.read_bytes().count(b"\n"))
+    return _Storm(result_to_repeat(plan.kept, trace), saved.path / saved.case, plan, test, longest)
+
+
+def _search(storm: _Storm, search: _OpenSearch, jobs: int | None, events: int, *, is_last_try: bool) -> int:
+    """Store what the search has found, and return the events that it has used."""
+    request = storm.plan.request
     tree = isolate_test(
-        Path(request.suite), request.test, request.mode.schedule, request.seed, find_test(request).servers
+        Path(request.suite), request.test, request.mode.schedule, request.seed, storm.test.servers
     )
     ends_at = time.monotonic() + max(events, USUAL_EVENTS) * SECONDS_AN_EVENT
     with (
-        closing(TreeRunner(jobs, lambda: time.monotonic() > ends_at)) as runner,
+        closing(TreeRunner(min(jobs or cores(), MOST_JOBS), lambda: time.monotonic() > ends_at)) as runner,
         closing(open_screen()) as screen,
-        suppress(RunCancelled),
     ):
         screen.live(lambda: f"finding out what a defect needs: {runner.runs} runs so far; Ctrl-C skips this")
         repeats = Repeats(
             runner,
             ShrinkTarget(request=request, named=storm.plan.named, sound=sound_for(request)),
-            own=_keys([storm.defect], request.implementation) - others,
-            others=others,
+            own=search.own,
+            others=search.others,
             events=events,
-            longest=max(LONGEST_RUN, 2 * storm.trace.read_bytes().count(b"\n")),
+            longest=storm.longest,
         )
-        return NeedsSearch(
-            repeats,
-            Candidate(tree=tree, seed=request.seed, result=result),
-            thread="goroutine" if request.location.language.is_package else "thread",
-            is_like_course=_is_like_course(storm),
-        ).run()
-    return None
+        needs = None
+        with suppress(RunCancelled):
+            needs = NeedsSearch(
+                repeats,
+                Candidate(tree=tree, seed=request.seed, result=storm.result),
+                thread="goroutine" if request.location.language.is_package else "thread",
+                is_like_course=_is_like_course(storm),
+            ).run()
+    if needs:
+        AtomicFile(storm.folder / NEEDS_FILE).write_value(msgspec.to_builtins(needs))
+    if is_last_try or not repeats.has_reached_bound:
+        (storm.folder / OPEN_SEARCH_FILE).unlink(missing_ok=True)
+    return repeats.used_events
 
 
-def _keys(defects: Sequence[Defect], implementation: str) -> set[FailureKey]:
+def _keys(defects: Sequence[Defect], implementation: str) -> frozenset[FailureKey]:
     results = (record.result for defect in defects for record in defect.records)
-    return {key for result in results if (key := failure_key(result, implementation))}
+    return frozenset(key for result in results if (key := failure_key(result, implementation)))
 
 
 def _is_like_course(storm: _Storm) -> bool:

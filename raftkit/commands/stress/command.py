@@ -117,7 +117,14 @@ class StressCommand(BatchCommand):
         self._search.wait()
         from raftkit.commands.needs.session import find_needs  # only failures need it
 
-        find_needs(progress.folder, progress.find_defects().defects, jobs, progress.warn)
+        find_needs(
+            progress.folder,
+            progress.find_defects().defects,
+            jobs,
+            progress.warn,
+            runs=progress.done - progress.before,
+            events=progress.session_events,
+        )
 
     def after_pass(self, progress: RunProgress) -> str:
         if progress.findings.first_runs or self._options.quiet:

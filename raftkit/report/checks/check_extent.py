@@ -1,11 +1,13 @@
 """How much a command has checked. Without that, "no finding" could also mean that raftkit has not looked."""
 
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
 from raftkit.model.harshness import Harshness
 from raftkit.support.text import format_count, pluralize, sanitize_line
 
 HELP = "see `raftkit docs findings`"
+DETAILS = "see `raftkit runs show`"
+NONE_CHOSEN = "none of the runs that are chosen for checks has passed"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,24 +55,55 @@ class CheckExtent:
         return fields
 
     def lines(self, *, is_clean: bool = False) -> list[str]:
-        """Return the lines that say it, or none for a command that was not to check anything.
+        """Return all lines that say it, or none for a command that was not to check anything.
 
         ``is_clean`` says that the command has neither a finding nor a failure.
         """
-        if not (self.runs or self.harsh_unchecked or self.reason or self.with_crashes or self.why_no_crashes):
+        if not self._expects_checks:
             return []
+        lines = [self._summary(is_clean=is_clean), *self._fault_lines(), *self._crash_gaps()]
+        if self.reason:
+            lines.append(f"{sanitize_line(self.reason)}; {HELP}")
+        return lines
+
+    def screen_lines(self, *, is_clean: bool, width: int | None) -> list[str]:
+        """Return at most one line, for the last screen of a command. ``raftkit runs show`` has all ``lines``."""
+        gaps = [sanitize_line(self.reason)] if self.reason else []
+        gaps += self._crash_gaps()
+        # Whoever has a defect to mend need only hear of gaps that will remain when it is mended.
+        is_needless = not is_clean and gaps in ([], [NONE_CHOSEN])
+        if is_needless or not self._expects_checks:
+            return []
+        counts = (
+            replace(self, runs=self.runs - self.only_messages, only_messages=0) if self.with_fields else self
+        )
+        summary = counts._summary(is_clean=is_clean)
+        if not gaps:
+            return [summary]
+        whole = f"{summary}: {'; '.join(gaps)}"
+        if width is None or len(whole) <= width:
+            return [whole]
+        return [f"{summary}; {DETAILS}"]
+
+    @property
+    def _expects_checks(self) -> bool:
+        return bool(
+            self.runs or self.harsh_unchecked or self.reason or self.with_crashes or self.why_no_crashes
+        )
+
+    def _crash_gaps(self) -> list[str]:
+        if not self.why_no_crashes:
+            return []
+        return [f"crashes after saves were not fully tested: {sanitize_line(self.why_no_crashes)}"]
+
+    def _summary(self, *, is_clean: bool) -> str:
         clauses = ["no finding"] if is_clean and self.with_fields else []
         earlier = self.runs - self.with_fields - self.only_messages
         if earlier:
             clauses.append(f"an earlier version has checked {pluralize(earlier, 'run')}")
         if self.with_fields or self.only_messages or not earlier:
             clauses.append(self._rules_text())
-        lines = ["; ".join(clauses), *self._fault_lines()]
-        if self.why_no_crashes:
-            lines.append(f"crashes after saves were not fully tested: {sanitize_line(self.why_no_crashes)}")
-        if self.reason:
-            lines.append(f"{sanitize_line(self.reason)}; {HELP}")
-        return lines
+        return "; ".join(clauses)
 
     @property
     def harsh_unchecked(self) -> int:

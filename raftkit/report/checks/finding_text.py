@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
+from raftkit.explain.server_names import short_headline
 from raftkit.model import WRONG_STEP
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
@@ -72,24 +73,21 @@ def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) 
 def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
     """Return all that a summary says of a finding."""
     more = more_text(finding.record)
+    failure = finding.record.failure
+    head_has_title = failure.kind == WRONG_STEP and short_headline(failure.summary) in finding_sentence(
+        finding
+    )
     return [
         *finding_head(finding, width, runs),
-        *short_report(finding.record, width, detail),
+        *short_report(finding.record, width, detail, has_title=not head_has_title),
         *([f"  more    {more}"] if more else []),
     ]
 
 
 def closing_findings(
-    found: Sequence[ReportedFinding],
-    runs: int,
-    below: Sequence[str],
-    width: int,
-    statistics: Sequence[str] = (),
+    found: Sequence[ReportedFinding], runs: int, below: Sequence[str], width: int
 ) -> list[str]:
-    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``.
-
-    Of these, the ``statistics`` may give way. If they do, they are among the returned lines.
-    """
+    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``."""
     first, *others = found
     above = [line for each in reversed(others) for line in (*finding_report(each, runs, width), "")]
 
@@ -105,7 +103,7 @@ def closing_findings(
             *(shorten(name, width) for name in names[:listed]),
         ]
 
-    return [*above, *shrunk(last, width, ROWS - count_rows(below, width), statistics)]
+    return [*above, *shrunk(last, width, ROWS - count_rows(below, width))]
 
 
 def beside_defects(

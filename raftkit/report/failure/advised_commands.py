@@ -41,11 +41,11 @@ def advised_commands(record: ReportedResult) -> dict[str, str]:
     return {name: f"raftkit {name} {record.argument}".rstrip() for name in works if works[name]}
 
 
-def more_text(record: ReportedResult, *, is_short: bool = False) -> str:
+def more_text(record: ReportedResult) -> str:
     """Return the text of the row ``more``, which ends the last screen; empty if nothing of the failure is kept."""
     commands = advised_commands(record)
     view = "timeline" if "timeline" in commands else "logs"
-    names = ("why", "debug") if is_short else ("why", view, "debug")
+    names = ("why", view, "debug")
     return ", ".join(f"`{commands[name]}`" for name in names if name in commands)
 
 

@@ -10,6 +10,7 @@ from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.failure.advised_commands import advised_commands, with_argument
 from raftkit.report.failure.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.failure.field_facts import fact_lines
+from raftkit.report.failure.needs import Needs
 from raftkit.report.failure.service_rows import call_rows, is_symptom
 from raftkit.report.failure.source_listing import code_place, listing_lines, with_paths, with_whole_function
 from raftkit.report.failure.wait_rows import wait_lines
@@ -187,6 +188,11 @@ def assumptions(failure: Failure) -> str:
         "this failure may be a false alarm, and you should declare the right meaning (raftkit docs "
         f"contract). Learned: {'; '.join(failure.learned)}"
     )
+
+
+def needs_lines(needs: Needs, width: int | None) -> list[str]:
+    """Return the row ``needs`` alone, for a search that has ended after its report was printed."""
+    return _row("needs", _prose(needs.text_with_evidence, _room(width))).split("\n")
 
 
 def decided_lines(

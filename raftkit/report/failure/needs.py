@@ -8,6 +8,8 @@ import msgspec
 
 NEEDS_FILE = "needs.json"
 """In the folder of the failure that a defect's report shows."""
+OPEN_SEARCH_FILE = "needs-search.json"
+"""In the same folder, as long as the search is left to ``raftkit why``."""
 FEWEST_FAILURES = 5
 """If an ingredient makes no difference, the first five failures are all in runs with it once in 32 searches."""
 FEWEST_WITHOUT = 10
@@ -55,6 +57,11 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
     comparison: SeedComparison | None = None
 
     @property
+    def is_known(self) -> bool:
+        """Whether the runs support a statement. Reports show nothing of a comparison that is not clear."""
+        return self.comparison is None or self.comparison.is_clear
+
+    @property
     def can_cost_points(self) -> bool | None:
         """Whether the course's tests have all that the defect needs; None if that is not known."""
         if not self.is_like_course:
@@ -66,6 +73,7 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def text(self) -> str:
         """One sentence. What matters most comes first, since a small screen has room only for its beginning."""
+        assert self.is_known
         enough = _enough_text(self.enough)
         if not self.is_like_course:
             return f"It needs {enough}, besides the test's own calls."
@@ -74,8 +82,6 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
                 return f"It can cost you points: it needs {enough}."
             return f"It needs {enough}, so it can cost you points."
         lacking = _listed(compared.ingredients, "or")
-        if not compared.is_clear:
-            return f"It may need {lacking}, {LACKED}; the repeats were not enough to tell."
         return f"It needs {lacking}, {f'{HAVE} {compared.instead}' if compared.instead else LACKED}."
 
     @property
@@ -83,27 +89,25 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
         """The sentence, and the runs that it rests on."""
         if (compared := self.comparison) is None:
             return self.text
-        unclear = (
-            f", and {compared.unclear_without} failed in another way" if compared.unclear_without else ""
-        )
         counts = (
             f" With that, {compared.failed} of {compared.runs} other seeds had this failure. Without it, "
-            f"{compared.passed_without} passed{unclear}."
+            f"{compared.passed_without} passed."
         )
-        has_runs = compared.runs or compared.passed_without or compared.unclear_without
-        return f"{self.text}{counts if has_runs else ''} It has failed with {_listed(self.enough, 'and')}."
+        return f"{self.text}{counts} It has failed with {_listed(self.enough, 'and')}."
 
 
 def load_needs(folder: Path) -> Needs | None:
-    """Return what was found for the failure in a folder; None if nothing was, or the file is damaged."""
+    """Return what was found for the failure in a folder; None if nothing is known, or the file is damaged."""
     with contextlib.suppress(OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         needs = msgspec.json.decode((folder / NEEDS_FILE).read_bytes(), type=Needs)
-        return needs if needs.comparison is None or (needs.comparison.ingredients and needs.enough) else None
+        is_whole = needs.comparison is None or (needs.comparison.ingredients and needs.enough)
+        if is_whole and needs.is_known:
+            return needs
     return None
 
 
 def needs_row(needs: Needs | None, drawn: str) -> tuple[str, str]:
-    """Return the label and the text of the row. Without a search, it lists what the seed has ``drawn``."""
+    """Return the label and the text of the row. If nothing is known, it lists what the seed has ``drawn``."""
     return ("needs", needs.text) if needs else ("setup", drawn)
 
 

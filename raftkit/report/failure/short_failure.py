@@ -1,9 +1,9 @@
 """A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it.
 
-If the last screen is too small, it leaves things out in this order. First go the names of other tests, and the rows
-``test`` and ``assumes``. The failure rates and the folder move above the report. Then go the lines of code beyond
-seven, the end of the list of defects, the row ``try``, all ``fields`` but one, and further lines of code. The marked
-line and the ``stack`` stay. Last, the cause loses its final sentences.
+If the last screen is too small, it leaves things out in this order. First go other wrong steps, and the rows ``test``
+and ``assumes``. Then go the lines of code beyond seven, the end of the list of defects, the ``fields``, further lines
+of code, and the names of the tests. Last, the cause loses its final sentences. The marked line, the ``stack`` and the
+broken rule in the row ``try`` stay.
 """
 
 import re
@@ -79,9 +79,10 @@ class Detail:
         prose: Rows for each other text.
         source: Lines of source, the most telling ones.
         fields: Facts about fields.
-        has_extras: Whether to show what does not change the next step: other tests, and other wrong steps.
+        has_fields_beside_advice: Whether a report with a rule shows them, too. Without one, they are its best lead.
+        has_extras: Whether to show what does not change the next step, such as other wrong steps.
+        has_tests: Whether to name the tests that have the defect.
         has_context: Whether to show the rows ``test`` and ``assumes``.
-        has_statistics: Whether the failure rates of a batch stand below the report, and not above it.
     """
 
     cause: int = LONGEST_CAUSE
@@ -89,9 +90,10 @@ class Detail:
     prose: int = LONGEST_TEXT
     source: int = MOST_EXCERPT_LINES
     fields: int = MOST_FIELD_FACTS
+    has_fields_beside_advice: bool = True
     has_extras: bool = True
+    has_tests: bool = True
     has_context: bool = True
-    has_statistics: bool = True
 
 
 WHOLE = Detail()
@@ -103,6 +105,8 @@ def short_report(
     detail: Detail = WHOLE,
     alike: Sequence[ReportedResult] = (),
     likely: Sequence[ReportedResult] = (),
+    *,
+    has_title: bool = True,
 ) -> list[str]:
     """Return a failure's paragraph, with the tests of all results that have its reason, or ``likely`` have it."""
     room, failure = _room(width), record.failure
@@ -111,8 +115,9 @@ def short_report(
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
     assumes = ASSUMES if failure.learned and detail.has_context else ""
+    first_rows = in_short if has_title else rows_below_title
     return [
-        *in_short(record, width, detail),
+        *first_rows(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
         *(
             line
@@ -124,10 +129,10 @@ def short_report(
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *(_whole(*row) for row in faster_rows(record.repeat, failure)),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
-        *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),
+        *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_tests else []),
         *(
             _row("likely", f"the same reason in {_tests(likely)}", room, LONGEST_HEAD)
-            if likely and detail.has_extras
+            if likely and detail.has_tests
             else []
         ),
     ]
@@ -215,6 +220,10 @@ class _Rows:
             last_words(failure, min(detail.prose, LAST_WORDS) if code else detail.prose)
         ):
             yield from self.text("" if number else "output", line, min(detail.prose, LONGEST_HEAD))
+        if code and code.basis is CodeBasis.UNWRITTEN:
+            return  # its fields would only show that nothing has happened
+        if shown.advice and not detail.has_fields_beside_advice:
+            return
         facts = telling_facts(shown.fields, code)[: detail.fields]
         yield from fact_lines(facts, self.label("fields"), _room(self.width), self.spec)
 

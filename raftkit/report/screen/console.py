@@ -171,11 +171,11 @@ class Console:
         self._unexplained: set[int] = set()
         """The places of those whose report is printed later, if at all."""
         self._keys: set[tuple[str, ...]] = set()
-        self._without_line = 0
-        """How many failures have got no lines, because they look like an earlier one."""
         self._headed = ""
         self._seed_shown: int | None = None
         self._warned: set[str] = set()
+        self._warnings_of_passes: list[str] = []
+        """They wait for the summary: among the lines of the tests, they would scroll away unread."""
         self._covered: list[str] = []
 
     def first_line(self, seeds_text: str, why: str) -> None:
@@ -196,7 +196,7 @@ class Console:
     def result(
         self, record: ReportedResult, *, in_full: bool = False, is_explained_later: bool = False
     ) -> None:
-        """Print how a test went. Failures are explained at the end; behind the first of a defect they only count.
+        """Print how a test went. Failures are explained at the end.
 
         ``in_full`` means for this result what it means for the whole console. A failure that
         ``is_explained_later`` gets its report from :meth:`explained`.
@@ -207,15 +207,17 @@ class Console:
                 self._screen.line(line)
         if result.app_variables and not (self._covered and APP_PART_UNREAD in result.app_variables):
             self._covered = covered_lines(result.app_variables)
-        for warning in result.warnings:
-            self.warn(with_argument(warning, record.argument))
+        warnings = [with_argument(warning, record.argument) for warning in result.warnings]
+        if result.verdict.is_fine:
+            self._warnings_of_passes += warnings
+        else:
+            for warning in warnings:
+                self.warn(warning)
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
         is_new = has_failed and self._add_failure(record)
         if has_failed and is_explained_later:
             self._unexplained.add(len(self._failures) - 1)
-        is_known = has_failed and not is_new and self._headed != result.id
-        self._without_line += is_known
-        if is_known or (self.is_quiet and result.verdict.is_fine):
+        if self.is_quiet and result.verdict.is_fine:
             return
         # These come test by test, not seed by seed.
         is_last = self._storms_last and comes_last(result.part, result.id)
@@ -292,9 +294,6 @@ class Console:
         self._screen.close()
         if not self.is_quiet and any(result.servers for result in results):
             self._screen.line(LEGEND, "dim")
-        if self._without_line and not self.is_quiet:
-            others = pluralize(self._without_line, "test")
-            self._screen.line(f"not listed above: {others} that ended like one before", "dim")
         last = last_line(
             ending,
             results,
@@ -305,12 +304,13 @@ class Console:
             self._missing,
             len(checks.findings),
         )
-        checked = checks.extent.lines(is_clean=not (self._failures or checks.findings))
+        is_clean = not (self._failures or checks.findings)
         if is_github_actions():
             from raftkit.report.files.github import finding_annotations, publish_run
 
             remarks = RemarksTold(result.remarks for result in results).lines()
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
+            checked = checks.extent.lines(is_clean=is_clean)
             publish_run(
                 last,
                 [*table(results, self._planned, ending), *unchecked, *remarks, *checked, *ending.reasons],
@@ -320,8 +320,8 @@ class Console:
         if self._failures or checks.findings:
             last = in_one_row(last, self._screen.width)
         below = [*(self._covered if ending.has_passed else ()), *next_step.splitlines()]
-        if checks.extent.reason or checks.findings or not self.is_quiet:
-            below[:0] = checked
+        if checks.extent.reason or not self.is_quiet:
+            below[:0] = checks.extent.screen_lines(is_clean=is_clean, width=self._screen.width)
         if self._failures:
             for line in ending.reasons:  # the last screen belongs to the first defect
                 self._screen.line(line, "yellow")
@@ -338,13 +338,20 @@ class Console:
         """Print the table, what was not judged, and the remarks."""
         is_whole = bool(results) and not self.is_quiet
         if is_whole:
-            for line in ["", *table(results, self._planned, ending), ""]:
+            self._screen.line("")
+        if is_whole and len(_parts(results)) > 1:  # the row of a single part would repeat the last line
+            for line in [*table(results, self._planned, ending), ""]:
                 self._screen.line(line)
+        self._print_warnings_of_passes()
         unchecked = UncheckedSummary(result.not_judged for result in results).lines() if is_whole else []
         for line in [*unchecked, *RemarksTold(result.remarks for result in results).lines()]:
             self._screen.line(line, "yellow")
         if is_whole and (printed := sum(result.printed_lines for result in results)) and not self._in_full:
             self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
+
+    def _print_warnings_of_passes(self) -> None:
+        for warning in self._warnings_of_passes:
+            self.warn(warning)
 
     def _print_findings(self, checks: CheckSummary, below: list[str]) -> None:
         """Print the findings of a run without failures."""
@@ -374,6 +381,7 @@ class Console:
         if len({result.part for result in results}) > 1 and not self.is_quiet:
             for line in ["", *table(results, self._planned)]:
                 screen.line(line)
+        self._print_warnings_of_passes()
         notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
         if has_cause(defects[0].shown.failure):  # else the missing checks might have found one
             notes = notes[:2]

@@ -32,11 +32,13 @@ def heading(part: str, title: str) -> str:
 
 
 def ending(result: Result) -> str:
-    """The line that says how it went, columns as wide as the lab's."""
+    """The line that says how it went, columns as wide as the lab's. A failure ends with the name that runs it."""
     if result.verdict is Verdict.NOT_RUN:
         return f"  ... {WORDS[result.verdict]}"
     numbers = f"{result.lab_seconds:4.1f}"
     if result.servers:  # otherwise nothing was counted
         numbers += f"  {result.servers} {result.rpcs:4d} {result.bytes:7d} {result.commits:4d}"
     word = "inconclusive" if result.is_excused else WORDS[result.verdict]
-    return f"  ... {word} --  {numbers}"
+    if result.verdict.is_fine:
+        return f"  ... {word} --  {numbers}"
+    return f"  ... {word} --  {numbers}  {sanitize_line(result.id)}"

@@ -66,13 +66,13 @@ def closing_lines(
     report: Report = defect_report,
     *,
     are_grouped: bool = True,
-    statistics: Sequence[str] = (),
+    has_counts: bool = True,
 ) -> list[str]:
     """Return all reports. The list, the first report and the lines ``below``, which the caller prints, fit a screen.
 
     Args:
         are_grouped: False if their lines were not looked for. One bug may then be several of the ``defects``.
-        statistics: Those of the lines ``below`` that may give way. If they do, they are among the returned lines.
+        has_counts: Whether the first line counts the failures, too.
     """
     width, noun = width or COLUMNS, "defect" if are_grouped else "symptom"
     lines: list[str] = []
@@ -81,34 +81,27 @@ def closing_lines(
         lines += [f"{word} {number}", *report(defect, width, WHOLE), ""]
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
 
+    heading = _counts_text(defects, counts, noun, has_counts=has_counts)
+
     def last(detail: Detail, listed: int) -> list[str]:
-        return [*_overview(defects, counts, listed, width, noun), *report(defects[0], width, detail)]
+        return [*_overview(defects, heading, listed, width), *report(defects[0], width, detail)]
 
-    return [*lines, *shrunk(last, width, rows, statistics)]
+    return [*lines, *shrunk(last, width, rows)]
 
 
-def shrunk(
-    lines_for: Callable[[Detail, int], list[str]], width: int, rows: int, statistics: Sequence[str] = ()
-) -> list[str]:
-    """Return the fullest lines that leave the spare rows free. ``lines_for`` also gets the rows for a list.
-
-    The caller has kept further rows for its ``statistics``. If those rows are needed, the result begins with them.
-    """
-
-    def room(detail: Detail) -> int:
-        return rows - SPARE_ROWS + (0 if detail.has_statistics else count_rows(statistics, width))
+def shrunk(lines_for: Callable[[Detail, int], list[str]], width: int, rows: int) -> list[str]:
+    """Return the fullest lines that leave the spare rows free. ``lines_for`` also gets the rows for a list."""
+    room = rows - SPARE_ROWS
 
     def fits(step: tuple[Detail, int]) -> bool:
-        return count_rows(lines_for(*step), width) <= room(step[0])
+        return count_rows(lines_for(*step), width) <= room
 
-    with_advice = [step for step in _ever_shorter() if step[0].has_advice]
-    steps = with_advice if fits(with_advice[-1]) else [*_ever_shorter()][len(with_advice) :]
-    detail, listed = steps[bisect_left(steps, True, hi=len(steps) - 1, key=fits)]
-    lines = lines_for(detail, listed)
+    steps = [*_ever_shorter()]
+    lines = lines_for(*steps[bisect_left(steps, True, hi=len(steps) - 1, key=fits)])
     # Only a path or a command of several hundred characters is still too long.
-    while len(lines) > 1 and count_rows(lines, width) > room(detail):
+    while len(lines) > 1 and count_rows(lines, width) > room:
         lines.pop()
-    return lines if detail.has_statistics else [*statistics, *lines]
+    return lines
 
 
 def _ever_shorter() -> Iterator[tuple[Detail, int]]:
@@ -116,24 +109,26 @@ def _ever_shorter() -> Iterator[tuple[Detail, int]]:
     yield (detail := WHOLE), LONG_LIST
     yield (detail := replace(detail, has_extras=False)), LONG_LIST
     yield (detail := replace(detail, has_context=False)), LONG_LIST
-    yield (detail := replace(detail, has_statistics=False)), LONG_LIST
-    sources = range(WHOLE.source, USUAL_EXCERPT - 1, -1)
-    for source in sources:
+    for source in range(WHOLE.source, USUAL_EXCERPT - 1, -1):
         yield (detail := replace(detail, source=source)), LONG_LIST
     yield from ((detail, listed) for listed in (6, 4, SHORT_LIST))
-    # The advice goes before any fact. Its rows may then leave room for more of the code around the step.
-    for source in sources:
-        yield (detail := replace(detail, source=source, has_advice=False)), SHORT_LIST
     yield (detail := replace(detail, fields=2)), SHORT_LIST
     yield (detail := replace(detail, prose=3, fields=1)), SHORT_LIST
+    yield (detail := replace(detail, has_fields_beside_advice=False)), SHORT_LIST
 
     for source in reversed(range(1, USUAL_EXCERPT)):
+        if source == SHORT_EXCERPT:
+            yield (detail := replace(detail, has_tests=False)), SHORT_LIST
         if source < SHORT_EXCERPT:
             yield (detail := replace(detail, prose=2)), SHORT_LIST
         yield (detail := replace(detail, source=source)), SHORT_LIST
     yield (detail := replace(detail, prose=1)), SHORTEST_LIST
 
-    for rows in (8, 6, 4, 3, 2, 1):
+    for rows in (8, 6, 4, 3):
+        yield (detail := replace(detail, cause=rows)), SHORTEST_LIST
+    # The broken rule says what to change, so it gives way only to the beginning of the cause.
+    yield (detail := replace(detail, has_advice=False)), SHORTEST_LIST
+    for rows in (2, 1):
         yield (detail := replace(detail, cause=rows)), SHORTEST_LIST
 
 
@@ -143,7 +138,7 @@ def count_rows(lines: Sequence[str], width: int) -> int:
     return sum(max(1, -(-cells.width(row) // width)) for row in rows)
 
 
-def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str) -> str:
+def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str, *, has_counts: bool) -> str:
     """Return ``2 defects, 8 failed tests``, with the numbers of the last line."""
     found = sum(not (defect.is_inconclusive or defect.is_total_limit) for defect in defects)
     results = (each.result for defect in defects for each in (*defect.records, *defect.likely))
@@ -151,17 +146,19 @@ def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str) -> str:
     unit = (
         "failed test" if len(tests) == counts.failed else "failed run"
     )  # a test can fail with several seeds
-    text = f"{pluralize(found, noun)}, {pluralize(counts.failed, unit)}" if found else "no defect found"
-    if inconclusive := counts.shown["inconclusive"]:
+    text = pluralize(found, noun) if found else "no defect found"
+    if found and has_counts:
+        text += f", {pluralize(counts.failed, unit)}"
+    inconclusive = counts.shown["inconclusive"]
+    if inconclusive and has_counts:
         text += f", {inconclusive:,} inconclusive"
     if counts.over_limit or any(defect.is_total_limit for defect in defects):
         text += "; the run reached its total limit"
     return text
 
 
-def _overview(defects: Sequence[Defect], counts: Counts, most: int, width: int, noun: str) -> Iterator[str]:
-    """The counts, and a list of at most so many rows. A single defect needs no list."""
-    text = _counts_text(defects, counts, noun)
+def _overview(defects: Sequence[Defect], text: str, most: int, width: int) -> Iterator[str]:
+    """The heading's ``text``, and a list of at most so many rows. A single defect needs no list."""
     if len(defects) == 1:
         code = defects[0].shown.failure.code
         yield shorten(f"{text}: {headline(defects[0].shown)}", width) if code and code.headline else text

@@ -3,6 +3,7 @@
 import mmap
 import re
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 
 from raftkit.linearizability import excerpt, first_difference
@@ -51,6 +52,15 @@ _OWN = re.compile(r"^(?:=== |--- |PASS$|FAIL$|goroutine )")
 _DUMP_MARKS = (b"SIGQUIT: quit\n", b"panic: ", b"fatal error: ")
 """How Go's runtime begins its last words, wherever the lab's last line had come to."""
 _GAVE_UP = b"info: linearizability check timed out"
+_TESTER_WARNINGS = (
+    # The course prints no newline behind this one, so the lab's next words may follow at once.
+    re.compile(rb"warning: (term changed(?: even though there were no failures|(?: [\w,]{1,30}){0,12}))"),
+    re.compile(rb"_test\.go:\d{1,9}: warning: ([^\n\x0e]{1,200})"),
+)
+"""A lab's own prints may begin with ``warning:``, too. So only the course's words count, and what a test has logged."""
+_LABGOB_WARNINGS = (re.compile(rb"labgob (?:warning|error): ([^\n]{1,200})"),)
+MOST_WARNINGS = 5
+"""For each pattern."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +87,8 @@ class GoTestOutput:
         dump: The panic and the stacks with which the process ended, if it did.
         race: The first report of Go's race detector.
         search_gave_up: Whether the tester says so of a search for linearizability. In real time, no note does.
+        tester_warnings: The tester's warnings, such as that the term has changed without a failure.
+        labgob_warnings: Those of the course's encoder, such as that a field's name is in lower case.
     """
 
     title: str = ""
@@ -89,6 +101,8 @@ class GoTestOutput:
     race: str = ""
     numbers: Numbers = Numbers()
     search_gave_up: bool = False
+    tester_warnings: tuple[str, ...] = ()
+    labgob_warnings: tuple[str, ...] = ()
 
     @property
     def last_words(self) -> tuple[str, ...]:
@@ -110,6 +124,8 @@ def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) 
         race = next(race_reports(data), "") if has_races else ""
         search_gave_up, (complaint, place) = data.find(_GAVE_UP) >= 0, _complaint(data)
         difference, excerpts = _difference(data)
+        tester_warnings = _warnings(data, _TESTER_WARNINGS)
+        labgob_warnings = _warnings(data, _LABGOB_WARNINGS)
     numbers = _NUMBERS.search(text)
     return GoTestOutput(
         title=_title(text),
@@ -122,6 +138,8 @@ def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) 
         race=race,
         numbers=Numbers(*map(int, numbers.groups("0"))) if numbers else Numbers(),
         search_gave_up=search_gave_up,
+        tester_warnings=tester_warnings,
+        labgob_warnings=labgob_warnings,
     )
 
 
@@ -169,6 +187,16 @@ def _complaint(data: mmap.mmap) -> tuple[list[str], str]:
         if found := pattern.search(data):
             return [line.strip() for line in _decode(found["text"]).split("\n")], _decode(found["place"])
     return [""], ""
+
+
+def _warnings(data: mmap.mmap, patterns: tuple[re.Pattern[bytes], ...]) -> tuple[str, ...]:
+    """Return each text once. The whole output is searched, since a lab's prints may bury a warning in its middle."""
+    texts = [
+        _decode(found[1]).strip()
+        for pattern in patterns
+        for found in islice(pattern.finditer(data), MOST_WARNINGS)
+    ]
+    return tuple(dict.fromkeys(texts))
 
 
 def _in_one_line(complaint: list[str], excerpts: dict[str, str]) -> str:

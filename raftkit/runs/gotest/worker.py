@@ -205,10 +205,14 @@ def _slow_agreement(run: GoTestRun) -> SlowAgreement | None:
 
 
 def _warnings(test: str, run: GoTestRun, mode: RunMode) -> tuple[str, ...]:
+    # Those of labgob do not name the test: every test has the same ones, and a screen shows each text once.
+    warnings = [f"labgob: {text}" for text in run.output.labgob_warnings]
+    if not run.is_harsh:  # raftkit's own pauses can make the term of a correct lab change
+        warnings += [f"{test}: {text}" for text in run.output.tester_warnings]
     check = run.check
     if mode.checks_rules and check is not None and check.blind_spot and not check.could_not_start:
-        return (f"not all rules of Raft were checked in {test}: {check.blind_spot}",)
-    return ()
+        warnings.append(f"not all rules of Raft were checked in {test}: {check.blind_spot}")
+    return tuple(warnings)
 
 
 def _output_of(run: GoTestRun, most_bytes: int) -> str:

@@ -16,6 +16,7 @@ from raftkit.runner.explaining.examining_limits import (
     has_open_blame,
     with_reason_for_no_line,
 )
+from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.runner.request import RunRequest
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import SavedRun
@@ -72,21 +73,9 @@ def find_unexamined(run: SavedRun) -> UnexaminedFailure | None:
         return (
             None  # an endless loop has its line in its stack, and would take minutes in an instrumented run
         )
-    is_in_place = os.path.isabs(kept.trace_file) and Path(kept.trace_file).is_relative_to(folder)
-    if not is_in_place or states_file(trace).exists() or not os.access(folder, os.W_OK):
+    if not is_in_place(kept, folder) or states_file(trace).exists() or not os.access(folder, os.W_OK):
         return None
-    result = Result(
-        id=kept.id,
-        part=kept.part,
-        title=kept.title,
-        verdict=verdict,
-        seed=kept.seed,
-        cpu_seconds=kept.cpu_seconds,
-        slow_ns=round(kept.slow_seconds * SECOND),
-        trace_digest=kept.trace_digest,
-        trace_file=str(trace),
-        failure=read_failure(kept.failure),
-    )
+    result = result_to_repeat(kept, trace)
     request = replace(plan.request, trace_file=str(trace))
     lacks_reason = with_reason_for_no_line(request, result) != result  # examining it only adds that
     if recipe.implementation.changed_files or not (
@@ -94,3 +83,24 @@ def find_unexamined(run: SavedRun) -> UnexaminedFailure | None:
     ):
         return None
     return UnexaminedFailure(folder, request, result)
+
+
+def is_in_place(kept: SavedFailure, folder: Path) -> bool:
+    """Whether a result is still in the folder in which it was written."""
+    return os.path.isabs(kept.trace_file) and Path(kept.trace_file).is_relative_to(folder)
+
+
+def result_to_repeat(kept: SavedFailure, trace: Path) -> Result:
+    """Return as much of a stored result as a second run of it needs."""
+    return Result(
+        id=kept.id,
+        part=kept.part,
+        title=kept.title,
+        verdict=Verdict(kept.verdict),
+        seed=kept.seed,
+        cpu_seconds=kept.cpu_seconds,
+        slow_ns=round(kept.slow_seconds * SECOND),
+        trace_digest=kept.trace_digest,
+        trace_file=str(trace),
+        failure=read_failure(kept.failure),
+    )

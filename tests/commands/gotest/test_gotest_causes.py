@@ -102,7 +102,7 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert line_at(lab, failure["code"]["file"], failure["code"]["line"]) == KEEPS
     assert line_at(lab, failure["where"]["suite"], failure["where"]["line"]).startswith("cfg.agree(104")
     assert done.stdout.count("apply error") == 1
-    assert re.findall(r"(?m)^  (cause|code|fields)  ", done.stdout)[-3:] == ["cause", "code", "fields"]
+    assert re.findall(r"(?m)^  (cause|code|try)  ", done.stdout)[-3:] == ["cause", "code", "try"]
     assert failure["advice"].startswith("cut the log only")
     assert any(not fact["is_background"] for fact in failure["fields"])
     place = f"replication.go:{failure['code']['line']}"
@@ -135,7 +135,7 @@ def test_of_many_seeds_one_is_explained_and_the_others_on_request(lab, monkeypat
     monkeypatch.setenv("BUG", "votes")
     summary = gotest(lab, TEST, *ONCE, "-n", "3", "-o", "many").stdout
     assert "election.go:" in summary
-    assert re.findall(r"(?m)^ {9}(cause|code|fields)  ", summary)[-3:] == ["cause", "code", "fields"]
+    assert re.findall(r"(?m)^  (cause|code|try)  ", summary)[-3:] == ["cause", "code", "try"]
     first, second, third = (lab / "many" / f"{TEST}-{seed}" for seed in (1, 2, 3))
     assert [*lab.glob("many/*/trace.jsonl")] == [first / "trace.jsonl"]
     assert "election.go:" in said(lab, "why", second)[1]

@@ -98,7 +98,7 @@ def test_sleeping_costs_nothing(ended: dict[str, dict[str, Any]]) -> None:
 
 
 FEW = """
-func TestGood2A(t *testing.T) {}
+func TestGood2A(t *testing.T) { t.Log("warning: it is odd"); println("labgob warning: it may not work") }
 
 func TestBad2A(t *testing.T) { println("\\x1b[2J hidden"); t.Fatal("\\x1b]0;title\\x07bad") }
 
@@ -115,6 +115,7 @@ def test_what_is_said_can_be_repeated_and_moves_no_cursor(tmp_path: Path) -> Non
     assert "1 passed, 1 failed" in done.stdout
     assert "repeat     raftkit gotest TestBad2A --impl src/raft --seed 5" in done.stdout
     assert "hidden" in done.stdout
+    assert "warning: labgob: it may not work\nwarning: TestGood2A: it is odd\n" in done.stdout
 
 
 def test_the_limits_are_judged_on_the_lab_clock(tmp_path: Path) -> None:

@@ -191,7 +191,8 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     assert checked["runs"] > checked["with_slow_places"] >= 5
     rules = checked["rules"]
     assert f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} run" in done.stdout
-    assert f"and the messages of {checked['runs'] - checked['with_fields']} more" in done.stdout
+    shown = run_raftkit("runs", "show", cwd=tmp_path).stdout
+    assert f"and the messages of {checked['runs'] - checked['with_fields']} more" in shown
 
 
 @in_go

@@ -123,7 +123,7 @@ def test_the_total_limit_counts_the_tests_of_each_seed_in_order(lab: Path) -> No
 
 def test_tests_run_where_no_results_can_be_kept(tmp_path: Path, lab: Path) -> None:
     (tmp_path / ".raftkit").touch()
-    done = gotest(tmp_path, "kvraft", "Basic3A", "--impl", str(lab), "-n", "2")
+    done = gotest(tmp_path, "kvraft", "Basic3A", "--impl", str(lab), "-n", "2", "--keep", "all")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "warning: the results are not kept" in done.stdout
     assert "results are in" not in done.stdout

@@ -24,6 +24,7 @@ func TestSpeaks2A(t *testing.T) {
 	}
 }
 """
+COURSE_WARNING = "term changed even though there were no failures"
 
 
 def written(folder: Path, text: str) -> Path:
@@ -99,6 +100,26 @@ def test_a_panic_is_told_from_what_the_lab_printed(tmp_path: Path, own: str, dum
 )
 def test_the_numbers_of_each_edition_are_read(tmp_path: Path, line: str, numbers: Numbers) -> None:
     assert read_output(written(tmp_path, f"  ... Passed --{line}\n")).numbers == numbers
+
+
+@pytest.mark.parametrize(
+    ("text", "warning"),
+    [
+        ("warning: term changed even though there were no failuresS0 ticks\n", COURSE_WARNING),
+        (f"warning: {COURSE_WARNING}  ... Passed --   3.0  3   58   16840    0\n", COURSE_WARNING),
+        ("    raft_test.go:20: warning: the term changed\n", "the term changed"),
+        ("warning: my own print\nwarning: only one CPU, which may conceal locking bugs\n", None),
+    ],
+)
+def test_only_the_warnings_of_the_tester_are_read(tmp_path: Path, text: str, warning: str | None) -> None:
+    assert read_output(written(tmp_path, text)).tester_warnings == ((warning,) if warning else ())
+
+
+def test_a_warning_of_labgob_is_found_among_many_prints(tmp_path: Path) -> None:
+    warning = "lower-case field term of Entry in RPC or persist/snapshot will break your Raft"
+    prints = ("S0 ticks" * 100 + "\n") * 1500
+    output = read_output(written(tmp_path, prints + f"labgob error: {warning}\n" * 2 + prints))
+    assert output.labgob_warnings == (warning,)
 
 
 def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> None:

@@ -6,14 +6,16 @@ import signal
 from dataclasses import replace
 from pathlib import Path
 
+import msgspec
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.commands.needs.session import BOUND_VARIABLE, find_needs
+from raftkit.commands.needs.repeats import START_EVENTS, Repeats
+from raftkit.commands.needs.session import BOUND_VARIABLE, SHARE_OF_WORK, USUAL_EVENTS, find_needs
 from raftkit.model import Failure, Result, Verdict
 from raftkit.report.defects import find_defects
 from raftkit.report.failure.failure_layout import failure_text
-from raftkit.report.failure.needs import NEEDS_FILE, Needs, SeedComparison, load_needs
+from raftkit.report.failure.needs import NEEDS_FILE, OPEN_SEARCH_FILE, Needs, SeedComparison, load_needs
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runs.course_tests import has_course_test
@@ -39,7 +41,7 @@ LAST = Path(".raftkit/runs/last")
 @pytest.fixture(autouse=True)
 def _lab(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.delenv(BOUND_VARIABLE)
+    monkeypatch.setenv(BOUND_VARIABLE, str(USUAL_EVENTS))
     Path("drawn.yaml").write_text(SUITE.format(part="swarm"))
 
 
@@ -96,7 +98,7 @@ def test_ctrl_c_ends_only_the_search(monkeypatch):
     monkeypatch.setattr(
         "raftkit.commands.needs.repeats.Repeats._outcome", lambda *_: os.kill(os.getpid(), signal.SIGINT)
     )
-    find_needs(LAST, defects, 1, warnings.append)
+    find_needs(LAST, defects, 1, warnings.append, runs=1, events=0)
     assert warnings == ["the search for what a defect needs was interrupted; the verdicts are complete"]
     assert stored() == []
 
@@ -105,10 +107,39 @@ def test_ctrl_c_ends_only_the_search(monkeypatch):
 def test_a_search_that_is_too_slow_or_cannot_tell_two_defects_apart_gives_no_row(monkeypatch):
     defects, warnings = stored_defects(monkeypatch), []
     twin = find_defects([record("TestOther", "ElectedWithoutMajority")])
-    find_needs(LAST, [*defects, *twin], 1, warnings.append)
+    find_needs(LAST, [*defects, *twin], 1, warnings.append, runs=1, events=0)
     monkeypatch.setattr("raftkit.commands.needs.session.SECONDS_AN_EVENT", 0)
-    find_needs(LAST, defects, 1, warnings.append)
+    find_needs(LAST, defects, 1, warnings.append, runs=1, events=0)
     assert (stored(), warnings) == ([], [])
+
+
+@pytest.mark.slow
+def test_a_single_run_leaves_the_search_to_why_which_makes_it_once(monkeypatch):
+    monkeypatch.delenv(BOUND_VARIABLE)
+    code, text = failing("test")
+    assert (code, "setup servers: 4" in text, stored()) == (1, True, []), text
+    text = said("why")[1]
+    (needs,) = stored()
+    assert (needs.text, text.endswith(f"needs {needs.text_with_evidence}")) == (EVEN, True)
+    assert list(LAST.glob(f"*/{OPEN_SEARCH_FILE}")) == []
+
+
+@pytest.mark.slow
+def test_a_command_searches_with_a_fifth_of_its_work(monkeypatch):
+    defects, costs = stored_defects(monkeypatch), []
+    run = Repeats._run
+
+    def counted(*arguments):
+        outcome, candidate, events = run(*arguments)
+        costs.append(events)
+        return outcome, candidate, events
+
+    monkeypatch.setattr(Repeats, "_run", counted)
+    monkeypatch.delenv(BOUND_VARIABLE)
+    find_needs(LAST, defects, 1, pytest.fail, runs=10, events=65_000)
+    assert 0 < sum(costs) <= (10 * START_EVENTS + 65_000) / SHARE_OF_WORK
+    assert stored() == [None]  # nothing is known yet
+    assert len(list(LAST.glob(f"*/{OPEN_SEARCH_FILE}"))) == 1
 
 
 # -- The report
@@ -158,3 +189,10 @@ def test_which_tests_are_the_courses(part, test, is_of_course):
 def test_a_damaged_file_gives_no_row(text):
     Path(NEEDS_FILE).write_text(text)
     assert load_needs(Path()) is None
+
+
+@pytest.mark.parametrize(("failed", "is_shown"), [(5, True), (4, False)])
+def test_a_comparison_that_is_not_clear_gives_no_row(failed, is_shown):
+    needs = Needs(enough=("disk errors",), comparison=msgspec.structs.replace(CLEAR, failed=failed))
+    Path(NEEDS_FILE).write_bytes(msgspec.json.encode(needs))
+    assert (load_needs(Path()) == needs) is is_shown

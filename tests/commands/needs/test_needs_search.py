@@ -137,7 +137,7 @@ def test_a_test_beyond_the_labs_says_nothing_about_points(search):
 def test_seeds_that_pass_without_an_ingredient_prove_nothing_if_they_also_pass_with_it(search):
     needs = search(needing(rate=0))
     assert needs.can_cost_points is None
-    assert (needs.comparison.failed, needs.text.startswith("It may need ")) == (0, True)
+    assert (needs.comparison.failed, needs.is_known) == (0, False)
 
 
 @pytest.mark.slow

@@ -3,6 +3,7 @@
 import io
 import json
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 from msgspec import structs
@@ -10,7 +11,7 @@ from stress_fakes import asked, entry
 
 from raftkit.commands.gotest.report import OneSeedView
 from raftkit.commands.stress.json_report import stress_report
-from raftkit.model import NotJudged, Verdict
+from raftkit.model import Code, Failure, NotJudged, Result, Verdict
 from raftkit.report.ending import RunVerdict
 from raftkit.report.screen.console import ProgressLine
 from raftkit.report.screen.folding import fit
@@ -86,6 +87,25 @@ def test_one_seed_of_gotest_shows_the_processor_time_of_the_whole_command(progre
     assert capsys.readouterr().out.endswith(" real, 5.0 s CPU\n")
 
 
+def test_one_seed_of_gotest_prints_no_report_for_a_failure_that_repeats_another(tmp_path, capsys):
+    progress = RunProgress(tmp_path, asked(seeds=Seeds(first=1, count=1), is_gotest=True), jobs=1)
+    view = OneSeedView(progress, ProgressLine(2))
+    for test in ("Test0", "Test1"):
+        (tmp_path / f"{test}-1").mkdir()
+        failure = Failure(kind="Broken", summary="it broke", is_watch_deferred=True)
+        result = Result(id=test, part="2A", title=test, verdict=Verdict.FAILED, seed=1, failure=failure)
+        failed = entry(1, Verdict.FAILED, test, folder=f"{test}-1", result=result)
+        progress.add(failed)
+        view.add(failed)
+    (tmp_path / "Test0-1/trace.jsonl").touch()
+    first = progress.single_runs["Test0"]
+    examined = Failure(kind="Broken", summary="it broke", code=Code(file="raft.go", line=7, function="f"))
+    progress.update(structs.replace(first, result=replace(first.result, failure=examined)))
+    view.summary(progress, "")
+    screen = capsys.readouterr().out
+    assert (screen.count("Broken: it broke"), screen.count("FAILED --")) == (1, 2)
+
+
 def test_a_run_that_is_in_the_journal_twice_counts_once(progress):
     assert put(progress, entry(100), entry(100), entry(101), entry(5)) == 2
     assert progress.done == 2
@@ -108,7 +128,7 @@ def test_few_traces_are_kept_of_each_kind(progress, order, monkeypatch):
     assert (group.count, group.first[0].test, group.first[0].seed) == (6, "Test0", 100)
     assert group.broke.summary == "it broke at 100"
     text = "\n".join(line for line, _ in summary_lines(progress))
-    assert f"look     raftkit logs {progress.folder.name}/Test0-100" in text
+    assert f"`raftkit timeline {progress.folder.name}/Test0-100`" in text
 
 
 @pytest.mark.parametrize(
@@ -150,9 +170,10 @@ def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(progress):
         *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)),
     )
     text = "\n".join(line for line, _ in summary_lines(progress))
-    assert "1 ×  Broken: it broke at 103" in text
+    assert "\n1 defect\nBroken: it broke at 103\n" in text
     assert "repeat   raftkit test Test0 --impl v0.py --seed 103" in text
-    assert "1 of 10 failed: a failure rate of 10 %, between 0.25 % and 45 % at 95 % confidence" in text
+    assert "the failure rate is 10 %, between 0.25 % and 45 % at 95 % confidence" in text
+    assert (text.count("1 failed"), text.count("10 %"), text.count("45 %")) == (1, 1, 1)
     assert "30 runs left; to continue: raftkit stress --resume" in text
 
 
@@ -169,9 +190,9 @@ def test_groups_with_one_line_are_one_defect_and_why_begins_with_it(progress):
         put(progress, structs.replace(failed, broke=FailureSignature(kind=kind, summary="x")))
     progress.write_run()
     lines = [line for line, _ in summary_lines(progress)]
-    assert lines[lines.index("start with 1") + 1] == "    1 ×  One: x"
+    assert lines[lines.index("start with 1") + 1] == "1 ×  One: x"
     assert ["also", "1", "×", "Other:", "x"] in map(str.split, lines)
-    assert "2 defects, 5 failed runs" in lines
+    assert "2 defects" in lines
     assert SavedRun(progress.folder).selected_test == "Test1-103"
 
 
@@ -181,13 +202,14 @@ def test_a_narrow_screen_gets_no_broken_rows(progress):
         progress,
         *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)),
     )
+    put(progress, entry(100, test="Test1"))
     wide, narrow = (
         "\n".join(fit(line, width) for line, _ in summary_lines(progress, width)) for width in (100, 60)
     )
     assert "mean virtual s" in wide
     assert "mean virtual s" not in narrow
     assert "10 %  (0.25 % to 45 %)" in narrow
-    before_the_end = narrow.partition("30 runs left")[0].split("\n")
+    before_the_end = narrow.partition("29 runs left")[0].split("\n")
     assert [line for line in before_the_end if len(line) > 60 and "raftkit " not in line] == []
 
 
@@ -220,13 +242,16 @@ def test_spans_of_time():
 def test_each_test_has_its_own_rate(progress):
     put(progress, *(entry(seed, test="Test0") for seed in range(100, 108)))
     put(progress, *(entry(seed, Verdict.FAILED, "Test1") for seed in range(100, 108)))
-    ending = "\n".join(line for line, _ in summary_lines(progress)).partition("8 of 16 failed: ")[2]
-    assert ending.startswith("Test1 in 8 of 8, above 69 %; Test0 in 0 of 8, below 31 %\n")
+    rates = [line.split() for line, _ in summary_lines(progress) if "%" in line]
+    assert [" ".join([*row[:3], *row[-3:]]) for row in rates] == [
+        "Test0 8 0 below 31 %",
+        "Test1 8 8 above 69 %",
+    ]
 
 
 @pytest.mark.parametrize(
     ("kinds", "lacks_causes", "head"),
-    [("AB", True, "2 symptoms, "), ("AB", False, "2 defects, "), ("AA", True, "1 defect, ")],
+    [("AB", True, "2 symptoms"), ("AB", False, "2 defects"), ("AA", True, "1 defect")],
 )
 def test_failures_whose_lines_were_not_looked_for_are_not_called_several_defects(
     progress, kinds, lacks_causes, head
@@ -237,7 +262,7 @@ def test_failures_whose_lines_were_not_looked_for_are_not_called_several_defects
         put(progress, entry(seed, Verdict.FAILED, folder=f"Test0-{seed}", broke=broke))
     progress.lacks_causes = lacks_causes
     lines = [line for line, _ in summary_lines(progress)]
-    assert any(line.startswith(head) for line in lines)
+    assert head in lines
     assert any(line.startswith("to find a line: raftkit why ") for line in lines) == ("symptom" in head)
 
 
@@ -259,7 +284,7 @@ def test_a_defect_is_shown_with_what_its_seed_has_drawn(progress):
     (progress.folder / "Test0-100").mkdir()
     result = {"id": "Test0", "verdict": "failed", "seed": 100, "drawn": "servers: 4, links: halves"}
     (progress.folder / "Test0-100/result.json").write_text(json.dumps(result))
-    assert "         setup    servers: 4, links: halves" in [line for line, _ in summary_lines(progress)]
+    assert "  setup    servers: 4, links: halves" in [line for line, _ in summary_lines(progress)]
 
 
 @pytest.mark.parametrize(

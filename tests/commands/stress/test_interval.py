@@ -55,20 +55,15 @@ def test_a_rate_has_two_digits_that_count():
 
 
 def test_the_number_at_the_end():
-    assert sentence(binomial_interval(0, 1000)) == (
-        "0 of 1000 failed: the failure rate is below 0.3 % at 95 % confidence"
-    )
+    assert sentence(binomial_interval(0, 1000)) == ("the failure rate is below 0.3 % at 95 % confidence")
     assert sentence(binomial_interval(10, 100)) == (
-        "10 of 100 failed: a failure rate of 10 %, between 4.9 % and 18 % at 95 % confidence"
+        "the failure rate is 10 %, between 4.9 % and 18 % at 95 % confidence"
     )
-    assert (
-        sentence(binomial_interval(20, 20))
-        == "20 of 20 failed: the failure rate is above 86 % at 95 % confidence"
-    )
+    assert sentence(binomial_interval(20, 20)) == "the failure rate is above 86 % at 95 % confidence"
     assert sentence(binomial_interval(0, 0)) == "no run could be judged, so the failure rate is unknown"
 
 
 def test_a_test_that_ran_once_has_no_rate() -> None:
-    once, twice = RunCount(passed=1), RunCount(passed=2)
+    once, twice = RunCount(failed=1), RunCount(passed=2)
     assert not any("%" in text or "rate" in text for text, _ in counts_table([("A", once), ("B", once)]))
-    assert ["%" in text for text, _ in counts_table([("A", twice), ("B", once)])[1:]] == [True, False, True]
+    assert ["%" in text for text, _ in counts_table([("A", twice), ("B", once)])[1:]] == [True, False]

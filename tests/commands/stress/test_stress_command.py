@@ -20,7 +20,7 @@ def test_a_clean_run_ends_with_a_bound_on_the_rate(lab, raftkit):
     lab()
     done = raftkit("stress", "2A.yaml", "-n", "20", "-j", "2", "-o", "out", "--json", "o.json")
     assert (done.returncode, done.stderr) == (0, "")
-    assert "0 of 40 failed: the failure rate is below 7.2 % at 95 % confidence" in done.stdout
+    assert "\nthe failure rate is below 7.2 % at 95 % confidence" in done.stdout
     assert "PASS  40 runs  raft.py" in done.stdout
     assert len(lines(Path("out"))) == 40
     report = json.loads(Path("o.json").read_text())
@@ -42,8 +42,8 @@ def test_failures_are_grouped_and_kept_and_repeatable(lab, raftkit):
     )
     done = raftkit("stress", "2A.yaml", "--seeds", "1..10", "-j", "2", "-o", "out", "--json", "o.json")
     assert done.returncode == 1
-    for rate in ("7 of 20 failed", "TestFirst2A in 6 of 10, 60 %", "TestSecond2A in 1 of 10, 10 %"):
-        assert rate in done.stdout
+    for rate in ("20 runs, 7 failed", "TestFirst2A +10 +6 .* 60 %", "TestSecond2A +10 +1 .* 10 %"):
+        assert re.search(rate, done.stdout)
     report = json.loads(Path("o.json").read_text())
     assert report["not_judged"] == []
     assert [(group["kind"], group["count"]) for group in report["groups"]] == [

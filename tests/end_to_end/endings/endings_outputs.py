@@ -170,7 +170,9 @@ class Advice:
 
 def advice_on(screen: str) -> Iterator[Advice]:
     """A failure begins with a line such as ``CheckFailed: ...`` or ``2 ×  CheckFailed at ...``."""
-    _, *parts = re.split(r"^(?: +\d+ ×  )?([A-Z][a-z]\w+)(?::| at | in )", screen, flags=re.MULTILINE)
+    # A wrong step has no such line below the sentence of its finding.
+    screen = re.sub(r"(?m)^finding: (?=.* passed, but)", "WrongStep: ", screen)
+    _, *parts = re.split(r"^(?:\d+ ×  )?([A-Z][a-z]\w+)(?::| at | in )", screen, flags=re.MULTILINE)
     for kind, rows in zip(parts[::2], parts[1::2], strict=True):
         if repeat := re.search(r"^ +repeat +.*?raftkit ((?:test|gotest|chaos) .*)", rows, re.MULTILINE):
             why = re.search(r"raftkit (why[^`\n]*)", rows)

@@ -105,7 +105,8 @@ def test_a_gotest_goes_on(lab: Path, raftkit: Command) -> None:
     before = (lab / "tries/journal.jsonl").read_text()
     told = raftkit("gotest", "--resume", "tries", "-j", "1", "--json", "tries.json", code=1)
 
-    assert f"{len(entries(lab / 'whole/tries.jsonl')) // 2} ×  TestFailed at persistence_test.go:19" in told
+    assert "\nTestFailed at persistence_test.go:19" in told.partition("\n1 defect")[2]
+    assert f"runs, {len(entries(lab / 'whole/tries.jsonl')) // 2} failed  " in told
     assert (lab / "tries/journal.jsonl").read_text().startswith(before)
     now, whole = (
         [

@@ -89,7 +89,8 @@ def test_a_gotest_is_repeated_and_goes_on_with_more_seeds(lab: Path, raftkit: Co
     assert "\nREPEATED  the same trace: " in raftkit("replay", GOTEST)
     before = (lab / "tries/journal.jsonl").read_text()
     told = raftkit("gotest", "--resume", "tries", "-n", "3", "-j", "1", code=1)
-    assert "3 ×  TestFailed at persistence_test.go:19" in told
+    assert "\nTestFailed at persistence_test.go:19" in told.partition("\n1 defect")[2]
+    assert " runs, 3 failed  " in told
     assert (lab / "tries/journal.jsonl").read_text().startswith(before)
     assert runs(lab / "tries/journal.jsonl") == runs(lab / "whole/tries.jsonl")
 

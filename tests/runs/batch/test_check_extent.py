@@ -50,16 +50,16 @@ def screen_of(progress):
     ("checks", "runs", "line"),
     [
         ((WHOLE, WHOLE), 2, f"no finding; {ALL} of {ALL} rules were checked in 2 runs\n"),
-        ((WHOLE, IN_PART), 2, f"no finding; 3 to {ALL} of {ALL} rules were checked in 2 runs\nno log; see"),
+        ((WHOLE, IN_PART), 2, f"no finding; 3 to {ALL} of {ALL} rules were checked in 2 runs: no log\n"),
         (
             (IN_PART, MESSAGES),
             2,
-            f"no finding; 3 of {ALL} rules were checked in 1 run, and the messages of 1 more",
+            f"no finding; 3 of {ALL} rules were checked in 1 run: no log\n",
         ),
         ((MESSAGES,), 1, "no rule on fields was checked, only the messages of 1 run"),
-        ((NOTHING,), 0, "no rule on fields was checked\nno Make; see"),
-        ((NOTHING, TESTER), 0, "no rule on fields was checked\nadded pauses at slow places to 1 run\n"),
-        ((), 0, "no rule on fields was checked\nnone of the runs"),
+        ((NOTHING,), 0, "no rule on fields was checked: no Make\n"),
+        ((NOTHING, TESTER), 0, "no rule on fields was checked: no Make\n"),
+        ((), 0, "no rule on fields was checked; see `raftkit runs show`\n"),
         ((OF_RELEASE_1_4,), 1, "an earlier version has checked 1 run\n"),
     ],
 )
@@ -67,6 +67,32 @@ def test_the_line_and_the_report_count_what_was_checked(tmp_path, checks, runs, 
     progress = batch_with(tmp_path, *checks)
     assert f"\n{line}" in screen_of(progress)
     assert json.loads(progress.run_report())["checked"]["runs"] == runs
+
+
+@pytest.mark.parametrize("checks", [(), (WHOLE,)])
+def test_a_failure_needs_no_line_unless_rules_were_left_out(tmp_path, checks):
+    progress = batch_with(tmp_path, *checks)
+    broke = FailureSignature.of(Failure(kind="CheckFailed", summary="1 == 2"))
+    progress.add(Entry(test="T", seed=1, verdict=Verdict.FAILED, broke=broke))
+    assert "checked" not in screen_of(progress)
+    assert json.loads(progress.run_report())["checked"]["runs"] == len(checks)
+
+
+def test_a_screen_gets_one_row_and_a_pipe_all_reasons():
+    extent = CheckExtent(
+        runs=1,
+        with_fields=1,
+        rules=16,
+        fewest_rules=3,
+        most_rules=3,
+        reason="no log",
+        why_no_crashes="no Make",
+    )
+    start = "no finding; 3 of 16 rules were checked in 1 run"
+    assert extent.screen_lines(is_clean=True, width=80) == [f"{start}; see `raftkit runs show`"]
+    assert extent.screen_lines(is_clean=True, width=None) == [
+        f"{start}: no log; crashes after saves were not fully tested: no Make"
+    ]
 
 
 def test_each_kind_of_fact_has_a_short_line():
@@ -89,7 +115,7 @@ def test_neither_a_finding_nor_a_failure_hides_the_line(tmp_path, has_finding, h
     if has_failure:
         broke = FailureSignature.of(Failure(kind="CheckFailed", summary="1 == 2"))
         progress.add(Entry(test="T", seed=1, verdict=Verdict.FAILED, broke=broke))
-    assert f"\n3 of {ALL} rules were checked in 1 run\nno log" in screen_of(progress)
+    assert f"\n3 of {ALL} rules were checked in 1 run: no log\n" in screen_of(progress)
 
 
 def test_the_rate_of_a_wrong_step_leaves_out_the_runs_without_fields(tmp_path):

@@ -59,5 +59,6 @@ def test_many_seeds_are_one_group(tmp_path: Path) -> None:
     """``raftkit stress --race``, with the command that repeats the first."""
     done = raftkit(tmp_path, "stress", *TEST, "--seeds", "1..3", "-j", "1", "--race")
     assert done.returncode == 1, done.stdout + done.stderr
-    assert "3 of 3 failed" in done.stdout
+    assert "FAIL  3 runs, 3 failed" in done.stdout
+    assert "\n1 defect" in done.stdout
     assert "--race" in done.stdout

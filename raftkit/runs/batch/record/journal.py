@@ -33,6 +33,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         version: Which implementation, where there are several.
         salt: Which neighbour of the seed; 0 for the seed itself.
         slow_ns: As in ``Result``.
+        events: As in ``Result``; 0 in the journals of release 1.5.0 and earlier ones.
         memory_mb: The size of the runner child after the run, in MiB.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
@@ -50,6 +51,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     salt: int = 0
     lab_ns: int = 0
     slow_ns: int = 0
+    events: int = 0
     wall_seconds: float = 0.0
     cpu_seconds: float = 0.0
     memory_mb: int = 0

@@ -95,14 +95,14 @@ def has_rates(tests: Iterable[RunCount]) -> bool:
 
 
 def counts_table(found: Iterable[tuple[str, RunCount]], width: int | None = None) -> list[Line]:
-    """Return a table of tests: how often each ran and failed, how long it took; a last row for all of them.
+    """Return a table of tests: how often each ran and failed, and how long it took.
 
     The times are left out if a screen of this width has no room for them.
     """
     counts = list(found)
-    with_rates = has_rates(count for _, count in counts)
-    if len(counts) > 1:
-        counts.append(("all", RunCount.sum(count for _, count in counts)))
+    # Without a failure, one sentence below the table says more than the same bound in each row.
+    has_failure = any(count.failed for _, count in counts)
+    with_rates = has_failure and has_rates(count for _, count in counts)
     table = list(_rows(counts, with_times=True, with_rates=with_rates))
     if width is None or all(len(text) <= width for text, _ in table):
         return table

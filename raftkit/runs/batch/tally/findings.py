@@ -11,7 +11,7 @@ import msgspec
 
 from raftkit.model import SECOND, WRONG_STEP, Verdict, schedules
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.checks.check_extent import NONE_CHOSEN, CheckExtent
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -30,7 +30,6 @@ from raftkit.support.text import sanitize_line
 LATENESS_NS = (5 * SECOND, 15 * SECOND, 45 * SECOND)
 """A mistake that comes early in its run is cheap to explain, and has a short story. Times are compared only by these
 bounds, so that a finding is not explained again for each run in which it comes a little earlier."""
-_NONE_CHOSEN = "none of the runs that are chosen for checks has passed"
 
 
 @dataclass(frozen=True, slots=True)
@@ -151,7 +150,7 @@ class Findings:
             return self._extent
         from raftkit.field_rules.check import CHECKED_RULES  # slow to import
 
-        reason = self._reason[1] if self._counts else _NONE_CHOSEN
+        reason = self._reason[1] if self._counts else NONE_CHOSEN
         return replace(self._extent, rules=len(CHECKED_RULES), reason=reason)
 
     @property

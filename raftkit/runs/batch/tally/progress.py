@@ -74,6 +74,8 @@ class RunProgress:
         """Whether no further run begins."""
         self.before = 0
         """Runs that were done when this session began."""
+        self.session_events = 0
+        """Those of the runs that this session has made."""
         self.news: list[tuple[Group, Entry]] = []
         """New kinds of failure that have not been shown yet; with ``is_verbose``, all new failures."""
         self.lacks_causes = False
@@ -185,6 +187,7 @@ class RunProgress:
         self.before = sum(map(self.add, earlier_runs(self.folder, self.spec)))
         self._earlier_cpu_seconds = self._runs_cpu_seconds
         self._plain_seconds = self._check_seconds = 0.0
+        self.session_events = 0
         self.news.clear()
         for tally in self.tallies:
             tally.recent_failures.clear()
@@ -194,6 +197,7 @@ class RunProgress:
         if not (entry.salt or self.planner.note(entry.version, entry.test, entry.seed)):
             return False
         self._verdicts[entry.verdict] += 1
+        self.session_events += entry.events
         self._last_run_at = self.seconds
         if entry.salt:
             self.neighbours.add(entry, self.seconds)

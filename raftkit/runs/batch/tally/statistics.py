@@ -99,19 +99,16 @@ def percent(rate: float) -> str:
 
 
 def sentence(found: Interval) -> str:
-    """The number that a batch ends with.
+    """The rate that a batch ends with. Its last line has the counts.
 
-    ``0 of 1000 failed: the failure rate is below 0.3 % at 95 % confidence``
+    ``the failure rate is below 0.3 % at 95 % confidence``
     """
     if not found.of:
         return "no run could be judged, so the failure rate is unknown"
-    counts = f"{found.failed} of {found.of} failed"
     sure = f"at {100 * CONFIDENCE:.0f} % confidence"
     if found.failed == 0:
-        return f"{counts}: the failure rate is below {percent(found.high)} {sure}"
+        return f"the failure rate is below {percent(found.high)} {sure}"
     if found.failed == found.of:
-        return f"{counts}: the failure rate is above {percent(found.low)} {sure}"
-    return (
-        f"{counts}: a failure rate of {percent(found.rate)}, "
-        f"between {percent(found.low)} and {percent(found.high)} {sure}"
-    )
+        return f"the failure rate is above {percent(found.low)} {sure}"
+    interval = f"between {percent(found.low)} and {percent(found.high)}"
+    return f"the failure rate is {percent(found.rate)}, {interval} {sure}"

@@ -30,7 +30,7 @@ from raftkit.report.screen.last_screen import COLUMNS, closing_lines
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.record.run_folder import case_folder, repeat_run
-from raftkit.runs.batch.tally.counts import Line, RunCount, counts_table, has_rates, rate_text
+from raftkit.runs.batch.tally.counts import Line, RunCount, counts_table, has_rates
 from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.tally.failure_groups import Group
 from raftkit.runs.batch.tally.progress import RunProgress
@@ -107,41 +107,45 @@ def progress_text(progress: RunProgress, room: int | None = None) -> str:
     return ", ".join(parts)
 
 
-RATES_AT_END = 2
-"""Tests whose rates the last screen repeats."""
 LISTED_SEEDS = 6
 """Of one test's inconclusive runs. The JSON has all."""
 BRIEF = Detail(has_advice=False, prose=2, source=1, fields=0, has_extras=False, has_context=False)
 """For a cause that is no part of the last report."""
-_LABELS = {"why": "more", "logs": "look", "shrink": "smaller", "debug": "debug"}
+MARGIN = 2
+ROW_START = 11
+"""The column in which the text of a report's row begins."""
 
 
 def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
     """Yield the lines, for a screen of this width. ``next_step`` is the line that follows a pass."""
     tally = progress.tally
-    if progress.done and not progress.is_quiet:
-        yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
+    tests = {test: count for test, count in tally.tests.items() if count.done}
+    # Only the table has the rates of several tests that fail. For one test, it would repeat the last lines.
+    if len(tests) > 1 and (tally.all.failed or not progress.is_quiet):
+        yield from counts_table(tests.items(), width)
+    if tests and not progress.is_quiet:
         yield "", ""
     ending = progress.ending
     *lines, last = last_lines(progress, ending.word, sanitize_line(progress.spec.titles[0]), ending.style)
     lines += [(text, "") for text in next_step.splitlines()]
-    rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
+    rate = [(text, "bold") for text in _rate_lines(tests, tally.all)]
     notes, found = list(note_lines(progress)), progress.find_defects()
     checks = progress.check_summary()
     is_clean = not (found.defects or checks.findings)
-    checked = [(text, "") for text in checks.extent.lines(is_clean=is_clean)]
+    checked = [(text, "") for text in checks.extent.screen_lines(is_clean=is_clean, width=width)]
     if is_clean:
         yield from (*rate, *checked, *notes, *lines, last)
         return
     yield from [*notes, ("", "")] if notes else ()
+    if not found.defects:
+        rate = []  # a finding has its own rate
     below = [*rate, *checked, *lines, (in_one_row(last[0], width), ending.style)]
-    statistics = [text for text, _ in (*rate, *_folder_lines(progress))]
     if not found.defects:
         closing = closing_findings(
-            checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS, statistics
+            checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS
         )
         yield from map(with_style, closing)
-        yield from _still_below(below, statistics, closing)
+        yield from below
         return
     reports, reminder = beside_defects(checks, found.defects, width or COLUMNS)
     yield from map(with_style, reports)
@@ -156,17 +160,11 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         width,
         report=report,
         are_grouped=not caveat,
-        statistics=statistics,
+        has_counts=False,
     )
     for text in closing:
-        yield text, "red" if text[5:8] == " × " else line_style(text)
-    yield from _still_below(below, statistics, closing)
-
-
-def _still_below(below: list[Line], statistics: list[str], closing: list[str]) -> list[Line]:
-    """Leave out the statistics that have given way to the report, and stand above it."""
-    moved = set(statistics).intersection(closing)
-    return [(text, style) for text, style in below if text not in moved]
+        yield text, "bold" if text and not text.startswith(" ") else line_style(text)
+    yield from below
 
 
 def _without_causes(defects: list[Defect]) -> list[str]:
@@ -236,36 +234,17 @@ def cause_lines(record: ReportedResult, width: int) -> list[str]:
     return rows_below_title(record, width, BRIEF)
 
 
-def _rates(tests: Mapping[str, RunCount], whole: RunCount, width: int) -> list[str]:
-    """The rate of each test, the highest first: 8 of 8 and 0 of 8 are no rate of 50 %."""
-    rates = sorted(
-        ((name, count.rate) for name, count in tests.items() if count.rate.of), key=lambda each: -each[1].rate
-    )
-    if rates and not has_rates(tests.values()):
+def _rate_lines(tests: Mapping[str, RunCount], whole: RunCount) -> list[str]:
+    """Return the sentence with the failure rate, where one rate can stand for all tests."""
+    if whole.rate.of and not has_rates(tests.values()):
         return []  # the last line has the counts
-    if len(rates) < 2 or not whole.failed:
-        return [sentence(whole.rate)]
-    told = [
-        f"{sanitize_line(name)} in {rate.failed} of {rate.of}"
-        + (f", {rate_text(rate)}" if rate.of > 1 else "")
-        for name, rate in rates[:RATES_AT_END]
-    ]
-    told += (
-        [f"the table has {pluralize(left, 'more test')}"] if (left := len(rates) - RATES_AT_END) > 0 else []
-    )
-    # Only the spaces between tests may break a line.
-    text = "; ".join(each.replace(" ", "\0") for each in told)
-    lines = wrap(
-        f"{whole.failed} of {whole.rate.of} failed: {text}",
-        width,
-        subsequent_indent="  ",
-        break_long_words=False,
-    )
-    return [line.replace("\0", " ") for line in lines]
+    if whole.failed and len(tests) > 1:
+        return []  # the table has each rate: 8 of 8 and 0 of 8 are no rate of 50 %
+    return [sentence(whole.rate)]
 
 
 def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
-    """Yield what ends every run: how to go on if it is not complete, its folder, its size."""
+    """Yield what ends every run: how to go on if it is not complete, and the last line."""
     if (tests := progress.tests_not_run) and not progress.tally.all.failed:  # a failure needs the room
         others = f" and {pluralize(len(tests) - 1, 'other test')}" if tests[1:] else ""
         yield f"{sanitize_line(tests[0])}{others} did not run", "yellow"
@@ -277,17 +256,14 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
             for line in (*variable_lines(progress.app_variables), *covered_lines(progress.app_variables))
         )
     yield from left_lines(progress)
-    yield from _folder_lines(progress)
+    if progress.is_kept and progress.spec.keep == "all":  # only failures and findings have ids
+        yield f"results are in {relative_path(str(progress.folder))}", ""
     cpu = progress.session_cpu_seconds
     runs, wall = _runs_text(progress), format_duration(command_seconds())
     yield (
         f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",
         style,
     )
-
-
-def _folder_lines(progress: RunProgress) -> list[Line]:
-    return [(f"results are in {relative_path(str(progress.folder))}", "")] if progress.is_kept else []
 
 
 def _runs_text(progress: RunProgress) -> str:
@@ -325,31 +301,33 @@ def _defect_lines(
     group, *other_symptoms = found.symptoms(defect)
     kept = next((entry for entry in group.kept if entry.folder == defect.shown.folder), None)
     first = kept if kept and (defect.shown.failure.code or defect.shown.failure.fields) else group.first[0]
-    title = f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}"
-    rows = [("in", tests_of(group))] if detail.has_extras else []
+    title = failure_title(group.broke, _blame(progress, group))
+    if (
+        group.count != progress.tally.all.failed or other_symptoms or found.defects[1:]
+    ):  # else the last line has it
+        title = f"{format_count(group.count)} ×  {title}"
+    has_other_tests = len(progress.spec.tests) > 1
+    rows = [("in", tests_of(group))] if detail.has_tests and has_other_tests else []
     rows += _also_rows(other_symptoms, width, detail)
     likely = dict.fromkeys(each.result.id for each in defect.likely)
-    rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
+    rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_tests else []
     drawn = drawn_in(progress.folder / first.folder) if kept is first else ""
     label, needs = needs_row(defect.shown.needs, drawn)
-    lines = wrap(sanitize_line(needs), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
+    lines = wrap(sanitize_line(needs), max(width - ROW_START, 20), max_lines=detail.prose, placeholder=" …")
     rows += [("" if number else label, line) for number, line in enumerate(lines)]
     repeat = repeat_run(progress.spec, first)
     rows += [("repeat", repeat), *faster_rows(repeat, defect.shown.failure)]
-    if detail.has_extras:
-        commands = advised_commands(defect.shown)
-        rows += [(label, commands[name]) for name, label in _LABELS.items() if name in commands]
-    elif more := more_text(defect.shown, is_short=True):
+    if more := more_text(defect.shown):
         rows += [("more", more)]
     examined = (
-        explanation_lines(progress.folder / kept.folder, 9, width, detail, is_kept=progress.is_kept)
+        explanation_lines(progress.folder / kept.folder, MARGIN, width, detail, is_kept=progress.is_kept)
         if kept
         else []
     )
     return [
         shorten(title, width * detail.prose),
         *examined,
-        *(f"{'':9}{label:<9}{text}" for label, text in rows),
+        *(f"{'':{MARGIN}}{label:<{ROW_START - MARGIN}}{text}" for label, text in rows),
     ]
 
 
@@ -359,7 +337,7 @@ def _also_rows(symptoms: list[Group], width: int, detail: Detail) -> list[tuple[
         runs = pluralize(sum(group.count for group in symptoms), "run")
         return [("also", f"{runs} with {len(symptoms)} other symptoms")]
     texts = [f"{format_count(group.count)} × {failure_title(group.broke)}" for group in symptoms]
-    return [("also", shorten(text, max(width - 18, 20))) for text in texts]
+    return [("also", shorten(text, max(width - ROW_START, 20))) for text in texts]
 
 
 def _blame(progress: RunProgress, group: Group) -> Blame | None:
