@@ -74,6 +74,18 @@ def test_the_reader_picks_the_moment(open_page, tmp_path):
     assert "after the wrong step" in page.inner_text("#logs-time")
 
 
+def test_a_hint_is_not_called_a_wrong_step(open_page, tmp_path):
+    write_example(trace := tmp_path / "trace.jsonl")
+    write_states(trace, STATES)
+    hint = FAILED["failure"]["explanation"] | {"is_proved": False}
+    write_report(
+        trace, FAILED | {"failure": FAILED["failure"] | {"explanation": hint}}, tmp_path / "page.html"
+    )
+    page = open_page(tmp_path / "page.html")
+    assert page.inner_text("#logs-cause") == "Hint"
+    assert "wrong step" not in page.inner_text("body").lower()
+
+
 def test_long_logs_are_folded_to_fit(open_page, tmp_path):
     shared = tuple((term, 100) for term in range(1, 91))
     logs = [(*shared, (92, 5000)), (*shared, (91, 1)), shared[:40]]

@@ -65,6 +65,7 @@ export class Logs {
     const { app, slider } = this;
     byId("logs").hidden = false;
     byId("logs-cause").hidden = !this.causeLine;
+    if (app.result.answer?.label === "hint") byId("logs-cause").textContent = "Hint";
     byId("logs-cause").addEventListener("click", () => app.showCause());
     byId("logs-previous").addEventListener("click", () => this.step(-1));
     byId("logs-next").addEventListener("click", () => this.step(1));
