@@ -2,6 +2,7 @@
 
 import os
 import shlex
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import typer
@@ -15,7 +16,7 @@ from raftkit.commands.new_app_adapter import (
     is_as_written,
     read_project,
 )
-from raftkit.contract import APP_ADAPTER_FILE
+from raftkit.contract import APP_ADAPTER_FILE, read_dotenv
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.report.screen.terminal import print_text
@@ -24,6 +25,8 @@ from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.worlds.sandbox import Level, isolation_here
 
 LAST_LINES = 5
+SHORTEST_SECRET = 6
+"""To hide a shorter value of ``.env``, such as 1 or true, would garble an error."""
 _TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
 
 
@@ -42,6 +45,9 @@ def add_adapter(folder: Path) -> None:
             "For another network, name a new folder, and see `raftkit docs library`",
             param_hint="DIR",
         )
+    for mistake in project.mistakes:
+        print_text(sanitize_lines(str(mistake)))
+        print_text("raftkit goes on without that file, and makes a draft")
     if project.missing:
         print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
         print_text(f"  {install_command(project.missing)}")
@@ -63,37 +69,47 @@ def add_adapter(folder: Path) -> None:
     except OSError as error:
         raise typer.BadParameter(f"{file} cannot be made: {error.strerror}", param_hint="DIR") from None
     if outcome.draft.procfile.source and has_procfile:
-        print_text(
-            f"{folder / PROCFILE} deploys a service and starts no cluster, so raftkit has used these lines:"
-        )
+        print_text(f"instead of {folder / PROCFILE}, which is unchanged, raftkit has used these lines:")
     elif outcome.draft.procfile.source:
         print_text(f"made {folder / PROCFILE}, a draft from {outcome.draft.procfile.source}:")
     for line in outcome.draft.procfile.servers if outcome.draft.procfile.source else ():
         print_text(f"  {line.name}: {sanitize_line(line.command)}")
-    print_text(f"made {file}, for {len(outcome.draft.procfile.servers)} servers")
-    _print_findings(outcome)
-    _print_next_step(folder, outcome, is_drafted=not has_procfile)
+    size = "any number of" if outcome.draft.any_size else len(outcome.draft.procfile.servers)
+    print_text(f"made {file}, for {size} servers")
+    _print_findings(outcome, read_dotenv(folder))
+    _print_next_step(folder, outcome, is_drafted=not has_procfile, lacks_imports=bool(project.missing))
 
 
-def _print_findings(outcome: TrialOutcome) -> None:
+def _print_findings(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> None:
     for name, expression in outcome.draft.getters.items():
         print_text(f"  {_TITLES[name]}: {sanitize_line(expression)}")
     if outcome.stage >= TrialStage.ELECTS:
         commits = ", and committed a command" if outcome.stage is TrialStage.COMMITS else ""
         print_text(f"its servers have elected a leader{commits}")
+    for problem in _problems(outcome):
+        print_text(sanitize_lines(_without_secrets(problem, dotenv)))
+
+
+def _problems(outcome: TrialOutcome) -> Iterator[str]:
     for warning in [*outcome.run.warnings][:LAST_LINES] if outcome.run else ():
-        print_text(f"warning: {sanitize_line(warning)}")
+        yield f"warning: {sanitize_line(warning)}"
     if outcome.mistake is not None:
-        print_text(sanitize_lines(str(_shortened(outcome.mistake))))
+        yield str(_shortened(outcome.mistake))
     elif outcome.failure == OUT_OF_TIME:
-        print_text("the app is too slow to finish a trial. If a loop polls, add `time.sleep(0.01)` to it")
+        yield "the app is too slow to finish a trial. If a loop polls, add `time.sleep(0.01)` to it"
     elif outcome.stage < TrialStage.TALKS:
-        print_text(
-            f"not all servers have exchanged messages: {sanitize_line(outcome.failure or 'none was sent')}"
-        )
-        print_text("  check that each line names the ports or the hosts of the other servers")
+        yield f"not all servers have exchanged messages: {sanitize_line(outcome.failure or 'none was sent')}"
+        yield "  check that each line names the ports or the hosts of the other servers"
     elif outcome.failure:
-        print_text(f"the trial fails, perhaps because of a bug in the app: {sanitize_line(outcome.failure)}")
+        yield f"the trial fails, perhaps because of a bug in the app: {sanitize_line(outcome.failure)}"
+
+
+def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
+    """An app's error may quote a value of ``.env``. One value may contain another, so the longest goes first."""
+    for name in sorted(dotenv, key=lambda name: -len(dotenv[name])):
+        if len(dotenv[name]) >= SHORTEST_SECRET:
+            text = text.replace(dotenv[name], f"${{{name}}}")
+    return text
 
 
 def _shortened(mistake: ContractError) -> ContractError:
@@ -104,13 +120,14 @@ def _shortened(mistake: ContractError) -> ContractError:
     )
 
 
-def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool) -> None:
+def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, lacks_imports: bool) -> None:
     draft = outcome.draft
     again = f"raftkit new --adapter {shlex.quote(str(folder))}"
     if outcome.stage < TrialStage.TALKS:
-        print_text(
-            f"next, correct {'the draft in ' if is_drafted else ''}{folder / PROCFILE}, and run again:"
-        )
+        remedy = f"correct {'the draft in ' if is_drafted else ''}{folder / PROCFILE}"
+        if lacks_imports:
+            remedy = f"install the missing imports or {remedy}"
+        print_text(f"next, {remedy}, and run again:")
         print_text(f"  {again}")
         return
     options = "" if folder.samefile(".") else f" --impl {shlex.quote(str(folder))}"

@@ -44,6 +44,8 @@ class _RunningApp(Protocol):
 
     def find(self, name: str) -> Any: ...
 
+    def dotenv(self, name: str) -> str: ...
+
 
 class AppAdapter:
     """Starts one server of an app, and is its client.
@@ -130,3 +132,7 @@ class AppAdapter:
     def find(self, name: str) -> Any:
         """Return this server's object of a class, such as ``"Node"``, or a module, such as ``"node.py"``."""
         return self._raftkit.find(name)
+
+    def dotenv(self, name: str) -> str:
+        """Return the value of a variable in the project's file ``.env``."""
+        return self._raftkit.dotenv(name)

@@ -201,6 +201,12 @@ def test_another_name_in_every_run_is_told_a_few_times() -> None:
     assert len(UncheckedSummary(many).lines()) == MOST_TOLD + 3
 
 
+def test_an_app_is_not_told_to_name_messages_that_are_not_decoded() -> None:
+    run = NotJudged(what="w", instead="x", oracles=("elected",), missing=("success",), methods=("bytes",))
+    [advice] = [line for line in UncheckedSummary([(run,)]).lines() if line.startswith("  try")]
+    assert "`decode`" in advice
+
+
 def test_messages_that_are_not_understood_get_one_paragraph() -> None:
     seen = {"x": ("ask", "tell"), "y": ("tell", "move"), "Heartbeat has Id": ()}
     runs = [

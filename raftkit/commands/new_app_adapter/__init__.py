@@ -6,7 +6,7 @@
     none ──▶ _project makes drafts      ├──▶ _trial runs the app ──▶ _watched_run reads the trace
              (_compose, _examples,  ────┘       │                    _addresses and _variables conclude
               _parameters)                      ▼
-                                             _adapter_text, with a client from _submit
+                                             _adapter_text, with _submit and _any_size
 """
 
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written

@@ -3,10 +3,12 @@
 import json
 import re
 import zlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
-from raftkit.commands.new_app_adapter._procfile import Procfile
+from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile
+from raftkit.commands.new_app_adapter._shell_words import split_at_variables
 
 _HEAD = (
     '"""Connects this project\'s Raft to raftkit. `raftkit docs library#apps` says what else can be set."""'
@@ -22,6 +24,30 @@ def quoted(text: str) -> str:
     return json.dumps(text) if text.isascii() and '"' not in text else repr(text)
 
 
+def f_string(parts: Sequence[tuple[str, bool]]) -> str:
+    """Return an expression for a text. Each part says whether it is an expression, which must have no quotes."""
+    if not any(is_expression for _, is_expression in parts):
+        return quoted("".join(part for part, _ in parts))
+    template = "".join(
+        f"{{{part}}}" if is_expression else part.replace("{", "{{").replace("}", "}}")
+        for part, is_expression in parts
+    )
+    return f"f{quoted(template)}"
+
+
+def dictionary(pairs: Iterable[tuple[str, str]]) -> str:
+    """Return a dictionary with these names and expressions."""
+    return "{" + ", ".join(f"{quoted(name)}: {value}" for name, value in pairs) + "}"
+
+
+class StartExpressions(NamedTuple):
+    """What the methods of these names return."""
+
+    argv: str
+    env: str
+    address: str
+
+
 @dataclass(frozen=True, slots=True)
 class AdapterDraft:
     """What is known about an app.
@@ -31,6 +57,7 @@ class AdapterDraft:
         getters: By their names, the expressions that they return.
         submit: The body of that method, if there is one.
         doubt: What is left to do for the servers to start.
+        any_size: How a server starts in a cluster of any size, if a trial has confirmed that.
     """
 
     procfile: Procfile
@@ -39,27 +66,35 @@ class AdapterDraft:
     submit: str = ""
     clock_factor: int = 1
     doubt: str = ""
+    any_size: StartExpressions | None = None
 
     @property
     def text(self) -> str:
         """The whole file."""
         servers = self.procfile.servers
-        members = [f"    cluster_size = {len(servers)}"]
+        start = self.any_size or self._fixed_start()
+        members = [] if self.any_size else [f"    cluster_size = {len(servers)}"]
         if self.clock_factor > 1:
-            members[0] += f"\n    # Its timers are slow: test it with --clock-factor {self.clock_factor}."
-        argv = _by_server(f"[{', '.join(map(quoted, line.argv))}]" for line in servers)
+            members.append(f"    # Its timers are slow: test it with --clock-factor {self.clock_factor}.")
+        argv = f"return {start.argv}"
         members.append(_method("argv(self)", f"# To do: {self.doubt}\n{argv}" if self.doubt else argv))
         if any(line.env for line in servers):
-            members.append(_method("env(self)", _by_server(_dictionary(line.env) for line in servers)))
+            members.append(_method("env(self)", f"return {start.env}"))
         if self.addresses:
-            members.append(
-                _method("address(self, i)", f"return [{', '.join(map(quoted, self.addresses))}][i]")
-            )
+            members.append(_method("address(self, i)", f"return {start.address}"))
         members.append(_method("submit(self, word)", self.submit or _NO_CLIENT))
         members += [_method(f"{name}(self)", f"return {value}") for name, value in self.getters.items()]
         imports = "import json\nimport socket\n\n" if "socket.socket(" in self.submit else ""
         imports += "from raftkit.contract.app_adapter import AppAdapter"
         return _stamped(f"{_HEAD}\n\n{imports}\n\n\nclass Raft(AppAdapter):\n" + "\n\n".join(members) + "\n")
+
+    def _fixed_start(self) -> StartExpressions:
+        argvs, envs = [], []
+        for line in self.procfile.servers:
+            argvs.append(f"[{', '.join(_with_dotenv(word, line) for word in line.argv)}]")
+            envs.append(dictionary((name, _with_dotenv(value, line)) for name, value in line.env))
+        addresses = ", ".join(map(quoted, self.addresses))
+        return StartExpressions(_by_server(argvs), _by_server(envs), f"[{addresses}][i]")
 
 
 def is_as_written(text: str) -> bool:
@@ -71,12 +106,13 @@ def _stamped(text: str) -> str:
     return _STAMP.format(zlib.crc32(text.encode(errors="replace"))) + text
 
 
-def _dictionary(pairs: Iterable[tuple[str, str]]) -> str:
-    return "{" + ", ".join(f"{quoted(name)}: {quoted(value)}" for name, value in pairs) + "}"
+def _with_dotenv(word: str, line: ProcessLine) -> str:
+    parts = split_at_variables(word, line.variables)
+    return " + ".join(f"self.dotenv({quoted(part)})" if is_name else quoted(part) for part, is_name in parts)
 
 
 def _by_server(values: Iterable[str]) -> str:
-    return "return [\n" + "".join(f"    {value},\n" for value in values) + "][self.me]"
+    return "[\n" + "".join(f"    {value},\n" for value in values) + "][self.me]"
 
 
 def _method(signature: str, body: str) -> str:

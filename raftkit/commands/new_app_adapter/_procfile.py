@@ -3,11 +3,18 @@
 import codecs
 import re
 import shlex
-from dataclasses import dataclass
+from collections.abc import Collection
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.commands.new_app_adapter._curl import read_curl
-from raftkit.commands.new_app_adapter._shell_words import LineMistake, split_pipeline
+from raftkit.commands.new_app_adapter._shell_words import (
+    CLIENT_VARIABLES,
+    LineMistake,
+    split_at_variables,
+    split_pipeline,
+)
+from raftkit.contract import read_dotenv
 from raftkit.errors import ContractError
 from raftkit.support.text import sanitize_line, shorten
 
@@ -18,9 +25,8 @@ FEWEST_SERVERS, MOST_SERVERS = 3, 9
 _LINE = re.compile(r"([A-Za-z0-9_-]+)\s*:\s*(.*)")
 _ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)=(.*)", re.ASCII | re.DOTALL)
 _PYTHON = re.compile(r"(?:.*/)?(?:python[\d.]*|py)(?:\.exe)?")
-_HEROKU_NAMES = frozenset({"web", "worker", "release", "clock"})
 _EXAMPLE = "a: python node.py --port 7101"
-_HEAD = "# One line starts one server. raftkit has drafted these from {source}.\n"
+_HEAD = "# One line starts one server. raftkit has drafted these from"
 _CLIENT_EXAMPLE = "# client: python client.py $SERVER_HOST:$SERVER_PORT set k $WORD\n"
 
 
@@ -32,6 +38,7 @@ class ProcessLine:
         argv: Without ``python``: a script, ``-m`` and a module, ``uvicorn``, or for the client ``curl``.
         typed: Its standard input.
         number: That of its line; 0 in a draft.
+        variables: Those that its words may have as ``${NAME}``. A server has those of ``.env``, which may be secrets.
     """
 
     name: str
@@ -39,44 +46,55 @@ class ProcessLine:
     env: tuple[tuple[str, str], ...] = ()
     typed: str = ""
     number: int = 0
+    variables: tuple[str, ...] = ()
 
     @property
     def command(self) -> str:
         """As a person would type it."""
         python = () if self.argv[0] in ("uvicorn", "curl") else ("python",)
-        variables = [f"{name}={shlex.quote(value)}" for name, value in self.env]
-        return " ".join([*variables, shlex.join([*python, *self.argv])])
+        assignments = [f"{name}={self._quoted(value)}" for name, value in self.env]
+        return " ".join([*assignments, *python, *map(self._quoted, self.argv)])
+
+    def _quoted(self, word: str) -> str:
+        parts = split_at_variables(word, self.variables)
+        return "".join(f"${{{part}}}" if is_name else shlex.quote(part) for part, is_name in parts)
 
 
 @dataclass(frozen=True, slots=True)
 class Procfile:
-    """How an app's cluster starts. A draft has a ``source``, such as "the README"."""
+    """How an app's cluster starts.
+
+    Attributes:
+        source: That of a new draft, such as "the README".
+        was_drafted: Whether its file begins as that of a draft does.
+    """
 
     servers: tuple[ProcessLine, ...]
     client: ProcessLine | None = None
     source: str = ""
+    was_drafted: bool = False
 
     @property
     def draft_text(self) -> str:
         """The file of a draft."""
         lines = "".join(f"{line.name}: {line.command}\n" for line in self.servers)
-        return _HEAD.format(source=self.source) + lines + _CLIENT_EXAMPLE
+        return f"{_HEAD} {self.source}.\n{lines}{_CLIENT_EXAMPLE}"
 
 
-def read_procfile(file: Path) -> Procfile | None:
-    """Return the lines of a file; None if it only deploys a service to a host such as Heroku.
+def read_procfile(file: Path) -> Procfile:
+    """Return the lines of a file.
 
     Raises:
         ContractError: It names the line, and says what to change.
     """
     lines = [(number, text.strip()) for number, text in enumerate(_lines_of(file), 1)]
+    was_drafted = lines[0][1].startswith(_HEAD)
     lines = [(number, text) for number, text in lines if text and not text.startswith("#")]
-    if lines and {text.partition(":")[0] for _, text in lines} <= _HEROKU_NAMES:
-        return None
+    variables = read_dotenv(file.parent).keys()
     processes: dict[str, ProcessLine] = {}
     for number, text in lines:
         try:
-            line = _read_line(text, number)
+            line = _read_line(text, number, variables)
             if line.name in processes:
                 earlier = processes[line.name].number
                 raise LineMistake(
@@ -94,7 +112,7 @@ def read_procfile(file: Path) -> Procfile | None:
             where=str(file),
             advice=f"write one line for each server, as in\n{_EXAMPLE}",
         )
-    return Procfile(tuple(processes.values()), client)
+    return Procfile(tuple(processes.values()), client, was_drafted=was_drafted)
 
 
 def read_command(name: str, words: list[str], number: int = 0, typed: str = "") -> ProcessLine:
@@ -150,7 +168,7 @@ def _lines_of(file: Path) -> list[str]:
     return re.split(r"\r\n|\r|\n", data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace"))
 
 
-def _read_line(text: str, number: int) -> ProcessLine:
+def _read_line(text: str, number: int, variables: Collection[str]) -> ProcessLine:
     if len(text) > LONGEST_LINE:
         raise LineMistake(
             f"the line has more than {LONGEST_LINE:,} characters", "move its settings into a file"
@@ -165,13 +183,16 @@ def _read_line(text: str, number: int) -> ProcessLine:
     if match is None:
         raise LineMistake("the line does not begin with a name and a colon", f"write it as in `{_EXAMPLE}`")
     name = "client" if match[1].lower() == "client" else match[1]
-    *feeders, words = split_pipeline(match[2], is_client=name == "client")
+    if name == "client":
+        variables = CLIENT_VARIABLES
+    *feeders, words = split_pipeline(match[2], variables)
     if feeders and (name != "client" or len(feeders) > 1 or feeders[0][:1] != ["echo"]):
         raise LineMistake(
             "`|` needs a shell",
             "No shell runs these lines: only the line `client` may begin with `echo ... |`",
         )
-    return read_command(name, words, number, _echoed(feeders[0][1:]) if feeders else "")
+    line = read_command(name, words, number, _echoed(feeders[0][1:]) if feeders else "")
+    return replace(line, variables=tuple(variables))
 
 
 def _echoed(words: list[str]) -> str:

@@ -29,7 +29,14 @@ from raftkit.commands.new_app_adapter._procfile import (
     read_procfile,
 )
 from raftkit.commands.new_app_adapter._submit import submit_candidates
-from raftkit.contract import OPENS_PORT, app_files, imported_names, is_generated, transports_of
+from raftkit.contract import (
+    APP_ADAPTER_FILE,
+    OPENS_PORT,
+    app_files,
+    imported_names,
+    is_generated,
+    transports_of,
+)
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.runner.repeating.python_imports import imported_files
@@ -56,25 +63,33 @@ class AppProject:
         makers: That of its Procfile, or else those of drafts, the likeliest first.
         submits: Guessed bodies for ``submit``, for want of a line ``client``.
         missing: The imported modules that raftkit's environment lacks.
+        mistakes: Why its Procfile or its Compose file is not used.
     """
 
     makers: list[ProcfileMaker]
     submits: list[str]
     missing: list[str]
+    mistakes: list[ContractError]
 
 
 def read_project(project: Path) -> AppProject | None:
     """Return None if the project has neither a Procfile nor a network that raftkit simulates.
 
+    A Procfile may be meant for another tool, so one with a mistake is passed over for a draft.
+
     Raises:
-        ContractError: Its Procfile has a mistake.
+        ContractError: Its Procfile has a mistake, and no draft can or may replace it.
     """
-    procfile = read_procfile(project / PROCFILE) if os.path.lexists(project / PROCFILE) else None
-    if procfile is not None:
-        for line in filter(None, (*procfile.servers, procfile.client)):
-            _check_script(project, line)
+    transports = transports_of(project.resolve())
+    procfile = None
+    mistakes: list[ContractError] = []
+    try:
+        procfile = _usable_procfile(project)
+    except ContractError as mistake:
+        if not transports or os.path.lexists(project / APP_ADAPTER_FILE):
+            raise
+        mistakes.append(mistake)
     project = project.resolve()
-    transports = transports_of(project)
     if procfile is None and not transports:
         return None
     texts = {file: read_text(file) for file in app_files(project)}
@@ -87,10 +102,24 @@ def read_project(project: Path) -> AppProject | None:
     else:
         assert main is not None
         program = commands[0].program if commands else _program(main.relative_to(project), texts[main])
-        makers = _draft_makers(project, commands, program, sources)
+        compose = None
+        try:
+            compose = compose_draft(project)
+        except ContractError as mistake:
+            mistakes.append(mistake)
+        makers = _draft_makers(compose, commands, program, sources)
     protos = "\n".join(map(read_text, app_files(project, (".proto",))))
     submits = submit_candidates("\n".join(sources), protos, transports)
-    return AppProject(makers, submits, _missing_modules(project, used, texts))
+    return AppProject(makers, submits, _missing_modules(project, used, texts), mistakes)
+
+
+def _usable_procfile(project: Path) -> Procfile | None:
+    if not os.path.lexists(project / PROCFILE):
+        return None
+    procfile = read_procfile(project / PROCFILE)
+    for line in filter(None, (*procfile.servers, procfile.client)):
+        _check_script(project, line)
+    return procfile
 
 
 def _check_script(project: Path, line: ProcessLine) -> None:
@@ -119,7 +148,7 @@ def _main_file(
 
 
 def _draft_makers(
-    project: Path, commands: list[ShownCommand], program: tuple[str, ...], sources: list[str]
+    compose: Procfile | None, commands: list[ShownCommand], program: tuple[str, ...], sources: list[str]
 ) -> list[ProcfileMaker]:
     parameters = _parameters(sources)
 
@@ -133,7 +162,7 @@ def _draft_makers(
         return Procfile(tuple(lines), source="the options in the code")
 
     lines = tuple(command.line(server) for server, command in enumerate(commands))
-    whole = (compose_draft(project), Procfile(lines, source="the commands that the project shows"))
+    whole = (compose, Procfile(lines, source="the commands that the project shows"))
     makers = [
         _as_it_is(draft) for draft in whole if draft and FEWEST_SERVERS <= len(draft.servers) <= MOST_SERVERS
     ]

@@ -1,8 +1,9 @@
 """Splits a command line into words as a shell would, and refuses all else that a shell would do with it."""
 
 import re
+from collections.abc import Collection
 
-CLIENT_VARIABLE = re.compile(r"\$(?:(WORD|SERVER_HOST|SERVER_PORT)\b|\{(WORD|SERVER_HOST|SERVER_PORT)\})")
+CLIENT_VARIABLES = ("WORD", "SERVER_HOST", "SERVER_PORT")
 _PIECE = re.compile(
     r"""(?P<gap>\s+) | '(?P<single>[^']*)' | "(?P<double>(?:[^"\\]|\\.)*)" | \\(?P<escaped>.)
     | (?P<pipe>\|(?![|&])) | (?P<plain>[^\s'"\\|]+)""",
@@ -15,7 +16,8 @@ _ADVICE = {
     "&&": "write one command, with paths from the Procfile's folder. For `cd`, move the Procfile there",
     "&": "remove it, since all servers run at the same time anyway",
     ">": "remove it and its file; `raftkit logs` shows what the servers print",
-    "$": "write the value itself. Only the line `client` has $WORD, $SERVER_HOST and $SERVER_PORT",
+    "$": "write the value itself, or set it in a file .env. "
+    "Only the line `client` has $WORD, $SERVER_HOST and $SERVER_PORT",
 }
 
 
@@ -23,8 +25,20 @@ class LineMistake(Exception):
     """A line cannot be used. The arguments say why, and what to change."""
 
 
-def split_pipeline(line: str, *, is_client: bool) -> list[list[str]]:
-    """Return the words of each command between the signs ``|``. A client's variables stay in them.
+def variable_pattern(names: Collection[str]) -> re.Pattern[str]:
+    """Return a pattern for ``$NAME`` and ``${NAME}``. One of its two groups has one of these names."""
+    name = "|".join(names) or "(?!)"
+    return re.compile(rf"\$(?:({name})\b|\{{({name})\}})")
+
+
+def split_at_variables(word: str, names: Collection[str]) -> list[tuple[str, bool]]:
+    """Return the parts of a word, each with whether it is the name of a variable, or else plain text."""
+    parts = enumerate(variable_pattern(names).split(word))
+    return [(part, position % 3 > 0) for position, part in parts if part] or [("", False)]
+
+
+def split_pipeline(line: str, variables: Collection[str]) -> list[list[str]]:
+    """Return the words of each command between the signs ``|``. These variables stay in them, as ``${NAME}``.
 
     Raises:
         LineMistake: The line has other syntax of a shell.
@@ -44,7 +58,7 @@ def split_pipeline(line: str, *, is_client: bool) -> list[list[str]]:
         if piece["pipe"] or piece["gap"]:
             is_in_word = False
             continue
-        text = _text_of(piece, is_client=is_client, begins_word=not is_in_word)
+        text = _text_of(piece, variables, begins_word=not is_in_word)
         if is_in_word:
             commands[-1][-1] += text
         else:
@@ -53,16 +67,13 @@ def split_pipeline(line: str, *, is_client: bool) -> list[list[str]]:
     return commands
 
 
-def _text_of(piece: re.Match[str], *, is_client: bool, begins_word: bool) -> str:
+def _text_of(piece: re.Match[str], variables: Collection[str], *, begins_word: bool) -> str:
     text = piece[str(piece.lastgroup)]
     if piece.lastgroup in ("single", "escaped"):
         return text
-    unescaped = re.sub(r"\\.", " ", text)
-    if is_client:
-        unescaped = CLIENT_VARIABLE.sub(" ", unescaped)
-        text = CLIENT_VARIABLE.sub(
-            lambda name: f"${{{name[1] or name[2]}}}", text
-        )  # a quote may end its name
+    variable = variable_pattern(variables)
+    unescaped = variable.sub(" ", re.sub(r"\\.", " ", text))
+    text = variable.sub(lambda name: f"${{{name[1] or name[2]}}}", text)  # a quote may end its name
     if found := _EXPANSION.search(unescaped):
         raise _shell_syntax(found[0], "$")
     if piece.lastgroup == "double":

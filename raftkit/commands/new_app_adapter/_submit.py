@@ -4,10 +4,10 @@ import keyword
 import re
 from collections.abc import Iterator, Sequence
 
-from raftkit.commands.new_app_adapter._adapter_text import quoted
+from raftkit.commands.new_app_adapter._adapter_text import f_string, quoted
 from raftkit.commands.new_app_adapter._curl import read_curl
 from raftkit.commands.new_app_adapter._procfile import ProcessLine
-from raftkit.commands.new_app_adapter._shell_words import CLIENT_VARIABLE
+from raftkit.commands.new_app_adapter._shell_words import CLIENT_VARIABLES, split_at_variables
 
 MOST_CANDIDATES = 3
 _RPC = re.compile(r"\brpc\s+(\w+)\s*\(\s*([\w.]+)\s*\)")
@@ -43,15 +43,11 @@ def submit_for(client: ProcessLine, client_ports: Sequence[int] = ()) -> str:
 
 def _filled(text: str) -> str:
     """Return an expression for a text with the client's variables."""
-    if whole := CLIENT_VARIABLE.fullmatch(text):
-        return _LOCAL_NAMES[whole[1] or whole[2]]
-    if not CLIENT_VARIABLE.search(text):
-        return quoted(text)
-    marked = CLIENT_VARIABLE.sub(
-        lambda name: f"\0{_LOCAL_NAMES[name[1] or name[2]]}\1", text
-    )  # no line has these
-    template = marked.replace("{", "{{").replace("}", "}}").replace("\0", "{").replace("\1", "}")
-    return f"f{quoted(template)}"
+    parts = split_at_variables(text, CLIENT_VARIABLES)
+    first, is_first_a_name = parts[0]
+    if len(parts) == 1 and is_first_a_name:
+        return _LOCAL_NAMES[first]
+    return f_string([(_LOCAL_NAMES[part] if is_name else part, is_name) for part, is_name in parts])
 
 
 def submit_candidates(source: str, protos: str, transports: list[str]) -> list[str]:

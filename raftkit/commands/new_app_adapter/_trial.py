@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
 from raftkit.commands.new_app_adapter._addresses import addresses_in, called_ends, client_ports_in
+from raftkit.commands.new_app_adapter._any_size import for_any_size
 from raftkit.commands.new_app_adapter._procfile import FEWEST_SERVERS, MOST_SERVERS, PROCFILE, Procfile
 from raftkit.commands.new_app_adapter._project import AppProject, ProcfileMaker
 from raftkit.commands.new_app_adapter._submit import submit_for
@@ -33,6 +34,8 @@ RUN_SECONDS = 20
 """For one run. What it has shown by then still counts."""
 FAST = 10
 """The clock factor for a second try, which so waits 50 s for a leader."""
+LARGE_CLUSTER = 7
+"""The most servers in a test of the lab."""
 OUT_OF_TIME = "the run was too slow to finish"
 _ELECTION = ["check_one_leader: {save: old}"]
 _TWO_ELECTIONS = [*_ELECTION, "disconnect: old", "check_one_leader", "connect: old", "sleep: 1s"]
@@ -103,6 +106,7 @@ class AdapterTrial:
             if self._best.stage is TrialStage.TALKS:
                 self._find_client()
                 self._confirm()
+                self._try_other_size()
             elif self._best.has_talked:
                 # It only calls some other address, which the user may declare unreachable.
                 self._find_client()
@@ -227,6 +231,20 @@ class AdapterTrial:
             else:
                 self._best = replace(self._best, stage=TrialStage.COMMITS, mistake=None)
 
+    def _try_other_size(self) -> None:
+        """A person's Procfile says how many servers there are. In a draft, that number is only a guess."""
+        draft = self._best.draft
+        has_client_ports = "[self.me]" in draft.submit
+        if has_client_ports or not (draft.procfile.source or draft.procfile.was_drafted):
+            return
+        draft = replace(draft, any_size=for_any_size(draft.procfile.servers, draft.addresses))
+        if draft.any_size is None:
+            return
+        self._say(f"trying {LARGE_CLUSTER} servers")
+        events, mistake, _ = self._run(self._folder / APP_ADAPTER_FILE, draft, _ELECTION, LARGE_CLUSTER)
+        if mistake is None and len(WatchedRun(events, draft.clock_factor).talking) == LARGE_CLUSTER:
+            self._best = replace(self._best, draft=draft)
+
     # -- one run -------------------------------------------------------------------------
 
     def _watch(self, draft: AdapterDraft, steps: list[str]) -> tuple[WatchedRun, ContractError | None, str]:
@@ -239,17 +257,20 @@ class AdapterTrial:
         if mistake is not None and len(run.started_ns) < len(servers):
             line = servers[len(run.started_ns)]  # they start one after the other
             place = f"{PROCFILE}:{line.number}" if line.number else line.name
-            if mistake.where in ("", shlex.join(line.argv)):
+            has_variables = any("${" in word for word in line.argv)
+            if has_variables or mistake.where in ("", shlex.join(line.argv)):
                 mistake.where = sanitize_lines(f"{place}: {line.command}")
         return run, mistake, failure
 
     def _run(
-        self, file: Path, draft: AdapterDraft, steps: list[str]
+        self, file: Path, draft: AdapterDraft, steps: list[str], servers: int = 0
     ) -> tuple[list[Event], ContractError | None, str]:
         """Return the events, and what has ended the run early."""
         _write(file, draft.text)
         self._run_ends_at = min(self._ends_at, time.monotonic() + RUN_SECONDS)
-        servers, mistake, failure = len(draft.procfile.servers), None, ""
+        servers = servers or len(draft.procfile.servers)
+        mistake = None
+        failure = ""
         with TemporaryDirectory(prefix="raftkit-") as folder:
             suite, trace = Path(folder, "trial.yaml"), Path(folder, "trace.jsonl")
             listed = "".join(f"      - {step}\n" for step in steps)

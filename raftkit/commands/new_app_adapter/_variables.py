@@ -41,7 +41,7 @@ def choose_getters(run: WatchedRun) -> dict[str, str]:
     if log := _best("log", paths, lambda path: _as_log(path, run)):
         is_dict = run.looks[-1].values[log][0] == "dict"
         getters["log"] = f"list({log}.values())" if is_dict else log
-        commit = _best("commit_index", paths, lambda path: _as_commit_index(path, run))
+        commit = _best("commit_index", paths, lambda path: _as_commit_index(path, log, run))
         if commit and (counted := _counted_from_start(commit, log, run)):
             getters["commit_index"] = counted
     return getters
@@ -206,6 +206,8 @@ def _as_log(path: str, run: WatchedRun) -> tuple[float, float] | None:
     holders = {look.server for look in looks if _commands(look, path)}
     if len(holders) < 2 or any(_length(look, path) is None for look in looks):
         return None
+    if any(look.values[path][0] == "table" for look in looks):
+        return None
     first_leader = next((look.server for look in looks if look.occasion == "append"), None)
     lists = [_commands(look, path) for look in looks if look.server == first_leader]
     before_cut = [commands for commands in lists if all(command < UNCOMMITTED for command in commands)]
@@ -219,7 +221,7 @@ def _as_log(path: str, run: WatchedRun) -> tuple[float, float] | None:
     return has_uncommitted + most_commands + len(holders), is_list
 
 
-def _as_commit_index(path: str, run: WatchedRun) -> tuple[float, float] | None:
+def _as_commit_index(path: str, log: str, run: WatchedRun) -> tuple[float, float] | None:
     """The commit index is in a leader's requests, and stands still while it is cut off. A follower has it, too."""
     looks, cut_ns = run.looks, run.cut_ns or 0
     appends = [look for look in looks if look.occasion == "append" and look.commit is not None]
@@ -236,8 +238,20 @@ def _as_commit_index(path: str, run: WatchedRun) -> tuple[float, float] | None:
         for look in looks
         if look.server == first_leader and -SETTLED_NS < look.at_ns - cut_ns < CUT_OFF_NS
     }
-    stands_still = len(around_cut) == 1  # no condition, because a leader with a bug may commit alone
+    stands_still = len(around_cut) == 1
+    # The index of the last entry is in most requests, too. Only its name tells it from a commit index with a bug.
+    if (not stands_still or _follows_length(path, log, looks)) and not _likeness("commit_index", path):
+        return None
     return _changing_servers(path, looks) + stands_still, mean(agreements)
+
+
+def _follows_length(path: str, log: str, looks: list[Look]) -> bool:
+    offsets = {
+        (_length(look, log) or 0) - (_number(look, path) or 0)
+        for look in looks
+        if path in look.values and log in look.values
+    }
+    return len(offsets) == 1
 
 
 def _counted_from_start(commit: str, log: str, run: WatchedRun) -> str | None:

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftkit.model import NotJudged, unknown_methods_text
+from raftkit.model import APP_UNDECODED, NotJudged, unknown_methods_text
 from raftkit.support.text import pluralize, sanitize_line
 
 MOST_TOLD = 8
@@ -111,17 +111,16 @@ class UncheckedSummary:
             whole.wrong_types |= blind.wrong_types
             whole.language = blind.language
         naming = ("if these names are guessed right, " if whole.own_names else "") + whole.advice
+        advice = [whole.type_advice, naming, whole.enum_advice]
+        if all(blind.methods == (APP_UNDECODED,) for blind in self._known.values()):
+            advice = ["add a method `decode` to the adapter, since these messages have no names yet"]
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
             f"{pluralize(len(whole.oracles), 'check')} skipped messages that raftkit cannot read{runs}",
             f"  checks  {sanitize_line(', '.join(whole.oracles))}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),
-            *(
-                f"  try     {sanitize_line(advice)}"
-                for advice in (whole.type_advice, naming, whole.enum_advice)
-                if advice
-            ),
+            *(f"  try     {sanitize_line(line)}" for line in advice if line),
         ]
 
     def as_json(self) -> list[dict[str, Any]]:

@@ -44,6 +44,13 @@ SOUND = {
         EXCHANGE: "            connection.sendall(seal(json.dumps(request).encode())); node.handle(read(connection))",
         ANSWER: "            connection.sendall(seal(json.dumps(node.handle(read(connection))).encode()))",
     },
+    "a write that ends inside a second message": {
+        EXCHANGE: """            hello, data = b'{"type": "hello"}\\n', json.dumps(request).encode() + b'\\n'
+            connection.sendall(hello + data[:30]); connection.sendall(data[30:])
+            node.handle(json.loads(connection.makefile("rb").readline()))""",
+        ANSWER: """            file = connection.makefile("rb")
+            if file.readline() and (line := file.readline()): connection.sendall(json.dumps(node.handle(json.loads(line))).encode() + b'\\n')""",
+    },
     "a wait until the time is past a deadline": {"        time.sleep(0.02)\n": "        end = time.time() + 0.02\n        for _ in range(3): __import__('select').select([], [], [], max(0, end - time.time()))\n        assert time.time() > end\n"},
     "numbers as types": NUMBERED,
     "a receipt of JSON": receipts("""b'{"ok": true}'"""),

@@ -104,6 +104,19 @@ def test_the_file_is_written_although_the_trial_fails(tmp_path):
     assert (again.returncode, "Procfile:1" in again.stdout, "NameError" in again.stdout) == (0, True, True)
 
 
+@pytest.mark.slow
+def test_a_foreign_procfile_is_named_and_the_app_gets_its_secret_from_dotenv(tmp_path):
+    (tmp_path / "node.py").write_text("import sys\nint(sys.argv[1])\nserver.listen()")
+    (tmp_path / "Procfile").write_text("web: gunicorn node:app")
+    (tmp_path / ".env").write_text("TOKEN=hunter2")
+    (tmp_path / "compose.yaml").write_text("services: {a: &a {command: python node.py $TOKEN}, b: *a, c: *a}")
+    done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
+    assert (done.returncode, "Procfile:1" in done.stdout) == (0, True)
+    assert "base 10: '${TOKEN}'" in " ".join(done.stdout.split())
+    assert "hunter2" not in done.stdout + (tmp_path / "raftkit_adapter.py").read_text()
+    assert (tmp_path / "Procfile").read_text() == "web: gunicorn node:app"
+
+
 def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "prefix", str(tmp_path))
     monkeypatch.setattr(sys, "executable", "/my tools/python")

@@ -1,5 +1,6 @@
 """A Procfile is data: its lines mean what a shell would make of them, or they are refused. No app runs here."""
 
+import re
 import shlex
 from unittest.mock import Mock
 
@@ -10,9 +11,11 @@ from hypothesis import strategies as st
 from raftkit.cli.app_adapter import _print_findings
 from raftkit.commands.new_app_adapter import TrialOutcome, is_as_written, read_project
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
+from raftkit.commands.new_app_adapter._any_size import for_any_size
 from raftkit.commands.new_app_adapter._compose import compose_draft
 from raftkit.commands.new_app_adapter._procfile import MOST_BYTES, ProcessLine, Procfile, read_procfile
 from raftkit.commands.new_app_adapter._submit import submit_for
+from raftkit.contract import read_dotenv
 from raftkit.errors import ContractError
 
 SERVERS = "a: python node.py 1\nb: python node.py 2\nc: python node.py 3\n"
@@ -103,8 +106,16 @@ def test_the_size_is_limited(read, text, named):
         read(text)
 
 
-def test_a_procfile_for_heroku_starts_no_cluster(read):
-    assert read("web: gunicorn app:app --bind :$PORT") is None
+@pytest.mark.parametrize("text", ["web: gunicorn app:app", "a: cd src && python node.py", SERVERS.replace("node", "gone")])  # fmt: skip
+def test_a_foreign_procfile_is_passed_over_unless_there_is_an_adapter(tmp_path, text):
+    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "Procfile").write_text(text)
+    project = read_project(tmp_path)
+    assert [mistake.where for mistake in project.mistakes] == [f"{tmp_path / 'Procfile'}:1"]
+    assert project.makers[0]([1, 2, 3]).servers[0].command == "python node.py"
+    (tmp_path / "raftkit_adapter.py").touch()
+    with pytest.raises(ContractError):
+        read_project(tmp_path)
 
 
 def test_a_missing_script_is_looked_for(tmp_path):
@@ -195,10 +206,66 @@ def test_a_compose_file_gives_a_draft(tmp_path):
         "  client: {build: ., command: python client.py}\n"
     )
     assert [(line.name, line.command) for line in compose_draft(tmp_path).servers] == [
-        ("n1", "ID=1 PORT=80 python raft/main.py"),
-        ("n2", "ID=2 PORT=80 python raft/main.py"),
+        ("n1", "ID=1 PORT=${PORT} python raft/main.py"),
+        ("n2", "ID=2 PORT=${PORT} python raft/main.py"),
         ("n3", "python raft/main.py n1"),
     ]
+
+
+def test_values_of_dotenv_stay_out_of_the_draft_the_adapter_and_the_screen(tmp_path, capsys):
+    (tmp_path / ".env").write_text("export TOKEN='open # sesame' # a comment\nKEY=hunter2 # another\n")
+    service = "{command: 'python node.py ${KEY}x\\ y', environment: [TOKEN, 'URL=a:$KEY@b']}"
+    (tmp_path / "compose.yaml").write_text(f"services: {{a: &node {service}, b: *node, c: {{<<: *node}}}}")
+    (tmp_path / "Procfile").write_text(compose_draft(tmp_path).draft_text)
+    draft = AdapterDraft(read_procfile(tmp_path / "Procfile"))
+    adapter = adapter_of(draft, me=2)
+    adapter._raftkit.dotenv = read_dotenv(tmp_path).get
+    assert adapter.argv() == ["node.py", "hunter2x y"]
+    assert adapter.env() == {"TOKEN": "open # sesame", "URL": "a:hunter2@b"}
+    _print_findings(TrialOutcome(draft, mistake=ContractError("no hunter2")), read_dotenv(tmp_path))
+    shown = capsys.readouterr().out
+    assert "no ${KEY}" in shown
+    assert not re.search("sesame|hunter2", (tmp_path / "Procfile").read_text() + draft.text + shown)
+
+
+@pytest.mark.parametrize("text", [
+    "a0: &a0 {k: v}\n" + "".join(f"a{n + 1}: &a{n + 1} {{<<: [*a{n}, *a{n}]}}\n" for n in range(60)),
+    "services: &all {a: *all}",
+    "#" * MOST_BYTES + "\n",
+], ids=["merge keys", "a circle", "bytes"])  # fmt: skip
+def test_a_compose_file_is_limited_in_size(tmp_path, text):
+    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "compose.yaml").write_text(text)
+    [mistake] = read_project(tmp_path).mistakes
+    assert mistake.message.startswith("compose.yaml has more than")
+
+
+def draft_for_any_size(read, commands):
+    procfile = read("".join(f"s{number}: {command}\n" for number, command in enumerate(commands)))
+    addresses = ("n1:80", "n2:80", "n3:80")
+    return AdapterDraft(procfile, addresses, any_size=for_any_size(procfile.servers, addresses))
+
+
+@pytest.mark.parametrize(("commands", "argv", "env"), [
+    (["x.py 0 h:10 h:20 h:30", "x.py 1 h:10 h:20 h:30", "x.py 2 h:10 h:20 h:30"], "x.py 3 h:10 h:20 h:30 h:40 h:50", {}),
+    (["x.py 1 2 3 -t 3", "x.py 2 1 3 -t 3", "x.py 3 1 2 -t 3"], "x.py 4 1 2 3 5 -t 3", {}),
+    ([f"ID={me} PEERS={peers} NUM_NODES=3 x.py '{{}}'" for me, peers in (("A", "B,C"), ("B", "A,C"), ("C", "A,B"))], "x.py {}", {"ID": "D", "PEERS": "A,B,C,E", "NUM_NODES": 5}),
+    (["x.py n0 3", "x.py n1 3", "x.py n2 3"], "x.py n3 5", {}),
+])  # fmt: skip
+def test_lines_that_count_up_start_any_number_of_servers(read, commands, argv, env):
+    exec(draft_for_any_size(read, commands).text, names := {})
+    adapter = names["Raft"](Mock(), 3, 5)
+    assert (" ".join(map(str, adapter.argv())), adapter.env()) == (argv, env)
+    assert (adapter.cluster_size, adapter.address(4)) == (None, "n5:80")
+
+
+@pytest.mark.parametrize("commands", [
+    ["x.py 1", "x.py 2", "x.py 3"],
+    ["x.py 1", "x.py 2 --join 1", "x.py 3 --join 1"],
+    ["x.py 1 2,4", "x.py 2 1,4", "x.py 4 1,2"],
+], ids=["the app has its own table", "a join", "a gap"])  # fmt: skip
+def test_other_lines_fix_the_number_of_servers(read, commands):
+    assert adapter_of(draft_for_any_size(read, commands)).cluster_size == 3
 
 
 @pytest.mark.parametrize("text", ["", "[", "- 1", "services: 1", "services: {1: 2, a: {command: [[python]]}, b: {build: [1]}}"])  # fmt: skip
@@ -224,5 +291,5 @@ def test_curl_may_have_a_variable_as_a_whole_value(read):
 
 def test_the_error_of_a_trial_has_no_commands_for_the_terminal(read, capsys):
     mistake = ContractError("it ends with \x1b[2J", found="\x1b]0;title\x07a", advice="set \x9b2JA")
-    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake))
+    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake), {})
     assert capsys.readouterr().out.replace("\n", "").isprintable()

@@ -74,7 +74,7 @@ def names_in(outcome):
 @pytest.mark.parametrize("example", APPS)
 def test_an_example_with_nonsense_names_plugs_in_and_its_bug_fails(plug_in, child, tmp_path, example):
     outcome = plug_in(example, {}, *APPS[example])
-    assert outcome.stage is TrialStage.COMMITS
+    assert (outcome.stage, outcome.draft.any_size) == (TrialStage.COMMITS, None)
     assert outcome.draft.addresses == tuple(f"127.0.0.1:{port}" for port in PORTS)
     assert names_in(outcome) == {"term": "zib", "is_leader": "frob", "log": "quux", "commit_index": "wug"}
     sound = run_steps(child, tmp_path, AGREE, "restart: all", AGREE.replace("101", "102"))
@@ -95,6 +95,13 @@ def test_variables_with_the_usual_names_lose_against_those_that_behave(plug_in):
     }  # fmt: skip
     outcome = plug_in("with_tcp", decoys, *APPS["with_tcp"])
     assert names_in(outcome) == {"term": "zib", "is_leader": "frob", "log": "quux", "commit_index": "wug"}
+
+
+def test_a_draft_does_not_fix_the_number_of_servers(plug_in, child, tmp_path):
+    (changed_example(tmp_path, "with_tcp", {}) / "raftkit_adapter.py").unlink()
+    AdapterTrial(tmp_path, read_project(tmp_path), isolate=False, say=print).run()
+    assert read_project(tmp_path).makers[0]([]).was_drafted
+    assert run_steps(child, tmp_path, AGREE, servers=5).verdict is Verdict.PASSED
 
 
 def test_containers_with_one_port_are_told_apart_by_their_hosts(plug_in):

@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from raftkit.contract import read_dotenv
 from raftkit.contract.app_adapter import HttpAnswer
 from raftkit.model import MS, SECOND
 from raftkit.worlds.inline._calls import spawn
@@ -158,6 +159,13 @@ class AppClient:
     def find(self, name: str) -> Any:
         """Return an object or a module of the app."""
         return self._server.find_object(name)
+
+    def dotenv(self, name: str) -> str:
+        """Return a variable of the project's file ``.env``."""
+        variables = read_dotenv(self._server.world.location.path.parent)
+        if name not in variables:
+            raise LookupError(f"the project's file .env has no variable {name}")
+        return variables[name]
 
 
 def _reply_class(request: Any, path: str) -> Any:

@@ -81,7 +81,10 @@ def _advice_on_start(error: BaseException, details: str) -> str:
         return f"correct that line of the app, which runs on Python {platform.python_version()} here"
     if isinstance(error, IndexError) and "argv" in last_line:
         return f"add the argument that this line reads, {_IN_COMMAND}"
-    return f"give the app the arguments and variables that it expects, {_IN_COMMAND} and env()"
+    return (
+        f"give the app the arguments and variables that it expects, {_IN_COMMAND} and env(). "
+        "If it also ends like this without raftkit, correct the app"
+    )
 
 
 def _missing_module(name: str, details: str) -> ContractError:

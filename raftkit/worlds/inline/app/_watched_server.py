@@ -214,5 +214,11 @@ def _summary(value: Any) -> list[Any]:
         entries = [*(dict.values(value) if is_dict else value)]
         words = filter(None, map(find_word, entries[:MOST_ENTRIES]))
         commands = [command for command in map(command_of, words) if type(command) is int]
-        return ["dict" if is_dict else "list", [len(entries), *commands]]
+        return [_kind_of_dict(value) if is_dict else "list", [len(entries), *commands]]
     return ["object", kind.__name__]
+
+
+def _kind_of_dict(value: dict[Any, Any]) -> str:
+    """Only a "dict" has indexes as its keys. A "table", such as a cache of all that is saved, cannot be a log."""
+    has_indexes = all(type(key) is int or (type(key) is str and key.isdecimal()) for key in dict.keys(value))
+    return "dict" if has_indexes else "table"

@@ -7,13 +7,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from raftkit.model import schedules
+from raftkit.model import APP_UNDECODED, schedules
 from raftkit.trace.messages import key_of, number
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._views import packed_view, request_view
-from raftkit.worlds.inline.app.sockets._formats import decode_first, plain_data
+from raftkit.worlds.inline.app.sockets._formats import begins_message, decode_first, plain_data
 from raftkit.worlds.inline.app.sockets._message import (
-    UNDECODED,
     VOTE,
     SocketMessage,
     numbered_type,
@@ -85,7 +84,7 @@ class SocketCalls:
         if decoded is None:
             return None
         size = decoded.size
-        if schedules.APP_WHOLE_WRITES.is_in(self._world.schedule) and decode_first(data[size:]) is None:
+        if schedules.APP_WHOLE_WRITES.is_in(self._world.schedule) and not begins_message(data[size:]):
             size = len(data)  # the rest, such as a checksum, belongs to it
         return size, read_message(decoded.label, decoded.value)
 
@@ -97,7 +96,7 @@ class SocketCalls:
     def send(self, target: int, payload: SocketData, message: SocketMessage) -> None:
         """Send a message to another server: as the reply to one of its requests, or else as a request."""
         server, connection = self._server, payload.connection
-        if message.name == UNDECODED:
+        if message.name == APP_UNDECODED:
             server.warn(_UNKNOWN_FORMAT)
         request, is_certain = self.requests.take(message, target, connection, self._running_thread())
         if request is None:

@@ -24,6 +24,9 @@ _SPACE = rb"[\s:|#;,]{0,64}+"
 _PREFIX = re.compile(
     _SPACE + rb"\d{0,20}+" + _SPACE + rb"([A-Za-z][\w.-]{0,59}+)?" + _SPACE + rb"(?=[{\[]|\x80[\x02-\x05])"
 )
+_OPENING = re.compile(rb'[{\[]\s{0,64}"\w|\x80[\x02-\x05][\x95}\](c]')
+_LENGTH_WIDTHS = (4, 8, 0, 2)
+"""In this order, because the first two letters of a long text may look like a length."""
 _LINE_END = re.compile(rb"\r?\n|")
 _SCALARS = frozenset({int, float, bool, str, bytes, type(None)})
 _read_json = json.JSONDecoder().raw_decode
@@ -48,9 +51,16 @@ def decode_first(data: bytes) -> Decoded | None:
     return None
 
 
+def begins_message(data: bytes) -> bool:
+    """Whether bytes begin as a message does, whole or not. A checksum hardly ever does."""
+    prefixes = (_PREFIX.match(data, width) for width in _LENGTH_WIDTHS)
+    has_opening = any(prefix and _OPENING.match(data, prefix.end()) for prefix in prefixes)
+    return has_opening or decode_first(data) is not None
+
+
 def _frames(data: bytes) -> Iterator[tuple[int, int]]:
     """Yield where a message may begin and end: behind a length that fits, or else at the first byte."""
-    for width in (4, 8, 0, 2):  # the first two letters of a long text may look like a length
+    for width in _LENGTH_WIDTHS:
         if not width:
             yield 0, len(data)
         for length in sorted({int.from_bytes(data[:width], "big"), int.from_bytes(data[:width], "little")}):

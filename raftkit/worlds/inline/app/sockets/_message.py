@@ -4,11 +4,11 @@ import re
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from raftkit.model import APP_UNDECODED
 from raftkit.trace.messages import MessageKind, field, flag, key_of, kind_of, names_a_pre_vote, normalize_name
 from raftkit.worlds.inline.app._views import LONGEST_TITLE
 
 VOTE, APPEND = "request_vote", "append_entries"
-UNDECODED = "bytes"
 LONGEST_TEXT = 80
 _NAME_KEYS = re.compile(
     r"(?:msg|message|rpc|req|request)?(?:type|kind|name)|method|rpc|action|op|cmd|command|request|t"
@@ -46,7 +46,7 @@ class SocketMessage(NamedTuple):
 
 def undecoded_message(data: bytes) -> SocketMessage:
     """Return a message of an unknown format, of which the trace shows the beginning."""
-    return SocketMessage(UNDECODED, "", None, data[:LONGEST_TEXT].decode(errors="backslashreplace"))
+    return SocketMessage(APP_UNDECODED, "", None, data[:LONGEST_TEXT].decode(errors="backslashreplace"))
 
 
 def read_message(label: str, value: Any) -> SocketMessage:
