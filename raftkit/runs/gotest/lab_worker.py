@@ -1,5 +1,7 @@
 """The workers of ``raftkit gotest`` on this machine: their runs, checks and explanations use all cores."""
 
+import gc
+import itertools
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
@@ -17,6 +19,12 @@ from raftkit.runs.gotest.further_worker import FurtherRunWorker
 
 T = TypeVar("T")
 
+TASKS_BETWEEN_COLLECTIONS = 50
+"""``raftkit/cli/__init__.py`` puts off the first garbage collection, which makes a short command faster. A long
+hunt of a cheap test would gather 40 MB of garbage until then."""
+_task_numbers = itertools.count(1)
+"""Each process counts its own tasks."""
+
 
 @dataclass(frozen=True, slots=True)
 class LabWorker:
@@ -32,6 +40,8 @@ class LabWorker:
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make the runs of one task."""
+        if next(_task_numbers) % TASKS_BETWEEN_COLLECTIONS == 0:
+            gc.collect(0)
         return self.runs.make(task)
 
     def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
