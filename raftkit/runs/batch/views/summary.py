@@ -187,6 +187,7 @@ def publish_batch(progress: RunProgress) -> None:
     *others, (last, _) = last_lines(progress, progress.ending.word, progress.spec.titles[0], "")
     overview = [text for text, _ in (*counts_table(tally.tests.items()), *note_lines(progress), *others)]
     checks = progress.check_summary()
+    overview += _rate_lines(tally.tests, tally.all)
     overview += checks.extent.lines(is_clean=not (found.defects or checks.findings))
     findings = finding_annotations(checks, progress.ending)
     publish_run(last, overview, found.defects, partial(_defect_lines, progress, found), findings)
