@@ -71,11 +71,17 @@ def test_a_write_with_a_typo_is_the_place_of_the_missing_step(test, right, typo,
     assert [row.text.strip() for row in listing(around_marked(failure.code, 1))] == [typo]
 
 
-def test_a_similar_field_that_is_read_is_no_typo(tmp_path):
-    other_field = "self.commit_index2 = index\n        assert self.commit_index2"
-    failure = watch(
-        edited(tmp_path, ("self.commit_index = index", other_field)), "TestAgree", tmp_path
-    ).blamed()
+@pytest.mark.parametrize(
+    "other_write",
+    [
+        "self.commit_index2 = index\n        assert self.commit_index2",
+        "note = threading.local()\n        note.commit_index2 = index",
+    ],
+    ids=["it is read", "it is not the server's"],
+)
+def test_a_similar_field_is_no_typo(other_write, tmp_path):
+    raft = edited(tmp_path, ("self.commit_index = index", other_write))
+    failure = watch(raft, "TestAgree", tmp_path).blamed()
     assert "commit_index2" not in listing(around_marked(failure.code, 1))[0].text
 
 

@@ -76,7 +76,9 @@ class LooseEnds:
         if site.kind is SiteKind.PLAIN and node.form is Form.OPERATOR and node.name == "==":
             return node.first.field == field
         written = (target.field for target, _ in node.assigned() if target.field not in ("", field))
-        return any(_is_alike(name, field) and not self._is_read(name) for name in written)
+        # A message's field, such as ``command_index``, may have a similar name and only be read by the service.
+        own = (name for name in written if _is_alike(name, field) and self._program.sets_own(site, name))
+        return any(not self._is_read(name) for name in own)
 
     def _is_read(self, field: str) -> bool:
         return any(field in site.reads for site in self._program.sites)
