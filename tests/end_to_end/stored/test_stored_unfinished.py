@@ -93,7 +93,7 @@ def test_a_grading_goes_on(lab: Path, raftkit: Command) -> None:
         "grade", "class", "--rubric", "rubric.yaml", "--out", "grades", "--trust", "-j", "1", "--resume"
     )
     assert "4 submissions, 48 runs, " in told
-    assert "bob                             15 of 20   small 15    6 × ElectionSafetyViolated\n" in told
+    assert "bob                           15 of 20  small 15/20  6 × ElectionSafetyViolated\n" in told
     assert (lab / "grades/grades.csv").read_text() == (lab / "whole/grades.csv").read_text()
     book = json.loads((lab / "grades/grades.json").read_text())
     assert book["is_complete"]

@@ -13,6 +13,8 @@ from raftkit.support.text import pluralize, sanitize_line
 
 ROW_WIDTH = 80
 """Of a student's row, where no terminal says how wide it is."""
+NAME_WIDTH = 26
+"""It leaves room for one part and a kind of failure, or for four parts."""
 
 Line = tuple[str, str]
 """A text and its style."""
@@ -20,7 +22,7 @@ Line = tuple[str, str]
 
 def student_line(grade: StudentGrade, width: int | None = None) -> Line:
     """Return a student's row: the points, and then the parts that have lost some, or why nothing was run."""
-    name = name_column(grade.student, grade.id or grade.login)
+    name = name_column(grade.student, grade.id or grade.login, NAME_WIDTH)
     points = f"{number(grade.points) or '?':>6} of {number(grade.max_points)}"
     style = ""
     if grade.points is None:

@@ -48,11 +48,11 @@ def _name(one: UnpackedSubmission) -> str:
     return name_column(one.submission.student, (people[0].id or people[0].login) if len(people) == 1 else "")
 
 
-def name_column(student: str, number: str) -> str:
+def name_column(student: str, number: str, width: int = NAME_WIDTH) -> str:
     """Return a name, cut to the column's width, and the whole number or login: by it a decision finds the student."""
     end = f" {sanitize_line(number)}" if number else ""
-    name = shorten(sanitize_line(student), max(NAME_WIDTH - 2 - len(end), LEAST_NAME))
-    return f"{name + end:<{NAME_WIDTH - 2}}  "
+    name = shorten(sanitize_line(student), max(width - 2 - len(end), LEAST_NAME))
+    return f"{name + end:<{width - 2}}  "
 
 
 def _implementation(one: UnpackedSubmission) -> str:
