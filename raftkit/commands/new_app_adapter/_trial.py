@@ -210,6 +210,10 @@ class AdapterTrial:
                 draft = replace(draft, submit=submit, getters={**draft.getters, **choose_getters(run)})
                 self._best = replace(self._best, draft=draft, mistake=earlier_mistake)
                 return
+            if mistake is None and not run.answer:
+                # A bug has ended the run before its command, so only a test can tell whether this request fits.
+                self._best = replace(self._best, draft=replace(draft, submit=submit))
+                return
             if client is not None and self._best.mistake is None:
                 self._best = replace(self._best, mistake=mistake or _lost_word(run, client.number))
         if client is None and not first_run.leaders:  # the messages are unknown, so only a test can tell
@@ -240,9 +244,10 @@ class AdapterTrial:
         draft = replace(draft, any_size=for_any_size(draft.procfile.servers, draft.addresses))
         if draft.any_size is None:
             return
-        self._say(f"trying {LARGE_CLUSTER} servers")
-        events, mistake, _ = self._run(self._folder / APP_ADAPTER_FILE, draft, _ELECTION, LARGE_CLUSTER)
-        if mistake is None and len(WatchedRun(events, draft.clock_factor).talking) == LARGE_CLUSTER:
+        size = LARGE_CLUSTER if len(draft.procfile.servers) < LARGE_CLUSTER else FEWEST_SERVERS
+        self._say(f"trying {size} servers")
+        events, mistake, _ = self._run(self._folder / APP_ADAPTER_FILE, draft, _ELECTION, size)
+        if mistake is None and len(WatchedRun(events, draft.clock_factor).talking) == size:
             self._best = replace(self._best, draft=draft)
 
     # -- one run -------------------------------------------------------------------------

@@ -104,6 +104,13 @@ def test_a_draft_does_not_fix_the_number_of_servers(plug_in, child, tmp_path):
     assert run_steps(child, tmp_path, AGREE, servers=5).verdict is Verdict.PASSED
 
 
+def test_a_run_that_ends_before_its_command_says_nothing_against_the_client(plug_in, monkeypatch):
+    monkeypatch.setattr(_trial, "_FIRST_COMMAND", ["sleep: 1ms"])
+    monkeypatch.setattr(AdapterTrial, "_confirm", lambda trial: None)
+    outcome = plug_in("with_tcp", {}, BY_NUMBER)
+    assert '"type": "put"' in outcome.draft.submit
+
+
 def test_containers_with_one_port_are_told_apart_by_their_hosts(plug_in):
     servers = [f"python node.py {me} zeta:80 alpha:80 mu:80" for me in range(3)]
     outcome = plug_in(
