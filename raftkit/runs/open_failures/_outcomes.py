@@ -145,9 +145,11 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
     is_milder = (
         now.oracles not in (before.oracles, OracleSet.ALL)
         or (now.calm and not before.calm)
+        or (before.holds_calls and not now.holds_calls)
         or now.schedule not in (before.schedule, SCHEDULE)
     )
-    return not is_milder and set(mode_options(replace(before, schedule=SCHEDULE))) <= set(mode_options(now))
+    needed = mode_options(replace(before, schedule=SCHEDULE, holds_calls=True))
+    return not is_milder and set(needed) <= set(mode_options(now))
 
 
 def _as_rare_as(new: FailedRuns, old: FailedRuns) -> FailedRuns:
