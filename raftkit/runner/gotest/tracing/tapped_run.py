@@ -116,7 +116,7 @@ class TappedRun:
         self._run, self._setting = self.unseen.run, setting
         self.layout = RunLayout(self._run)
         self._excused: dict[PromiseKind, bool] = {}
-        if self.unseen.hides_saves:
+        if self.unseen.hides_saves and schedules.MISSED_SAVES_TRIED.is_in(setting.schedule):
             # commit_safety still runs, and must miss no save. ``unseen.reason`` already names what is left out.
             self._excused[PromiseKind.ENTRY] = True
 
