@@ -77,6 +77,8 @@ def add_adapter(folder: Path) -> None:
     size = "any number of" if outcome.draft.any_size else len(outcome.draft.procfile.servers)
     print_text(f"made {file}, for {size} servers")
     _print_findings(outcome, read_dotenv(folder))
+    if outcome.draft.procfile.source and has_procfile:
+        print_text(f"before you run this command again, put the lines above into {folder / PROCFILE}")
     _print_next_step(folder, outcome, is_drafted=not has_procfile, lacks_imports=bool(project.missing))
 
 
@@ -86,22 +88,23 @@ def _print_findings(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> None:
     if outcome.stage >= TrialStage.ELECTS:
         commits = ", and committed a command" if outcome.stage is TrialStage.COMMITS else ""
         print_text(f"its servers have elected a leader{commits}")
-    for problem in _problems(outcome):
-        print_text(sanitize_lines(_without_secrets(problem, dotenv)))
+    for problem in _problems(outcome, dotenv):
+        print_text(sanitize_lines(problem))
 
 
-def _problems(outcome: TrialOutcome) -> Iterator[str]:
+def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]:
     for warning in [*outcome.run.warnings][:LAST_LINES] if outcome.run else ():
-        yield f"warning: {sanitize_line(warning)}"
+        yield f"warning: {sanitize_line(_without_secrets(warning, dotenv))}"
+    failure = sanitize_line(_without_secrets(outcome.failure, dotenv))
     if outcome.mistake is not None:
-        yield str(_shortened(outcome.mistake))
+        yield str(_for_screen(outcome.mistake, dotenv))
     elif outcome.failure == OUT_OF_TIME:
         yield "the app is too slow to finish a trial. If a loop polls, add `time.sleep(0.01)` to it"
     elif outcome.stage < TrialStage.TALKS:
-        yield f"not all servers have exchanged messages: {sanitize_line(outcome.failure or 'none was sent')}"
+        yield f"not all servers have exchanged messages: {failure or 'none was sent'}"
         yield "  check that each line names the ports or the hosts of the other servers"
-    elif outcome.failure:
-        yield f"the trial fails, perhaps because of a bug in the app: {sanitize_line(outcome.failure)}"
+    elif failure:
+        yield f"the trial fails, perhaps because of a bug in the app: {failure}"
 
 
 def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
@@ -112,11 +115,15 @@ def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
     return text
 
 
-def _shortened(mistake: ContractError) -> ContractError:
-    """The end of a traceback says most."""
+def _for_screen(mistake: ContractError, dotenv: Mapping[str, str]) -> ContractError:
+    """The end of a traceback says most. The advice stays whole, since it may be a line to paste, with a host."""
     found = "\n".join(mistake.found.splitlines()[-LAST_LINES:])
     return ContractError(
-        mistake.message, where=mistake.where, found=found, wanted=mistake.wanted, advice=mistake.advice
+        _without_secrets(mistake.message, dotenv),
+        where=_without_secrets(mistake.where, dotenv),
+        found=_without_secrets(found, dotenv),
+        wanted=mistake.wanted,
+        advice=mistake.advice,
     )
 
 

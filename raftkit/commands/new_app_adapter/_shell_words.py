@@ -16,7 +16,7 @@ _ADVICE = {
     "&&": "write one command, with paths from the Procfile's folder. For `cd`, move the Procfile there",
     "&": "remove it, since all servers run at the same time anyway",
     ">": "remove it and its file; `raftkit logs` shows what the servers print",
-    "$": "write the value itself, or set it in a file .env. "
+    "$": "write the value itself, or for a server's line set it in a file .env. "
     "Only the line `client` has $WORD, $SERVER_HOST and $SERVER_PORT",
 }
 

@@ -52,6 +52,13 @@ _TWO_ELECTIONS_WITH_COMMANDS = [
     "connect: old",
     "sleep: 1s",
 ]
+_NO_MAJORITY = [
+    *_ELECTION,
+    "{repeat: n - majority + 1, as: i, steps: [disconnect: old + i]}",
+    "sleep: 2 * election_timeout",
+    "check_no_leader",
+]
+"""An app that says ``majority = 2`` is correct for its own three servers, and here shows that it is not for seven."""
 _COMMAND = ["agree: {command: 101, servers: 1, retry: true}"]
 
 
@@ -246,8 +253,10 @@ class AdapterTrial:
             return
         size = LARGE_CLUSTER if len(draft.procfile.servers) < LARGE_CLUSTER else FEWEST_SERVERS
         self._say(f"trying {size} servers")
-        events, mistake, _ = self._run(self._folder / APP_ADAPTER_FILE, draft, _ELECTION, size)
-        if mistake is None and len(WatchedRun(events, draft.clock_factor).talking) == size:
+        events, mistake, failure = self._run(self._folder / APP_ADAPTER_FILE, draft, _NO_MAJORITY, size)
+        if mistake or failure:
+            return
+        if len(WatchedRun(events, draft.clock_factor).talking) == size:
             self._best = replace(self._best, draft=draft)
 
     # -- one run -------------------------------------------------------------------------

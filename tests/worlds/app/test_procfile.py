@@ -222,9 +222,11 @@ def test_values_of_dotenv_stay_out_of_the_draft_the_adapter_and_the_screen(tmp_p
     adapter._raftkit.dotenv = read_dotenv(tmp_path).get
     assert adapter.argv() == ["node.py", "hunter2x y"]
     assert adapter.env() == {"TOKEN": "open # sesame", "URL": "a:hunter2@b"}
-    _print_findings(TrialOutcome(draft, mistake=ContractError("no hunter2")), read_dotenv(tmp_path))
+    mistake = ContractError("no hunter2", advice="unreachable = ['localhost:9000']")
+    _print_findings(TrialOutcome(draft, mistake=mistake), {**read_dotenv(tmp_path), "HOST": "localhost"})
     shown = capsys.readouterr().out
     assert "no ${KEY}" in shown
+    assert mistake.advice in shown
     assert not re.search("sesame|hunter2", (tmp_path / "Procfile").read_text() + draft.text + shown)
 
 

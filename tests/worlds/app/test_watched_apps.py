@@ -97,6 +97,13 @@ def test_variables_with_the_usual_names_lose_against_those_that_behave(plug_in):
     assert names_in(outcome) == {"term": "zib", "is_leader": "frob", "log": "quux", "commit_index": "wug"}
 
 
+def test_a_draft_fixes_the_number_of_servers_if_the_app_fixes_its_majority(plug_in, tmp_path):
+    (changed_example(tmp_path, "with_tcp", {"size // 2 + 1": "2"}) / "raftkit_adapter.py").unlink()
+    outcome = AdapterTrial(tmp_path, read_project(tmp_path), isolate=False, say=print).run()
+    assert outcome.stage >= TrialStage.ELECTS
+    assert outcome.draft.any_size is None
+
+
 def test_a_draft_does_not_fix_the_number_of_servers(plug_in, child, tmp_path):
     (changed_example(tmp_path, "with_tcp", {}) / "raftkit_adapter.py").unlink()
     AdapterTrial(tmp_path, read_project(tmp_path), isolate=False, say=print).run()
