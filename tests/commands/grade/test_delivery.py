@@ -358,3 +358,8 @@ def test_metadata_that_is_nested_too_deeply_is_refused(tmp_path: Path, stack: Ex
     files = {"submission_1/raft.py": RAFT, "submission_metadata.yml": "- " * 100_000}
     with pytest.raises(SubmissionError, match="nested more than 64 levels deep"):
         read_delivery(write(tmp_path / "in", files), stack)
+
+
+def test_a_raft_in_a_venv_does_not_turn_one_submission_into_a_class(tmp_path: Path, stack: ExitStack) -> None:
+    folder = write(tmp_path / "in", {"ada/src/raft.py": RAFT, "ada/venv/raft.py": RAFT})
+    assert [*implementations(laid_out(read_delivery(folder, stack), tmp_path / "out"))] == ["ada"]

@@ -291,3 +291,14 @@ def test_a_tar_has_no_checksum_but_ends_where_it_should(tmp_path: Path, harm: st
     source.write_bytes(harmed(source.read_bytes()[: 512 + 5000], harm))
     with pytest.raises(SubmissionError):
         unpack(source, tmp_path / "out")
+
+
+def test_a_name_among_the_junk_that_is_no_utf8_can_still_be_reported(tmp_path: Path) -> None:
+    environment = tmp_path / "alice/L\udcf6sung/venv"
+    environment.mkdir(parents=True)
+    (environment / "raft.py").write_text("def get_state(): ...")
+    (environment / "pyvenv.cfg").touch()
+    (tmp_path / "alice/raft.py").write_text("def get_state(): ...")
+    found = unpack(tmp_path / "alice", tmp_path / "out")
+    assert list(found.misplaced) == ["Lsung/venv/raft.py"]
+    assert all(text.isprintable() for text in found.left_out)

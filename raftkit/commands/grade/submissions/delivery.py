@@ -206,7 +206,8 @@ def _names(attempts: Sequence[Attempt]) -> str:
 
 def _is_class(files: Sequence[PackedFile]) -> bool:
     """Whether several things in it look like whole submissions."""
-    names = [file.name for file in files]
+    # A Raft in a student's venv is still among the files, and is no second submission.
+    names = [file.name for file in files if JUNK.isdisjoint(file.name.split("/"))]
     while len({name.partition("/")[0] for name in names}) == 1 and "/" in names[0]:
         names = [name.partition("/")[2] for name in names]
     whole = {name for name in names if "/" not in name and name.lower().endswith(ARCHIVES)}

@@ -101,7 +101,7 @@ def unpack(handed_in: Sequence[PackedFile], folder: Path) -> Unpacked:
             left -= size
     found.empty_folders = _keep_folders(files, folder)
     found.files = tuple(sorted(digests))
-    names = ["/".join(_parts(PurePosixPath(file.name))) for file in handed_in]
+    names = [_clean_name(file.name) for file in handed_in]
     found.handed_in |= {name: digests[name] for name in names if name in digests}
     lines = "".join(f"{digest} {name}\n" for name, digest in sorted(digests.items()))
     found.digest = hashlib.sha256(lines.encode()).hexdigest()
@@ -143,7 +143,8 @@ def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile
     names: set[str] = set()
     kept = list(without_junk(files))
     kept_names = {file.name for file in kept}
-    misplaced = [file.name for file in files if file.name not in kept_names and may_be_own_raft(file)]
+    junk = (file for file in files if file.name not in kept_names)
+    misplaced = [_clean_name(file.name) for file in junk if may_be_own_raft(file)]
     found.misplaced += misplaced
     found.left_out += [f"{name}: it lies in a virtual environment" for name in misplaced]
     for file in kept:
@@ -165,7 +166,12 @@ def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile
         elif name:
             names.add(name)
             yield file if name == file.name else replace(file, name=name)
-    found.left_out += [f"{folder}/: a virtual environment" for folder in sorted(_environments(files))]
+    environments = sorted(map(_clean_name, _environments(files)))
+    found.left_out += [f"{folder}/: a virtual environment" for folder in environments]
+
+
+def _clean_name(name: str) -> str:
+    return "/".join(_parts(PurePosixPath(name)))
 
 
 def _parts(path: PurePosixPath) -> list[str]:
