@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from raftkit.errors import NoSuchRun
 from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runs.open_failures import FailedRuns, open_entries
-from raftkit.runs.past.history import SavedRun
+from raftkit.runs.past.history import SavedRun, TestReport
 from raftkit.runs.past.lookup import all_runs, find_failure
 from raftkit.runs.past.test_names import lasting_name
 
@@ -25,8 +25,10 @@ def earlier_open_failure() -> OpenFailure | None:
     Return None if the last run has a failure of its own, or if nothing is open.
     """
     with suppress(NoSuchRun):
-        find_failure()
-        return None
+        last = find_failure()
+        # With --archive, a run that has passed keeps its folder, too.
+        if last.load_test(TestReport(folder=last.selected_test)).has_failed:
+            return None
     entries = [*open_entries("test"), *open_entries("gotest")]
     failures = [entry for entry in entries if not entry.is_finding]
     return _newest_among(failures) or _newest_among(entries)
