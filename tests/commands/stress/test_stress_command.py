@@ -20,7 +20,7 @@ def test_a_clean_run_ends_with_a_bound_on_the_rate(lab, raftkit):
     lab()
     done = raftkit("stress", "2A.yaml", "-n", "20", "-j", "2", "-o", "out", "--json", "o.json")
     assert (done.returncode, done.stderr) == (0, "")
-    assert "\nthe failure rate is below 7.2 % at 95 % confidence" in done.stdout
+    assert "\nfor each test, the failure rate is below 14 % at 95 % confidence" in done.stdout
     assert "PASS  40 runs  raft.py" in done.stdout
     assert len(lines(Path("out"))) == 40
     report = json.loads(Path("o.json").read_text())

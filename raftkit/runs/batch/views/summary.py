@@ -241,7 +241,13 @@ def _rate_lines(tests: Mapping[str, RunCount], whole: RunCount) -> list[str]:
         return []  # the last line has the counts
     if whole.failed and len(tests) > 1:
         return []  # the table has each rate: 8 of 8 and 0 of 8 are no rate of 50 %
-    return [sentence(whole.rate)]
+    if len(tests) == 1 or not whole.rate.of:
+        return [sentence(whole.rate)]
+    # All runs together would give a far lower bound than holds for any one test.
+    weakest = min((count.rate for count in tests.values()), key=lambda rate: rate.of)
+    if not weakest.of:
+        return [f"over all tests, {sentence(whole.rate)}"]
+    return [f"for each test, {sentence(weakest)}"]
 
 
 def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
