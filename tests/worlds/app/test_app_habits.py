@@ -168,6 +168,37 @@ def test_a_contradicted_variable_gives_no_verdict(child, tmp_path, changes, adap
         assert run_steps(child, tmp_path, AGREE).verdict is Verdict.PASSED
 
 
+COUNTS_ELECTIONS = {
+    "self.current_term": "self.generation",
+    "self.me, self.send = me, send": "self.me, self.send, self.term = me, send, 0",
+    "self.votes = {self.me}": "self.votes = {self.me}; self.term += 1",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("changes", "adapter", "named"), [
+    (COUNTS_ELECTIONS, "", "Node.term for the term"),
+    (COUNTS_ELECTIONS, "def term(self): return self.find('Node').term", "term() for the term"),
+    ({}, "def is_leader(self): return self.find('Node').role == 'candidate'", "is_leader() for the role"),
+], ids=["a guessed term", "the term's getter", "the role's getter"])  # fmt: skip
+def test_a_variable_that_changes_can_be_contradicted_too(child, tmp_path, changes, adapter, named):
+    changed_example(tmp_path, "with_tcp", changes, adapter)
+    with pytest.raises(ContractError) as refused:
+        run_steps(child, tmp_path, *ELECTION, "check_terms")
+    assert named in refused.value.message
+
+
+@pytest.mark.slow
+def test_a_follower_that_adopts_no_term_still_fails(child, tmp_path):
+    keeps_its_term = {
+        'message.get("term", 0) > self.current_term': "False",
+        'request["term"] == self.current_term and': "",
+        'reply["term"] == self.current_term and': "",
+    }
+    result = run_steps(child, changed_example(tmp_path, "with_tcp", keeps_its_term), *ELECTION, "check_terms")
+    assert result.verdict is Verdict.FAILED
+
+
 @pytest.mark.slow
 def test_a_getter_may_lag_behind_the_requests(child, tmp_path):
     applier = {"        node.tick()": "        node.tick()\n        if time.monotonic() % 0.7 < 0.03: node.applied = node.commit_index", "class Node:": "class Node:\n    applied = 0"}  # fmt: skip

@@ -14,7 +14,7 @@ from raftkit.simulator import Refused
 from raftkit.support.installing import install_command
 from raftkit.support.paths import is_harness_frame, is_library_file
 from raftkit.worlds.inline._tracebacks import causes, describe_error, safe_str
-from raftkit.worlds.inline.app._getters import TITLES, StateReading
+from raftkit.worlds.inline.app._getters import TITLES, Getters, StateReading
 from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 
 SHOWN = 12
@@ -239,6 +239,16 @@ def wrong_variable(getter: str, fitting: Sequence[AppVariable]) -> ContractError
         f"raftkit took {fitting[0].text} for the {TITLES[getter]}, but it never changes, unlike the app's requests",
         found=f"it also has {', '.join(each.text for each in fitting[1:SHOWN])}" if fitting[1:] else "",
         advice=f"{_ADD_GETTERS}\n{_getter_line(getter, fitting[1:], _owner(fitting[0]))}",
+    )
+
+
+def contradicted_variable(getter: str, getters: Getters, fact: str) -> ContractError:
+    """A variable or a getter differs from the messages. The run cannot tell which of the two is wrong."""
+    fitting = getters.fitting.get(getter, [])
+    line = _getter_line(getter, fitting[1:], _owner(fitting[0])) if fitting else _getter_line(getter, [])
+    return ContractError(
+        f"raftkit took {getters.source_of(getter)} for the {TITLES[getter]}, but {fact}",
+        advice=f"if that is the right variable, the app has a bug. Otherwise write into the adapter:\n{line}",
     )
 
 

@@ -328,7 +328,7 @@ class AppNetwork:
 
         def answer(reply: AppReply, view: Any) -> None:
             if not server.cut:
-                server.state.on_spoken()
+                server.state.on_replied(message.method, view)
                 data = _encode(reply)
                 server.world.emit(
                     RpcReply(message.call, server.number, server.incarnation, data, packed_view(view))

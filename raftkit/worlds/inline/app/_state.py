@@ -19,6 +19,7 @@ from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._dummy_entries import DummyEntries
 from raftkit.worlds.inline.app._getters import Getters, StateReading
 from raftkit.worlds.inline.app._log_check import LogCheck
+from raftkit.worlds.inline.app._shown_state import ShownState
 from raftkit.worlds.inline.app._views import kind_of_request
 from raftkit.worlds.inline.app._words import command_of, find_word
 from raftkit.worlds.inline.app._wrong_variables import WrongVariables
@@ -66,6 +67,7 @@ class AppState:
         self._applied = 0  # the commands among them
         self._committed: deque[ApplyMsg] = deque()
         self._wrong_variables = WrongVariables(server)
+        self._shown = ShownState(server)
         self._log_check: LogCheck | None = None
         self._dummies: DummyEntries | None = None
         self.has_sent = False
@@ -76,6 +78,7 @@ class AppState:
         self._getters, self._reading, self._commit_offset = getters, first, commit_offset
         self._first_term = first.term
         self._wrong_variables.begin(getters, first)
+        self._shown.on_reading(first)
         schedule = self._server.world.schedule
         if schedules.APP_LOGS_CHECKED.is_in(schedule):
             self._log_check = LogCheck(self._server)
@@ -90,6 +93,11 @@ class AppState:
             self._readers.append(self._kernel.current)
             settled: tuple[int, bool] = self._kernel.park(_NEXT_READING)
             return settled
+        return self._settled_state()
+
+    def _settled_state(self) -> tuple[int, bool]:
+        if self._getters is not None:
+            self._shown.check(self._getters, self._reading)
         return self._reading.term, self._leads()
 
     def without_dummy(self, view: Any) -> Any:
@@ -113,14 +121,19 @@ class AppState:
         reading = self.read_within_step(self._getters)
         return reading is not None and reading.term == term > self._first_term
 
-    def on_spoken(self) -> None:
-        """Note a request or a reply to another server."""
+    def on_replied(self, request_title: str, view: Any) -> None:
+        """Note a reply to another server."""
+        self._note_spoken()
+        self._shown.on_reply(request_title, view)
+
+    def _note_spoken(self) -> None:
         if self._log_check is not None:
             self._log_check.has_spoken = True
 
     def on_sent(self, target: int, title: str, view: Any) -> None:
         """Note a request to another server."""
-        self.on_spoken()
+        self._note_spoken()
+        self._shown.on_request(title, view)
         self.has_sent |= self._getters is None and kind_of_request(title, view) is not None
         term = number(view, "term")
         if term is None:
@@ -156,7 +169,7 @@ class AppState:
             self._reading = now  # the app may have a new list with the same ends
         self._apply_committed()
         while self._readers:
-            self._kernel.wake(self._readers.pop(), (now.term, self._leads()))
+            self._kernel.wake(self._readers.pop(), self._settled_state())
 
     def _may_be_halfway(self, task: Task, steps: int) -> bool:
         if task.on_park is None or is_in_motion(task):
@@ -183,6 +196,7 @@ class AppState:
         ):
             self._became_leader_in_term = now.term
         self._wrong_variables.on_reading(now)
+        self._shown.on_reading(now)
         if self._dummies is not None:
             self._dummies.on_reading(now)
         if (

@@ -21,6 +21,7 @@ class AppWorld(InlineWorld):
         has_receipts: By topic, whether a bare answer to such a request is only a receipt; None while that is open.
         ballot_types: The numbers that are known to stand for a RequestVote, and not for a PreVote.
         changed_parts: The parts of the state that have changed on any server, by their getters.
+        is_role_confirmed: Whether the role of any server has said "leader" in a term in which it has acted as one.
     """
 
     def __init__(self, location: Location, seed: str, **options: Any) -> None:
@@ -30,6 +31,7 @@ class AppWorld(InlineWorld):
         self.has_receipts: dict[str, bool | None] = {}
         self.ballot_types: set[int] = set()
         self.changed_parts: set[str] = set()
+        self.is_role_confirmed = False
         self._machines = {
             Role.RAFT: WatchedServer if location.path.name == WATCHING_ADAPTER_FILE else AppServer
         }

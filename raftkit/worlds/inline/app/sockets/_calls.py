@@ -107,7 +107,7 @@ class SocketCalls:
             )  # its call has ended with its caller
         else:
             view = message.fields if is_certain else {"data": message.fields}
-            server.state.on_spoken()
+            server.state.on_replied(request.message.title, view)
             data = _encode(payload)
             self._world.emit(
                 RpcReply(request.call, server.number, server.incarnation, data, packed_view(view), connection)
