@@ -212,6 +212,8 @@ HELD_CALLS = ScheduleChange(8)
 """Some runs with slow places, and some further runs of a hunt, hold calls before their arguments are encoded."""
 HUNT_TURNS = ScheduleChange(8)
 """A hunt shares its work out among plain, harsh and checked runs, by what these have really done."""
+FIRST_FAILURES_KEPT = ScheduleChange(8)
+"""Of each kind of failure, a batch keeps those that are first in its plan, since it explains the first at once."""
 UNPLACED_PAYLOADS = ScheduleChange(8)
 """A request with a payload that raftkit cannot place, such as a snapshot's bytes, says nothing about indexes.
 Nor does one without a field for entries, until some request has had that field."""

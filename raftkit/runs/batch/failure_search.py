@@ -34,10 +34,10 @@ class FailureSearch(BackgroundSearch[W, Found]):
             return
         kind = entry.broke.key
         if self._needs_search(kind):
-            self._waiting[kind] = min(self._waiting.get(kind, entry), entry, key=self._turn_of)
+            self._waiting[kind] = min(self._waiting.get(kind, entry), entry, key=self._progress.turn_of)
 
     def show(self, progress: RunProgress) -> None:
-        for kind, entry in sorted(self._waiting.items(), key=lambda item: self._turn_of(item[1])):
+        for kind, entry in sorted(self._waiting.items(), key=lambda item: progress.turn_of(item[1])):
             if progress.planner.is_done_up_to(entry.test, entry.seed):
                 del self._waiting[kind]
                 self._choose(kind, entry)
@@ -62,9 +62,6 @@ class FailureSearch(BackgroundSearch[W, Found]):
 
     def _needs_search(self, kind: tuple[str, ...]) -> bool:
         return kind not in self._searched_kinds and len(self._searched_kinds) < MOST_KINDS_AT_ONCE
-
-    def _turn_of(self, entry: Entry) -> tuple[int, int]:
-        return self._progress.planner.turn_of(entry.test, entry.seed)
 
     def _folder_of(self, entry: Entry) -> Path:
         return (self._progress.folder / entry.folder).absolute()

@@ -5,9 +5,11 @@ from itertools import permutations
 from types import SimpleNamespace
 
 import pytest
+from msgspec import structs
 from stress_fakes import asked, entry
 
-from raftkit.model import Verdict
+from raftkit.model import RunMode, Verdict
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.failure_search import FailureSearch
 from raftkit.runs.batch.plan.second_runs import FailureToExplain
 from raftkit.runs.batch.tally.progress import RunProgress
@@ -60,3 +62,21 @@ def test_a_failure_waits_only_for_the_runs_that_began_before_it(tmp_path):
 def test_tests_that_run_in_turn_do_not_wait_for_a_later_test(tmp_path, in_turn, begun):
     spec = asked(tests=2, in_turn=in_turn)
     assert explained(tmp_path, spec, [entry(100), failure(101)]) == begun
+
+
+@pytest.mark.parametrize(("schedule", "dropped"), [(8, "Test0"), (7, "Test3")])
+def test_the_explained_failure_keeps_its_folder_whatever_the_tests_are_called(tmp_path, schedule, dropped):
+    spec = asked(tests=4)
+    spec = structs.replace(spec, tests=spec.tests[::-1], mode=RunMode(schedule=schedule))
+    runs = [failure(100, test.name) for test in spec.tests]
+    assert explained(tmp_path, spec, runs) == [("Test3", 100)]
+    assert [run.test for run in runs if not (tmp_path / run.folder).is_dir()] == [dropped]
+
+
+def test_kinds_that_are_equally_frequent_are_listed_whichever_ends_first(tmp_path):
+    other = FailureSignature(kind="Other", summary="no", shape="no")
+    for runs in permutations([entry(100, Verdict.FAILED, broke=other), entry(101, Verdict.FAILED)]):
+        progress = RunProgress(tmp_path, asked(tests=1), jobs=2)
+        for run in runs:
+            progress.add(run)
+        assert [group.broke.kind for group in progress.tally.groups] == ["Other", "Broken"]

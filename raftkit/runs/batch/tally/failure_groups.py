@@ -2,8 +2,9 @@
 
 from bisect import insort
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from typing import Any
 
 from raftkit.model import Verdict
 from raftkit.report.checks.remarks import RemarksTold
@@ -18,20 +19,27 @@ SEEDS_OF_A_GROUP = 5
 RECENT = 200
 """Failures whose moments are remembered, for the rate of the last minutes."""
 
+RunOrder = Callable[[Entry], tuple[Any, ...]]
+
+
+def by_seed_and_name(entry: Entry) -> tuple[int, str]:
+    return entry.seed, entry.test
+
 
 @dataclass(slots=True)
 class Group:
-    """Failures with one signature. Those with the lowest seeds represent the group, whichever ended first.
+    """Failures with one signature. The first in ``order`` represent the group, whichever ended first.
 
     Attributes:
         tests: How many in each test.
-        first: The first few by seed, to repeat.
-        kept: Those whose folders are kept, by seed.
+        first: The first few, to repeat.
+        kept: Those whose folders are kept.
     """
 
     tests: dict[str, int] = field(default_factory=dict)
     first: list[Entry] = field(default_factory=list)
     kept: list[Entry] = field(default_factory=list)
+    order: RunOrder = by_seed_and_name
 
     @property
     def broke(self) -> FailureSignature:
@@ -51,23 +59,23 @@ class Group:
     def add(self, entry: Entry) -> None:
         """Count one more."""
         self.tests[entry.test] = self.tests.get(entry.test, 0) + 1
-        _insert(self.first, entry, most=SEEDS_OF_A_GROUP)
+        self._insert(self.first, entry, most=SEEDS_OF_A_GROUP)
 
     def keep(self, entry: Entry) -> Entry | None:
         """Keep the folder of a run; return the run whose folder is one too many, if any."""
-        return _insert(self.kept, entry, most=KEPT_OF_A_GROUP)
+        return self._insert(self.kept, entry, most=KEPT_OF_A_GROUP)
 
-
-def _insert(entries: list[Entry], entry: Entry, *, most: int) -> Entry | None:
-    """Insert an entry by seed and test; remove and return the last one if there are more than ``most``."""
-    insort(entries, entry, key=lambda entry: (entry.seed, entry.test))
-    return entries.pop() if len(entries) > most else None
+    def _insert(self, entries: list[Entry], entry: Entry, *, most: int) -> Entry | None:
+        """Insert an entry; remove and return the last one if there are more than ``most``."""
+        insort(entries, entry, key=self.order)
+        return entries.pop() if len(entries) > most else None
 
 
 class Tally:
     """Counts runs as they end."""
 
-    def __init__(self, tests: Iterable[str]) -> None:
+    def __init__(self, tests: Iterable[str], order: RunOrder = by_seed_and_name) -> None:
+        self._order = order
         self.tests = {test: RunCount() for test in tests}
         self.all = RunCount()
         self._groups: dict[tuple[str, str, str], Group] = {}
@@ -86,15 +94,17 @@ class Tally:
             return None
         if entry.has_failed:
             self.recent_failures.append(now)
-        group = self._groups.setdefault(entry.broke.key, Group())
+        group = self._groups.setdefault(entry.broke.key, Group(order=self._order))
         group.add(entry)
         return group
 
     @property
     def groups(self) -> list[Group]:
         """The groups, the largest first; groups of inconclusive runs come last."""
-        found = sorted(self._groups.values(), key=lambda group: -group.count)
-        return sorted(found, key=lambda group: group.verdict.is_inconclusive)
+        return sorted(
+            self._groups.values(),
+            key=lambda group: (group.verdict.is_inconclusive, -group.count, self._order(group.first[0])),
+        )
 
     def failures_a_minute(self, now: float) -> float:
         """Failures a minute, over the last minute or since the run began."""
