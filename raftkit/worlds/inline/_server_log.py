@@ -95,10 +95,18 @@ class ServerLog:
             )
             return
         if error is not None:
-            fields |= {name: value for name, value in exception_fields(error).items() if name not in fields}
+            _add_exception(fields, error)
         plain, shown = plain_fields(fields)
         text = presentable(text, LONGEST_LINE)
         server.world.log(LogLine(server.number, server.incarnation, topic, text, _encode(plain), shown=shown))
+
+
+def _add_exception(fields: dict[str, Any], error: BaseException) -> None:
+    """Many write ``log.exception("failed", error=str(e))``. Both that field and the exception are kept."""
+    for name, value in exception_fields(error).items():
+        is_there = type(fields.get(name)) is str and fields[name] == value
+        if not is_there:
+            fields.setdefault(f"exception_{name}" if name in fields else name, value)
 
 
 def _encode_as_before(fields: dict[str, Any]) -> bytes:

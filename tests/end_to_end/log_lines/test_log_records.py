@@ -118,6 +118,20 @@ def test_a_record_arrives_once_and_whole(tmp_path: Path, name: str) -> None:
         assert line["fields"]["logger"] == "a"
 
 
+@pytest.mark.parametrize("logger", ["log", "structlog.get_logger()"])
+@pytest.mark.parametrize(
+    ("own", "errors"),
+    [
+        ("", {"error": "ZeroDivisionError: division by zero"}),
+        ("error='mine'", {"error": "mine", "exception_error": "ZeroDivisionError: division by zero"}),
+    ],
+)
+def test_a_field_of_the_user_does_not_displace_the_exception(tmp_path, logger, own, errors):
+    code = "from raftkit.contract import log\n" + FAILING.format(f"{logger}.exception('late', {own})")
+    record = next(event for event in read_trace(trace_of_python(tmp_path, code)) if isinstance(event, Logged))
+    assert {name: value for name, value in record.fields.items() if name.endswith("error")} == errors
+
+
 @pytest.mark.parametrize(
     "code",
     [
