@@ -78,7 +78,9 @@ def add_adapter(folder: Path) -> None:
     print_text(f"made {file}, for {size} servers")
     _print_findings(outcome, read_dotenv(folder))
     if outcome.draft.procfile.source and has_procfile:
-        print_text(f"before you run this command again, put the lines above into {folder / PROCFILE}")
+        print_text(f"before you run this command again, correct {folder / PROCFILE}")
+        if outcome.stage >= TrialStage.ELECTS:
+            print_text("  if that file is meant for another tool, the lines above can replace it")
     _print_next_step(folder, outcome, is_drafted=not has_procfile, lacks_imports=bool(project.missing))
 
 

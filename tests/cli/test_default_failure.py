@@ -31,6 +31,7 @@ def test_a_pass_of_another_test_leaves_a_failure_open_and_its_own_pass_closes_it
     assert "is still open" in run_raftkit("replay", cwd=tmp_path).stderr
     assert "misspelt" in run_raftkit("why", cwd=tmp_path).stdout
     assert "has no failure to show" in run_raftkit("why", "last", cwd=tmp_path).stderr
+    assert "RUN/TestBasicAgree2B" in run_raftkit("why", "TestBasicAgree2B", cwd=tmp_path).stderr
     run_raftkit("stress", "TestInitialElection2A", "--seeds", "1", "-j", "1", "--archive", cwd=tmp_path)
     assert "misspelt" in run_raftkit("why", cwd=tmp_path).stdout
     (tmp_path / "raft.py").write_text(GOOD)

@@ -343,7 +343,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def blind_checks(self) -> list[str]:
-        """The checks that skipped messages in its runs."""
+        """The checks that skipped data in its runs."""
         unseen = (one for test in self.tests for run in test.runs for one in run.not_judged)
         return sorted({oracle for one in unseen for oracle in one.oracles})
 

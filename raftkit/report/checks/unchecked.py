@@ -116,7 +116,7 @@ class UncheckedSummary:
             advice = ["add a method `decode` to the adapter, since these messages have no names yet"]
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
-            f"{pluralize(len(whole.oracles), 'check')} skipped messages that raftkit cannot read{runs}",
+            f"{pluralize(len(whole.oracles), 'check')} skipped data that raftkit cannot read{runs}",
             f"  checks  {sanitize_line(', '.join(whole.oracles))}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),

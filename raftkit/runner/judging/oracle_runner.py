@@ -231,7 +231,7 @@ class OracleRunner:
     def _untried_saves(self) -> tuple[NotJudged, ...]:
         return tuple(
             NotJudged(
-                what="a RequestVote with the paper's fields, which raftkit can send to a copy of the server",
+                what="a copy of the server that answers a RequestVote by its saved state, right after its start",
                 instead=f"a {kind} may have been saved before its request came, and no copy has told",
                 oracles=("saved_first",),
             )

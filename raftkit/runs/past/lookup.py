@@ -147,7 +147,10 @@ def _find_case(run: SavedRun, name: str) -> str:
     if fitting:
         raise NoSuchRun(f"{name} has traces of several seeds; choose one: {', '.join(fitting[:5])}")
     left = f"it has traces of {', '.join(cases[:5])}" if cases else "it has no traces"
-    raise NoSuchRun(f"run {run.id} has no trace of {name}: {left}")
+    raise NoSuchRun(
+        f"run {run.id} has no trace of {name}: {left}",
+        advice=f"for another run, write RUN/{name}; `raftkit runs` lists the runs",
+    )
 
 
 def last_run_id() -> str:

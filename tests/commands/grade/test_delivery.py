@@ -195,7 +195,7 @@ def test_a_link_is_named_where_nothing_else_was_handed_in(tmp_path: Path, stack:
     (tmp_path / "in/alice/raft.py").symlink_to(tmp_path / "elsewhere.py")
     alice, _ = laid_out(read_delivery(tmp_path / "in", stack), tmp_path / "out")
     assert "left out    raft.py: a link, which is not followed" in alice.refused
-    assert (alice.found, alice.left_out) == ("no file at all", ("raft.py: a link, which is not followed",))
+    assert (alice.found, alice.left_out) == ("no usable file", ("raft.py: a link, which is not followed",))
 
 
 def test_a_class_in_one_zip_may_hold_a_zip_a_person(tmp_path: Path, stack: ExitStack) -> None:

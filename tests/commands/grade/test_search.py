@@ -47,7 +47,7 @@ def test_the_implementation_is_found(tmp_path: Path, files: tuple[str, ...], exp
 @pytest.mark.parametrize(
     ("files", "message"),
     [
-        pytest.param((), "no file at all", id="nothing"),
+        pytest.param((), "no usable file", id="nothing"),
         pytest.param(("main.go", "go.mod"), "main.go, go.mod", id="go"),
         pytest.param(
             ("a/raft.py", "b/raft.py"), "more than one implementation: a/raft.py, b/raft.py", id="two"

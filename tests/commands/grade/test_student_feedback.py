@@ -89,7 +89,7 @@ def test_the_feedback_has_all_that_the_second_run_has_found_and_nothing_hidden(t
     ]
     for text in (report, (tmp_path / "out/students/ada/results.json").read_text()):
         assert [each for each in wanted if each not in " ".join(text.replace("\\n", " ").split())] == []
-    assert "1 check skipped messages" in timeline
+    assert "1 check skipped data" in timeline
     assert "<b>timeline.html</b>" in report
     assert 'href="timeline' not in report
     assert not [each for each in ("TestAnswer2B", "bob-b", str(tmp_path)) if each in report + timeline]

@@ -67,7 +67,7 @@ def test_the_implementation_on_the_page_passes_2a(tmp_path: Path) -> None:
     (tmp_path / "my_raft.py").write_text(code)
     printed = run(tmp_path, "raftkit test 2A --seeds 1..3", 0)
     assert "PASS  9 passed  my_raft.py" in printed
-    assert "skipped messages" not in printed
+    assert "skipped data" not in printed
 
 
 def test_the_page_of_commands_is_up_to_date() -> None:

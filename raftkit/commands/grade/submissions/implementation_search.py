@@ -38,7 +38,7 @@ def implementation_in(folder: Path, files: Sequence[str], *, prefers_go: bool = 
         raise SubmissionError(
             "the submission has no implementation\n"
             "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file",
-            _told([(folder / file).relative_to(project).as_posix() for file in files]) or "no file at all",
+            _told([(folder / file).relative_to(project).as_posix() for file in files]) or "no usable file",
         )
     if len(found) > 1 and not are_same(folder, found):
         raise SeveralImplementations(found)

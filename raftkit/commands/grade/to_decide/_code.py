@@ -39,9 +39,7 @@ def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask about passes that prove less than those of other students."""
     grade, texts = facts.grade_of(one), []
     if grade and grade.blind_checks:
-        texts.append(
-            f"these checks skipped messages that raftkit cannot read: {', '.join(grade.blind_checks)}"
-        )
+        texts.append(f"these checks skipped data that raftkit cannot read: {', '.join(grade.blind_checks)}")
     if grade and grade.messages_not_checked and facts.is_complete:
         texts.append(f"its messages were not checked, and --resume tries again: {grade.messages_not_checked}")
     if texts:

@@ -33,7 +33,7 @@ def rule(facts: ClassFacts) -> Questions:
         text = f"the rubric has no deduction for late days, but some work is late: {some_names(names)}"
         offer = in_rubric(
             "late: 10%",
-            "or another deduction for each day",
+            "deduct this or another share for each day",
             _effect(facts, replace(late, share=Fraction(1, 10))),
         )
     elif late.deadline and late.needs_zone(one.attempt for one in submissions):
@@ -125,7 +125,7 @@ def _late_days(facts: ClassFacts, attempt: Attempt, people: list[Person]) -> Que
     if (marked := days_in(attempt.late_remark)) is not None:
         days.setdefault(marked, "as Moodle says")
     if not any(days):
-        days[1] = "or another number of days"
+        days[1] = "this or another number of days"
     days.setdefault(0, "on time, or excused")
     yield from facts.ask(
         Topic.LATE,

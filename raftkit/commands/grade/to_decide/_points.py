@@ -15,7 +15,7 @@ from raftkit.support.option_values import size_text
 from raftkit.support.text import pluralize
 
 LEFT_OUT = "the import files leave the student out"
-BY_HAND = ("points: 0", "or other points")
+BY_HAND = ("points: 0", "give these or other points")
 
 
 def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:

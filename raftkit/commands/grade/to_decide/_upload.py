@@ -58,7 +58,9 @@ def unknown_total(facts: ClassFacts) -> Questions:
         if facts.rubric.scale_to
         else [
             in_rubric(
-                "scale_to: 100", "or the column's real maximum", f"{ours} → 100 points for a perfect lab"
+                "scale_to: 100",
+                "scale to this, or to the column's real maximum",
+                f"{ours} → 100 points for a perfect lab",
             )
         ],
         about=f"{ours} of {written[:1]}",
