@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
-from raftkit.cli.naming import answer_as_asked
+from raftkit.cli.naming import name_tests_as_asked
 from raftkit.cli.options import (
     ApartOption,
     ClockFactorOption,
@@ -92,7 +92,7 @@ def bisect(
     if seeds and runs:
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
     refuse_jobs_with(dask, jobs)
-    answer_as_asked(new, *names or (), keyword, go_run)
+    name_tests_as_asked(new, *names or (), keyword, go_run)
     return run_bisect(
         (old, new),
         parse_option("--neighbourhood", parse_runs, neighbourhood) or 0,

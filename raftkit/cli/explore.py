@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.naming import answer_as_asked
+from raftkit.cli.naming import name_tests_as_asked
 from raftkit.cli.options import (
     OUTPUT_NAMES,
     ImplOption,
@@ -102,7 +102,7 @@ def explore(
     from raftkit.commands.explore.session import ExploreOptions, run_explore
     from raftkit.suite import part_named
 
-    answer_as_asked(impl, name)
+    name_tests_as_asked(impl, name)
     kinds = _kinds(only)
     most_faults = required(
         "--faults", lambda text: whole_number("number of faults", text, MOST_FAULTS, 0), faults

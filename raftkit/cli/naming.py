@@ -18,7 +18,7 @@ _LATER_PART = re.compile(r"(?<![\w./-])(?P<test>\w*)(?P<lab>[34])[A-D](?![\w./-]
 """``3A`` or ``TestBasicAgree3B``, but not in a path. MIT's 3A is elections, and TinyKV's is the change of members."""
 
 
-def answer_as_asked(implementation: str | None, *asked: str | None, runs_tests: bool = True) -> None:
+def name_tests_as_asked(implementation: str | None, *asked: str | None, runs_tests: bool = True) -> None:
     """Choose the naming for a command that runs or lists tests.
 
     Args:

@@ -7,7 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
-from raftkit.cli.naming import answer_about_run, answer_as_asked
+from raftkit.cli.naming import answer_about_run, name_tests_as_asked
 from raftkit.cli.options import OUTPUT_NAMES, JobsOption, parse_jobs, parse_option
 from raftkit.support.option_values import parse_duration, parse_seed
 
@@ -73,7 +73,7 @@ def shrink(
             "--test and --seed work only together", param_hint="--seed" if test else "--test"
         )
     if test:
-        answer_as_asked(impl, test)
+        name_tests_as_asked(impl, test)
     else:
         run = choose_failure(run or None).name
         answer_about_run(run)

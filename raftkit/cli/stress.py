@@ -6,7 +6,7 @@ import typer
 
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.many_runs import ManyRuns, SequentialOption
-from raftkit.cli.naming import answer_as_asked, or_default
+from raftkit.cli.naming import name_tests_as_asked, or_default
 from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import GoRunOption, KeywordOption, TotalLimitOption
 from raftkit.cli.run_options import CommonOptions, SuiteOptions, with_refusal_as_json
@@ -42,7 +42,7 @@ def stress(
     from raftkit.runs.batch.session import run_batch
 
     names = names or []
-    answer_as_asked(suite.impl, *names, keyword, go_run)
+    name_tests_as_asked(suite.impl, *names, keyword, go_run)
     if not many.resume:
         names = or_default(names, suite.impl)
     options = many.read(

@@ -8,7 +8,7 @@ import typer
 
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.help_text import CommandGroup
-from raftkit.cli.naming import answer_as_asked
+from raftkit.cli.naming import name_tests_as_asked
 from raftkit.course.names import rename_tests, shown_part
 from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_error, print_text
@@ -34,7 +34,7 @@ def _overview() -> None:
     """One line for each suite, under the name that runs it."""
     from raftkit.suite import load_suite, suites_dir
 
-    answer_as_asked(None)
+    name_tests_as_asked(None)
     print_text(f"{'suite':<18}tests")
     for path in sorted(suites_dir().rglob("*.yaml")):
         suite, name = load_suite(path), path.relative_to(suites_dir()).with_suffix("").as_posix()
@@ -58,7 +58,7 @@ def list_suites(
     from raftkit.suite import find_tests, load_suite, suites_dir
     from raftkit.support.text import pluralize
 
-    answer_as_asked(None, *names or (), runs_tests=False)
+    name_tests_as_asked(None, *names or (), runs_tests=False)
     named = names or [str(path) for path in sorted(suites_dir().rglob("*.yaml"))]
     for path, tests in groupby(find_tests(named, suites_dir=suites_dir()), lambda test: test.suite):
         suite = load_suite(path)
@@ -114,6 +114,6 @@ def show(
     """Show the steps of a test in words."""
     from raftkit.suite import describe_test, find_tests, suites_dir
 
-    answer_as_asked(None, name, runs_tests=False)
+    name_tests_as_asked(None, name, runs_tests=False)
     for test in find_tests([name], suites_dir=suites_dir()):
         print_text(rename_tests(describe_test(test)))

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
-from raftkit.cli.naming import answer_as_asked, or_default
+from raftkit.cli.naming import name_tests_as_asked, or_default
 from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import (
     GoRunOption,
@@ -136,7 +136,7 @@ def run_tests(
         raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
 
     names = _split_lists(names or [])
-    answer_as_asked(suite.impl, *names, keyword, go_run)
+    name_tests_as_asked(suite.impl, *names, keyword, go_run)
     if not last_failed:
         names = or_default(names, suite.impl)
     if stop:  # pdb needs the terminal, so the tests run in this process, and without pytest
@@ -181,7 +181,7 @@ def run_tests(
 
         options = last_failed_options(options)
         # Only now is the implementation known, and with it the edition whose names the screen uses.
-        answer_as_asked(options.implementation, *names, keyword, go_run)
+        name_tests_as_asked(options.implementation, *names, keyword, go_run)
     if watch:
         from raftkit.pytest_plugin.watch import watch as watch_saves
 

@@ -5,7 +5,7 @@ from itertools import count
 import pytest
 
 from raftkit.model import MACHINE_FAULT, Failure, Limits, Result, Verdict
-from raftkit.runner.judging.machine_check import checked_run
+from raftkit.runner.judging.machine_check import run_with_machine_check
 from raftkit.support import machine_faults
 from raftkit.support.processes.abnormal_exit import killed
 
@@ -36,7 +36,7 @@ def healthy_machine(monkeypatch):
 )
 def test_only_a_killed_run_is_made_again_and_the_last_run_counts(runs):
     left = list(runs)
-    assert checked_run(lambda: left.pop(0), Limits()) is runs[-1]
+    assert run_with_machine_check(lambda: left.pop(0), Limits()) is runs[-1]
     assert not left
 
 
@@ -51,7 +51,7 @@ def test_only_a_killed_run_is_made_again_and_the_last_run_counts(runs):
 )
 def test_a_lack_of_memory_is_an_error_with_advice(result, probe, answer, monkeypatch):
     monkeypatch.setattr(machine_faults, probe, answer)
-    checked = checked_run(lambda: result, Limits())
+    checked = run_with_machine_check(lambda: result, Limits())
     assert (checked.verdict, checked.failure.kind) == (Verdict.ERROR, MACHINE_FAULT)
     assert checked.failure.advice
-    assert checked_run(lambda: SEGFAULT, Limits()) is SEGFAULT
+    assert run_with_machine_check(lambda: SEGFAULT, Limits()) is SEGFAULT

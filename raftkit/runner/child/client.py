@@ -50,7 +50,7 @@ from raftkit.runner.explaining.examining_limits import (
     without_line,
 )
 from raftkit.runner.judging.first_blame import with_first_blame
-from raftkit.runner.judging.machine_check import checked_run, may_be_the_machines, was_killed
+from raftkit.runner.judging.machine_check import may_be_the_machines, run_with_machine_check, was_killed
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
@@ -151,7 +151,7 @@ class RunnerClient:
         about = abnormal_result.RunInfo(part="", title="", servers=0)
         request = RunRequest(suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS)
         answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
-        if isinstance(answer, Result) and was_killed(answer):  # as in `checked_run`
+        if isinstance(answer, Result) and was_killed(answer):  # as in `run_with_machine_check`
             answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
         if isinstance(answer, CheckPassed):
             return answer.implementation
@@ -176,7 +176,7 @@ class RunnerClient:
             ContractError: The implementation cannot be plugged in.
             RunCancelled: ``should_stop`` said so.
         """
-        return checked_run(lambda: self._run(request, about, on_log, on_failure), request.limits)
+        return run_with_machine_check(lambda: self._run(request, about, on_log, on_failure), request.limits)
 
     def _run(
         self,
@@ -398,8 +398,8 @@ class RunnerClient:
                 dog.beat(now, sample)
             if self._inbox:  # the sample is of now, and a later frame may explain it
                 continue
-            if strike := dog.look(now, sample):
-                return self._strike(strike, ending, process)
+            if limit_hit := dog.look(now, sample):
+                return self._end_at_limit(limit_hit, ending, process)
         return self._bury(ending.died(process))
 
     def _next(self, process: Process) -> FromChild | InvalidBytes | None:
@@ -410,9 +410,11 @@ class RunnerClient:
             self._inbox.extend(process.listen(LISTEN_SECONDS))
         return self._inbox.popleft() if self._inbox else None
 
-    def _strike(self, strike: LimitHit, ending: abnormal_result.AbnormalResult, process: Process) -> Result:
+    def _end_at_limit(
+        self, limit_hit: LimitHit, ending: abnormal_result.AbnormalResult, process: Process
+    ) -> Result:
         process.abort(folder_of(ending.request.implementation))
-        return self._bury(ending.struck(strike, process))
+        return self._bury(ending.struck(limit_hit, process))
 
     def _bury(self, result: Result) -> Result:
         self.close()

@@ -21,7 +21,7 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
     if untested := run.diagnosis.if_untested():
         return Judgement(*untested)
     if _inspects_servers(run):
-        failure = _fault_after_kill(run) or run.promises.find_broken(run.request, run.test)
+        failure = _failure_after_kill(run) or run.promises.find_broken(run.request, run.test)
         if failure is not None:
             return Judgement(Verdict.FAILED, replace(failure, where=run.diagnosis.where()))
     return Judgement(Verdict.PASSED)
@@ -35,7 +35,7 @@ def _inspects_servers(run: SimulatedRun) -> bool:
     return run.request.mode.oracles is OracleSet.ALL
 
 
-def _fault_after_kill(run: SimulatedRun) -> Failure | None:
+def _failure_after_kill(run: SimulatedRun) -> Failure | None:
     """End all servers by ``kill()``, and judge their threads and their memory."""
     if run.edition.is_app:  # it has no kill()
         return None

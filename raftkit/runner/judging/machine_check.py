@@ -17,7 +17,7 @@ _ALLOCATION_FAILED = re.compile(
 """How Python, raftkit and Go's runtime say that the system has refused an allocation."""
 
 
-def checked_run(run: Callable[[], Result], limits: Limits) -> Result:
+def run_with_machine_check(run: Callable[[], Result], limits: Limits) -> Result:
     """Make a run, and return its result; that is an error if the machine has ended the run.
 
     A signal does not say who sent it, but the seed does: an implementation that kills its own process does so in every
@@ -36,7 +36,7 @@ def checked_run(run: Callable[[], Result], limits: Limits) -> Result:
 
 
 def may_be_the_machines(result: Result) -> bool:
-    """Whether :func:`checked_run` may still replace this result."""
+    """Whether :func:`run_with_machine_check` may still replace this result."""
     return was_killed(result) or _ALLOCATION_FAILED.search(_last_words(result)) is not None
 
 

@@ -69,13 +69,13 @@ class OracleRunner:
         self._warns_at_once = schedules.REMARKS.is_in(schedule)
         """Schedule 1 repeats traces that were recorded before there were remarks."""
         self._oracles = {
-            name: make()
-            for name, make in ORACLES.items()
+            name: oracle_class()
+            for name, oracle_class in ORACLES.items()
             if mode.oracles is OracleSet.ALL
-            and make.came_with.is_in(schedule)
+            and oracle_class.came_with.is_in(schedule)
             and name not in test.not_judged_by
             and (test.voters is not None or name not in OF_MEMBERS)
-            and (test.judged_by == "all" or make.judges_safety)
+            and (test.judged_by == "all" or oracle_class.judges_safety)
             and (mode.clock_factor == 1 or name != "heartbeats")  # its limit is for timers that fit the lab
         }
         self.step_remarks = Remarks()

@@ -120,17 +120,18 @@ class FurtherRunWorker:
                 processes.append(runs.run_program(program))
                 return processes[-1]
 
-            whole = replace(runs, run_program=run_and_count)
-            if patience is None or patience.stop_ns >= whole.program.limits.test_ns:
-                run = whole.decide()
+            uncut_runs = replace(runs, run_program=run_and_count)
+            if patience is None or patience.stop_ns >= uncut_runs.program.limits.test_ns:
+                run = uncut_runs.decide()
             else:
-                run = replace(whole, program=replace(whole.program, stop_ns=patience.stop_ns)).decide()
+                stopping_program = replace(uncut_runs.program, stop_ns=patience.stop_ns)
+                run = replace(uncut_runs, program=stopping_program).decide()
                 if run.was_cut_short:
-                    run = self._after_cut(run, whole, patience)
+                    run = self._after_cut(run, uncut_runs, patience)
         work = sum(map(work_of_process, processes)) + work_of_check(run)
         return _MadeRun(run, work, round(time.monotonic() - began, 6))
 
-    def _after_cut(self, short: GoTestRun, whole: SeedRuns, patience: Patience) -> GoTestRun:
+    def _after_cut(self, short: GoTestRun, uncut_runs: SeedRuns, patience: Patience) -> GoTestRun:
         """Return the run that counts in place of one that was cut short.
 
         Only a whole run can prove a hang. Any other finding needs one, too, because the command that repeats it makes
@@ -139,9 +140,9 @@ class FurtherRunWorker:
         check = short.check
         has_stalled = check is not None and bool(check.stall)
         if has_stalled or may_be_deadlocked(short.output, self.tests.package.root):
-            return whole.decide() if patience.follows_hang else _without_findings(short)
+            return uncut_runs.decide() if patience.follows_hang else _without_findings(short)
         has_finding = short.failure is not None or (check is not None and bool(check.wrong_steps))
-        return whole.decide() if has_finding else short
+        return uncut_runs.decide() if has_finding else short
 
     @cached_property
     def _crashes(self) -> SaveCrashes:

@@ -24,7 +24,7 @@ from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.runner.gotest.work import BYTES_AN_EVENT, EVENTS_AN_RPC, work_of_process
-from raftkit.runner.judging.machine_check import as_error, checked_run
+from raftkit.runner.judging.machine_check import as_error, run_with_machine_check
 from raftkit.runs.batch.plan.further_runs import FirstRun
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder
@@ -67,7 +67,8 @@ class GoTestWorker:
             assert outcomes[-1].result is not None
             return outcomes[-1].result
 
-        result = checked_run(run, task.limits)  # it tries again if the process was killed from outside
+        # This tries again if the process was killed from outside.
+        result = run_with_machine_check(run, task.limits)
         if result.verdict.is_failure and (fault := full_disk(self.program.path.parent)):
             result = as_error(result, fault)  # testers write files, too
         if result.failure is not None and result.verdict is Verdict.ERROR:

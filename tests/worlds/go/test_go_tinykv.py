@@ -8,7 +8,7 @@ from go_runs import Run
 from raftkit_command import run_raftkit
 from variants import needs_go
 
-from raftkit.cli.naming import answer_as_asked
+from raftkit.cli.naming import name_tests_as_asked
 from raftkit.contract import default_implementation, edition_of, locate
 from raftkit.course.names import shown_part
 from raftkit.errors import ContractError, SuiteError
@@ -46,12 +46,12 @@ def test_only_a_written_part_is_tested(has_snapshots: bool, tmp_path: Path) -> N
 @pytest.mark.parametrize("part", ["3A", "3b", "4A"])
 def test_a_later_project_is_not_answered_with_mits_tests(part: str) -> None:
     with pytest.raises(SuiteError, match=f"does not test TinyKV's project {part[0]}"):
-        answer_as_asked(str(CHECKOUT), "2A", part)
+        name_tests_as_asked(str(CHECKOUT), "2A", part)
 
 
 @pytest.mark.parametrize("name", ["2B", "TestBasicAgree3B", "TestBasicAgree2B mine/3A.yaml"])
 def test_a_test_is_never_reported_as_part_of_project_3(name: str) -> None:
-    answer_as_asked(str(CHECKOUT), name)
+    name_tests_as_asked(str(CHECKOUT), name)
     assert shown_part("2B") == "2B"
 
 

@@ -43,7 +43,7 @@ class HuntFollowUps:
         place: That of the seed among all of the batch, counted from 0.
         tests: How many tests the batch has.
         earlier: What this test has done in the earlier rounds.
-        leads_crashes: Whether it is followed by one of the lab's runs with a crash after each kind of save.
+        gets_crash_run: Whether it is followed by one of the lab's runs with a crash after each kind of save.
     """
 
     test: str
@@ -52,7 +52,7 @@ class HuntFollowUps:
     tests: int
     mode: RunMode
     earlier: WorkDone
-    leads_crashes: bool
+    gets_crash_run: bool
 
     def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
         """Yield the further runs. Those of the lab's own test follow only a pass."""
@@ -60,7 +60,7 @@ class HuntFollowUps:
             for turn in TURNS:
                 if self._is_possible(turn, first):
                     yield from self._runs_of(turn, first, made)
-        if self.leads_crashes:
+        if self.gets_crash_run:
             yield from self._crash_runs()
 
     def _is_possible(self, turn: HuntTurn, first: FirstRun) -> bool:
@@ -120,7 +120,8 @@ class HuntFollowUps:
     def _advance_of(self, turn: HuntTurn, last_place: int) -> float:
         """Return the work that a turn may do even if it has not earned it. The early seeds pay that out evenly."""
         paid_out = min(last_place + 1, EARLY_SEEDS) / EARLY_SEEDS
-        return turn.advance * max(self._portion, 1 / FEW_TESTS) * paid_out
+        least_portion = 1 / FEW_TESTS  # so that a test among very many still gets some early runs
+        return turn.advance * max(self._portion, least_portion) * paid_out
 
     @property
     def _portion(self) -> float:

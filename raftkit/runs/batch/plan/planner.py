@@ -197,10 +197,10 @@ class Planner:
             tests=tests,
             mode=spec.mode,
             earlier=self._ledger.before(test, place),
-            leads_crashes=is_crash_run_due(place) and self._leads_crashes(run.test, place),
+            gets_crash_run=is_crash_run_due(place) and self._gets_crash_run(run.test, place),
         )
 
-    def _leads_crashes(self, test: int, place: int) -> bool:
+    def _gets_crash_run(self, test: int, place: int) -> bool:
         """Whether a test is the first to restart servers, or the first to do that with snapshots.
 
         The runs with crashes are the same after any test, so the lab gets them only after these.
