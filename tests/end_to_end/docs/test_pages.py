@@ -56,7 +56,7 @@ def test_the_readme_quotes_what_its_commands_print(folder):
 def test_the_readmes_stress_loop_and_grading_run(folder):
     """Both get less to do."""
     stress, grade = re.findall(r"^raftkit .*", "".join(blocks(README, "sh")), re.MULTILINE)
-    run(folder, stress.replace("2C", "TestPersist32C").replace("-n 100", "-n 4"), 0)
+    run(folder, stress.replace("2C", "TestPersist32C").replace("-n 10", "-n 4"), 0)
     assert "student" in run(folder, f"{grade} --dry-run", 0)
 
 
