@@ -25,6 +25,31 @@ func SetDebug(on bool) {
 	guard.Unlock()
 }
 
+func SetUp() {
+	guard.Lock() // logger
+	defer guard.Unlock()
+	verbose, began = fromEnvironment(), time.Now()
+}
+
+func count() {
+	countMu.Lock()
+	DPrintf("counts")
+	total = add(total)
+	countMu.Unlock()
+}
+
+func debugAll(rf *Raft) {
+	world.Lock()
+	DPrintf("%v", rf.term)
+	world.Unlock()
+}
+
+func step(rf *Raft) {
+	world.Lock()
+	rf.tick()
+	world.Unlock()
+}
+
 func (l *Logger) SetLevel(level int) {
 	l.mu.Lock() // logger
 	l.level = level

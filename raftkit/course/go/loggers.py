@@ -197,7 +197,21 @@ def _is_log_lock(lock: str, sections: list[_Section], logger_names: set[str]) ->
         return True
     if lock.count(".") > 1:
         return False  # rf.log.mu is Log.mu elsewhere
+    if "." not in lock and any(section.function.last_name in logger_names for section in sections):
+        sections = [section for section in sections if not _only_sets_globals(section)]
     return all(_only_logs(section, logger_names) for section in sections)
+
+
+def _only_sets_globals(section: _Section) -> bool:
+    """Whether it may set up a logger, as ``InitLog`` does. The Raft's work needs a receiver or a pointer."""
+    function = section.function
+    declaration = function.declaration
+    if section.end is None or declaration.receiver or function.gives_result:
+        return False
+    if any(field.type.startswith("*") for field in declaration.parameters):
+        return False
+    uses_channel = "<-" in function.file.code[declaration.body : declaration.end]
+    return not uses_channel and not any(_changes_field(name) for name in function.names)
 
 
 def _only_logs(section: _Section, logger_names: set[str]) -> bool:
