@@ -492,6 +492,17 @@ def test_the_screen_has_the_write_that_the_excerpt_lacks_and_why_has_all() -> No
     assert failure_text(record).count("1 → 2") == len(facts)
 
 
+@pytest.mark.parametrize(
+    ("is_hint", "name", "stays"), [(True, "floor", True), (True, "flo", False), (False, "floor", False)]
+)
+def test_the_write_behind_a_hints_line_stays_beside_the_rule(is_hint, name, stays) -> None:
+    fact = FieldFact(name=name, text="1 → 2", at_ns=1, file="raft.go", line=90)
+    marked = replace(code(20, text="if index < rf.floor {"), is_hint=is_hint)
+    record = failed("A2B", code=marked, fields=(fact,), advice="accept it")
+    rows = short_report(record, 80, Detail(fields=1, has_fields_beside_advice=False))
+    assert any("raft.go:90" in row for row in rows) is stays
+
+
 def test_only_why_has_the_fields_of_a_function_that_is_not_written() -> None:
     facts = (FieldFact(name="term", text="0, unchanged since Make", at_ns=1),)
     record = failed("A2A", code=code(20, CodeBasis.UNWRITTEN), fields=facts)

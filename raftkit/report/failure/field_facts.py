@@ -37,6 +37,15 @@ def telling_facts(facts: Sequence[FieldFact], code: Code | None) -> list[FieldFa
     return sorted(news, key=lambda each: (each.file, each.line) in shown)
 
 
+def is_behind_hint(fact: FieldFact, code: Code) -> bool:
+    """Whether a hint's line reads this field. ``if index < rf.floor`` may be right, and ``floor`` wrong."""
+    place = code.file, code.line
+    if not (code.is_hint and fact.file) or (fact.file, fact.line) == place:
+        return False
+    marked = (line.text for line in code.excerpt or code.lines if (line.file, line.line) == place)
+    return any(re.search(rf"\.{re.escape(fact.name)}(?!\w)", text) for text in marked)
+
+
 def fact_lines(
     facts: Sequence[FieldFact], label: str = "", width: int = WIDEST_FACT, spec: str = ""
 ) -> list[str]:

@@ -39,7 +39,7 @@ from raftkit.report.failure.failure_layout import (
     noticed_elsewhere,
     other_steps,
 )
-from raftkit.report.failure.field_facts import fact_lines, telling_facts
+from raftkit.report.failure.field_facts import fact_lines, is_behind_hint, telling_facts
 from raftkit.report.failure.needs import needs_row
 from raftkit.report.failure.service_rows import call_rows, has_telling_blame
 from raftkit.report.failure.source_listing import BASIS_WORDS, MOST_LINES, around_marked
@@ -222,9 +222,9 @@ class _Rows:
             yield from self.text("" if number else "output", line, min(detail.prose, LONGEST_HEAD))
         if code and code.basis is CodeBasis.UNWRITTEN:
             return  # its fields would only show that nothing has happened
-        if shown.advice and not detail.has_fields_beside_advice:
-            return
         facts = telling_facts(shown.fields, code)[: detail.fields]
+        if shown.advice and not detail.has_fields_beside_advice:
+            facts = [fact for fact in facts if code and is_behind_hint(fact, code)]
         yield from fact_lines(facts, self.label("fields"), _room(self.width), self.spec)
 
     def of_advice(self, failure: Failure) -> Iterator[str]:
