@@ -56,7 +56,16 @@ def _is_written(history: History, requirement: Requirement, function: str) -> bo
         return False
     if requirement.name == RESTORE and _returns_what_it_reads(history.program, function):
         return True  # a loader may leave the assignment to its caller
-    return _uses_fields(history, function)
+    return _uses_fields(history, function) or _hands_work_over(history.program, function)
+
+
+def _hands_work_over(program: Program, function: str) -> bool:
+    """Whether a function, or one that it calls, sends on a channel or a queue, as ``Start`` does to an event loop."""
+    numbers = (
+        number for name in _reachable(program, {function}) for number in program.functions.get(name, ())
+    )
+    nodes = (node for number in numbers for node in program.sites[number].syntax.all(Form.SEND, Form.CALL))
+    return any(node.form is Form.SEND or node.method.startswith("put") for node in nodes)
 
 
 def _functions_that_ran(history: History) -> set[str]:

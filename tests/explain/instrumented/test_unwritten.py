@@ -188,6 +188,13 @@ def test_a_loader_that_returns_the_state_is_written(tmp_path):
 
 
 @pytest.mark.slow
+def test_a_start_that_hands_its_command_to_another_thread_is_written(tmp_path):
+    body = "__import__('queue').Queue().put(command); return -1, 0, False"
+    failure = watch(emptied(tmp_path, "start", body), "TestAgree", tmp_path).blamed()
+    assert failure.code is None or failure.code.basis is not CodeBasis.UNWRITTEN
+
+
+@pytest.mark.slow
 def test_an_empty_loader_is_not_blamed_if_other_code_restores(tmp_path):
     edits = [
         ("_restore", "_recover"),
