@@ -23,6 +23,7 @@ RunOrder = Callable[[Entry], tuple[Any, ...]]
 
 
 def by_seed_and_name(entry: Entry) -> tuple[int, str]:
+    """Sort runs without regard to a plan."""
     return entry.seed, entry.test
 
 

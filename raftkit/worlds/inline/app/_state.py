@@ -19,7 +19,7 @@ from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._dummy_entries import DummyEntries
 from raftkit.worlds.inline.app._getters import Getters, StateReading
 from raftkit.worlds.inline.app._log_check import LogCheck
-from raftkit.worlds.inline.app._shown_state import ShownState
+from raftkit.worlds.inline.app._shown_state import ShownStateCheck
 from raftkit.worlds.inline.app._views import kind_of_request
 from raftkit.worlds.inline.app._words import command_of, find_word
 from raftkit.worlds.inline.app._wrong_variables import WrongVariables
@@ -67,7 +67,7 @@ class AppState:
         self._applied = 0  # the commands among them
         self._committed: deque[ApplyMsg] = deque()
         self._wrong_variables = WrongVariables(server)
-        self._shown = ShownState(server)
+        self._shown = ShownStateCheck(server)
         self._log_check: LogCheck | None = None
         self._dummies: DummyEntries | None = None
         self.has_sent = False
