@@ -46,7 +46,7 @@ class Simulation:
         test = kernel.spawn(main, name="test")
         end_ns = limit_ns
         while True:
-            due_ns = kernel.run_due()  # the harness goes first
+            next_timer_ns = kernel.run_due()  # the harness goes first
             if self._error is not None:
                 raise self._error
             if test.done:
@@ -55,17 +55,17 @@ class Simulation:
                 end_ns = limit_ns + excused_ns()
                 if kernel.now_ns >= end_ns:
                     raise _out_of_time(limit_ns)
-            until_ns = due_ns if due_ns < end_ns else end_ns
-            idle = world.run_until(until_ns)
-            if idle.outputs:
-                if idle.now_ns < kernel.now_ns:
+            until_ns = next_timer_ns if next_timer_ns < end_ns else end_ns
+            progress = world.run_until(until_ns)
+            if progress.outputs:
+                if progress.now_ns < kernel.now_ns:
                     raise KernelBug(
-                        f"an event came for {idle.now_ns} ns, but the time was already {kernel.now_ns} ns"
+                        f"an event came for {progress.now_ns} ns, but the time was already {kernel.now_ns} ns"
                     )
-                kernel.now_ns = idle.now_ns
-                for output in idle.outputs:
+                kernel.now_ns = progress.now_ns
+                for output in progress.outputs:
                     self._takers[type(output)](output)
-            elif due_ns == NEVER and world.next_ns() == NEVER:
+            elif next_timer_ns == NEVER and world.next_ns() == NEVER:
                 raise KernelBug("the test has not ended, but nothing more can happen")
             else:
                 kernel.now_ns = until_ns

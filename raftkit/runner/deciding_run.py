@@ -68,7 +68,7 @@ def run_and_explain(
     lessons = Lessons.for_test(request, test)
     _remove_old_states(request)
 
-    request = _without_dropped_tries(request, test, lessons)
+    request = _prepare_single_try(request, test, lessons)  # only for a debugger or a continuation
     missed_saves = missed_saves or MissedSaves()
     request, ended = _try_until_one_counts(request, test, lessons, missed_saves, on_log, instruments)
     result = _with_cause(request, test, ended, on_failure)
@@ -102,7 +102,7 @@ def _try_until_one_counts(
             output = ServerOutput(on_log, test.servers)  # this is another run, so all its lines are new
 
 
-def _without_dropped_tries(request: RunRequest, test: Test, lessons: Lessons) -> RunRequest:
+def _prepare_single_try(request: RunRequest, test: Test, lessons: Lessons) -> RunRequest:
     """Find out beforehand which try will count, if the run must be that one from its start.
 
     A debugger would stop at each breakpoint of a dropped try, and a continuation would branch off from the wrong run.

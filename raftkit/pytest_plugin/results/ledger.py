@@ -16,15 +16,15 @@ _AT_THE_END = 1_000_000
 class News(NamedTuple):
     """The places in suite order whose verdicts now stand, and those whose results are now settled."""
 
-    verdicts: list[int]
-    settled: list[int]
+    verdict_places: list[int]
+    settled_places: list[int]
 
 
 class Ledger:
     """The results of one run, each by its place in suite order.
 
-    A failure comes twice: first with its verdict alone, and then with its cause. So there are two orders, and the
-    line of a failure need not wait for its explanation. Each order also applies the total limit, which can turn a pass
+    A failure comes twice: first with its verdict alone, and then with its cause. So there are two queues, and the
+    line of a failure need not wait for its explanation. Each queue also applies the total limit, which can turn a pass
     into *timed out* or *not run*.
 
     Attributes:

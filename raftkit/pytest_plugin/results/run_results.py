@@ -77,7 +77,7 @@ class RunResults:
         if not outcome.is_closed:
             outcome.was_signalled = interrupted
             news = self.ledger.give_up_causes()
-            if news.verdicts or news.settled:
+            if news.verdict_places or news.settled_places:
                 self._publish(news)
             outcome.is_closed = True
             changed_files = self.records.tested.changed_files if self.ledger.known else []
@@ -91,13 +91,15 @@ class RunResults:
     def _publish(self, news: News) -> None:
         # The disk comes before the screen, so that nothing is shown that a kill could lose.
         self.reports.write_after_result()
-        settled = {order: self.records.record(order, self.ledger.settled[order]) for order in news.settled}
+        settled = {
+            order: self.records.record(order, self.ledger.settled[order]) for order in news.settled_places
+        }
         for order, record in settled.items():
             if has_folder(record.result):
                 self.files.leave(record, self.records.recipe(order, record.result))
 
         hook = self._config.hook
-        for order in news.verdicts:
+        for order in news.verdict_places:
             record = self.records.record(order, self.ledger.verdicts[order])
             hook.pytest_raftkit_verdict(config=self._config, record=record)
         for record in settled.values():

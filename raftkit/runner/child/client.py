@@ -185,11 +185,11 @@ class RunnerClient:
         on_log: Callable[[LogEvent], None] | None,
         on_failure: Callable[[Result], None] | None,
     ) -> Result:
-        judged: list[Result] = []
+        early_failures: list[Result] = []
 
         def on_frame(frame: LogForwarded | Judged) -> None:
             if isinstance(frame, Judged):
-                judged.append(frame.result)
+                early_failures.append(frame.result)
                 if on_failure is not None and not may_be_the_machines(frame.result):
                     on_failure(frame.result)
             elif on_log is not None:
@@ -198,15 +198,15 @@ class RunnerClient:
         try:
             answer = self._ask(RunCommand(request), request, about, on_frame)
         except (RunCancelled, ContractError) as error:
-            if not judged:
+            if not early_failures:
                 raise
-            return without_cause(judged[0], str(error) or "it was interrupted")
+            return without_cause(early_failures[0], str(error) or "it was interrupted")
         assert isinstance(answer, Result), answer
         has_child_finished = bool(answer.trace_digest)  # or else this process has made up the result
         if has_child_finished:
             return answer
-        if judged:  # the child has hung or died while it explained a failure
-            return without_cause(judged[0], answer.reason)
+        if early_failures:  # the child has hung or died while it explained a failure
+            return without_cause(early_failures[0], answer.reason)
         from raftkit.runner.setup.find_test import with_drawn  # slow to import
 
         # Add what a child that finishes adds by itself.
@@ -310,7 +310,7 @@ class RunnerClient:
             if trouble:
                 return self._bury(ending.never_started(trouble))
             return self._wait_for_answer(
-                ending, on_frame, counts_harness=isinstance(frame, ExamineCommand | CheckFieldsCommand)
+                ending, on_frame, is_harness_work=isinstance(frame, ExamineCommand | CheckFieldsCommand)
             )
         except BaseException:
             try:
@@ -351,7 +351,7 @@ class RunnerClient:
         ending: abnormal_result.AbnormalResult,
         on_frame: OnFrame | None,
         *,
-        counts_harness: bool,
+        is_harness_work: bool,
     ) -> Any:
         """Read the child's frames until its answer comes. If it dies or exceeds a limit, return a result that says so.
 
@@ -359,12 +359,12 @@ class RunnerClient:
         implementation runs in processes of its own, the child is only harness.
 
         Args:
-            counts_harness: Whether nothing is subtracted, because the limits are those of raftkit's own work, as for a
-                check or an explanation.
+            is_harness_work: Whether the child does raftkit's own work, such as a check or an explanation. The limits
+                then apply to all that it uses.
         """
         process = self.start()
         request = ending.request
-        only_harness = self._only_harness and not counts_harness
+        only_harness = self._only_harness and not is_harness_work
         dog = Watchdog(request.limits, time.monotonic(), process.sample(), only_harness=only_harness)
         ending.begin(process)
         while process.is_open:
@@ -386,14 +386,14 @@ class RunnerClient:
                     return self._bury(ending.broken(text, process))
                 case InvalidBytes(text):
                     return self._bury(ending.noise(text, process))
-                case Heartbeat(cpu_seconds, memory_bytes) if not counts_harness:
+                case Heartbeat(cpu_seconds, memory_bytes) if not is_harness_work:
                     dog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
                 case LogForwarded() | Judged() if on_frame is not None:
                     on_frame(frame)
             now, sample = time.monotonic(), process.sample()
             if isinstance(frame, Judged):  # the test is over, and its explanation has limits of its own
                 dog = Watchdog(ending.begin_explaining(), now, sample)
-                counts_harness = True
+                is_harness_work = True
             if frame is not None:  # a beat, or a sign of life as good as one
                 dog.beat(now, sample)
             if self._inbox:  # the sample is of now, and a later frame may explain it

@@ -51,7 +51,10 @@ class SeedRuns:
     checker: RuleChecker
 
     def decide(self) -> GoTestRun:
-        """Return the run that decides, with its final ending."""
+        """Return the run that decides, with its final ending.
+
+        A plain run needs only the process for the tester. The other steps are for checked runs and harsh conditions.
+        """
         tapped = self._run_with_taps()
         if sought := self._with_sought_step(tapped):
             return sought

@@ -89,7 +89,7 @@ class FurtherRunWorker:
         # Without taps, only the tester can judge. It may fail another run, but it has just passed this one.
         if is_first_run_again and program.tapped is None:
             return CheckedRun(has_oracles=False, rules=0, blind_spot=program.why_untapped)
-        made = self._decide(task, check, mode, ForRuleCheck(check.reads_fields))
+        made = self._make_and_measure(task, check, mode, ForRuleCheck(check.reads_fields))
         wrong_steps = made.run.check.wrong_steps if made.run.check else ()
         record = msgspec.structs.replace(
             extent_of_check(made.run, mode),
@@ -101,35 +101,38 @@ class FurtherRunWorker:
     def _harsh_run(self, task: BatchTask, harsh_run: HarshRun) -> CheckedRun:
         """Make a run that only the tester judges. ``--harsh`` or ``--condition`` repeats it."""
         mode = replace(task.mode.under(harsh_run.condition), checks_rules=False)
-        made = self._decide(task, harsh_run, mode, ForVariation())
+        made = self._make_and_measure(task, harsh_run, mode, ForVariation())
         record = CheckedRun(
             seed=harsh_run.seed, has_pauses=True, condition=mode.named_condition, has_oracles=False, rules=0
         )
         return made.completed(record, harsh_run.turn)
 
-    def _decide(
+    def _make_and_measure(
         self, task: BatchTask, further_run: TappedCheck | HarshRun, mode: RunMode, purpose: GoTestPurpose
     ) -> "_MadeRun":
         """Return the deciding run, with all that it has cost."""
         began = time.monotonic()
         processes: list[GoTestRun] = []
-        patience = further_run.patience
         with self.tests.runs_of(task, further_run.seed, mode, purpose) as runs:
 
             def run_and_count(program: GoTestProgram) -> GoTestRun:
                 processes.append(runs.run_program(program))
                 return processes[-1]
 
-            uncut_runs = replace(runs, run_program=run_and_count)
-            if patience is None or patience.stop_ns >= uncut_runs.program.limits.test_ns:
-                run = uncut_runs.decide()
-            else:
-                stopping_program = replace(uncut_runs.program, stop_ns=patience.stop_ns)
-                run = replace(uncut_runs, program=stopping_program).decide()
-                if run.was_cut_short:
-                    run = self._after_cut(run, uncut_runs, patience)
+            counted_runs = replace(runs, run_program=run_and_count)
+            run = self._decide_with_patience(counted_runs, further_run.patience)
         work = sum(map(work_of_process, processes)) + work_of_check(run)
         return _MadeRun(run, work, round(time.monotonic() - began, 6))
+
+    def _decide_with_patience(self, uncut_runs: SeedRuns, patience: Patience | None) -> GoTestRun:
+        """Return the deciding run, but stop it early if it seems to be stuck."""
+        if patience is None or patience.stop_ns >= uncut_runs.program.limits.test_ns:
+            return uncut_runs.decide()
+        stopping_program = replace(uncut_runs.program, stop_ns=patience.stop_ns)
+        run = replace(uncut_runs, program=stopping_program).decide()
+        if run.was_cut_short:
+            return self._after_cut(run, uncut_runs, patience)
+        return run
 
     def _after_cut(self, short: GoTestRun, uncut_runs: SeedRuns, patience: Patience) -> GoTestRun:
         """Return the run that counts in place of one that was cut short.

@@ -11,7 +11,7 @@ from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.further_runs import CrashRun, FirstRun, HarshRun, TappedCheck
 from raftkit.runs.batch.plan.hunt_ledger import round_of
-from raftkit.runs.batch.plan.hunt_shares import TURNS
+from raftkit.runs.batch.plan.hunt_shares import RUN_KINDS
 from raftkit.runs.batch.plan.planner import Planner
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
@@ -103,14 +103,14 @@ def test_rounds_cover_all_places_and_grow():
 @pytest.mark.parametrize("check_factor", [3, 10, 30])
 def test_each_kind_gets_its_share_whatever_a_check_costs(check_factor):
     work = Hunt(2430, tests=["TestCrash"], check_factor=check_factor).run().work_by_turn(range(270, 2430))
-    for turn in TURNS:
+    for turn in RUN_KINDS:
         assert work[turn.name] / work["plain"] == pytest.approx(turn.later_share or turn.share, abs=0.05)
 
 
 def test_a_hunt_begins_with_plain_and_harsh_runs_and_ten_seeds_have_every_kind():
     hunt = Hunt(10, tests=["TestCrash"]).run()
     assert {type(run) for seed in range(3) for run in hunt.further["TestCrash", seed]} == {HarshRun}
-    assert {run.turn for run in hunt.runs((HarshRun, TappedCheck))} == {turn.name for turn in TURNS}
+    assert {run.turn for run in hunt.runs((HarshRun, TappedCheck))} == {turn.name for turn in RUN_KINDS}
 
 
 def test_a_cheap_test_gets_dozens_of_runs_with_different_slow_places():

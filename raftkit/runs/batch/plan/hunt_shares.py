@@ -15,12 +15,12 @@ from raftkit.model.harshness import Harshness
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HuntTurn:
+class RunKind:
     """One kind of further run.
 
     Attributes:
-        name: Its name in the journal.
-        condition: None for no harsh condition.
+        name: Its name in the journal's field ``turn``.
+        condition: None for no harsh condition. Two kinds that agree in this and in ``is_checked`` make the same runs.
         is_checked: Whether raftkit's rules judge it, and not only the tester.
         first_place: The place of the first seed that it may follow.
         sure_place: From this place on, it has had a run, even if the test is too costly for its share.
@@ -43,8 +43,8 @@ class HuntTurn:
     needs_restarts: bool = False
 
 
-TURNS = (
-    HuntTurn(
+RUN_KINDS = (
+    RunKind(
         name="slow places",
         condition=Harshness.SLOW_PLACES,
         first_place=0,
@@ -52,7 +52,7 @@ TURNS = (
         share=0.7,
         advance=60_000,
     ),
-    HuntTurn(
+    RunKind(
         name="held calls",
         condition=Harshness.HELD_CALLS,
         first_place=1,
@@ -60,7 +60,7 @@ TURNS = (
         share=0.2,
         advance=20_000,
     ),
-    HuntTurn(
+    RunKind(
         name="slow messages",
         condition=Harshness.SLOW_MESSAGES,
         first_place=2,
@@ -68,7 +68,7 @@ TURNS = (
         share=0.1,
         advance=20_000,
     ),
-    HuntTurn(
+    RunKind(
         name="pauses at crashes",
         condition=Harshness.CRASHES,
         first_place=1,
@@ -77,7 +77,7 @@ TURNS = (
         advance=30_000,
         needs_restarts=True,
     ),
-    HuntTurn(
+    RunKind(
         name="check",
         condition=None,
         is_checked=True,
@@ -88,7 +88,7 @@ TURNS = (
         advance=60_000,
         usual_cost=12,
     ),
-    HuntTurn(
+    RunKind(
         name="slow check",
         condition=Harshness.SLOW_PLACES,
         is_checked=True,
@@ -101,7 +101,7 @@ TURNS = (
     ),
 )
 """A seed's further runs are made in this order, so the cheap ones come first."""
-LATER_HUNT_WORK = sum(turn.later_share or turn.share for turn in TURNS)
+LATER_HUNT_WORK = sum(kind.later_share or kind.share for kind in RUN_KINDS)
 """About what the further runs add to the later seeds."""
 EARLY_WORK = 600_000
 """Of one test and one kind of check. A mistake that a check can see mostly shows in one of the first few."""
