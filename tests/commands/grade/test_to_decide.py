@@ -124,6 +124,17 @@ def table_row(name):
 
 
 @pytest.mark.slow
+def test_a_refused_resume_leaves_the_questions_where_they_are(pool):
+    download("Canvas")
+    assert grade() == 3
+    asked = DECISIONS.read_text()
+    Path("empty").mkdir()
+    assert grade("--resume", "--join", "empty") == 4
+    assert DECISIONS.read_text() == asked
+    assert "##|" in asked
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "first", "second"),
     [
