@@ -189,6 +189,21 @@ def test_a_variable_that_changes_can_be_contradicted_too(child, tmp_path, change
 
 
 @pytest.mark.slow
+def test_a_refusal_that_echoes_the_term_contradicts_no_variable(child, tmp_path):
+    refuses_while_it_starts = {
+        "self.me, self.send = me, send": "self.me, self.send, self.ready_at = me, send, time.monotonic() + 1",
+        "if time.monotonic() < self.deadline:": "if time.monotonic() < max(self.deadline, self.ready_at + 0.3 + 0.1 * self.me):",
+        "    def handle(self, message: Message) -> Message | None:\n": """    def handle(self, message: Message) -> Message | None:
+        if message["type"] == "append_entries" and time.monotonic() < self.ready_at:
+            return {"type": "append_reply", "term": message["term"], "sender": self.me, "success": False, "next_index": 0}
+""",
+    }
+    changed_example(tmp_path, "with_tcp", refuses_while_it_starts)
+    restart = "check_one_leader: {save: leader}", "crash: leader", "check_one_leader", "restart: leader"
+    assert run_steps(child, tmp_path, "sleep: 2s", *restart, "check_one_leader").verdict is Verdict.PASSED
+
+
+@pytest.mark.slow
 def test_a_follower_that_adopts_no_term_still_fails(child, tmp_path):
     keeps_its_term = {
         'message.get("term", 0) > self.current_term': "False",

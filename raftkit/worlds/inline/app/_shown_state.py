@@ -5,7 +5,7 @@ A variable can change and still be the wrong one, such as a ``term`` that counts
 
 from typing import TYPE_CHECKING, Any
 
-from raftkit.trace.messages import MessageKind, key_of, kind_of, number
+from raftkit.trace.messages import MessageKind, accepted_term, kind_of, number
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._getters import Getters, StateReading
 from raftkit.worlds.inline.app._views import kind_of_request
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class ShownStateCheck:
-    """Only AppendEntries and its replies show a term: a ballot may be a PreVote for one that never comes."""
+    """Only AppendEntries and its acceptance show a term: a ballot may be a PreVote for one that never comes."""
 
     def __init__(self, server: "AppServer") -> None:
         self._server = server
@@ -42,9 +42,9 @@ class ShownStateCheck:
                 self._led_term, self._first_append_ns = term, self._last_append_ns
 
     def on_reply(self, request_title: str, view: Any) -> None:
-        """Take in a reply of this server. One without a result may be a receipt, which only echoes the request."""
-        if kind_of(request_title) is MessageKind.APPEND_ENTRIES and key_of(view, "success"):
-            self._shown_term = number(view, "term") or self._shown_term
+        """Take in a reply of this server."""
+        if kind_of(request_title) is MessageKind.APPEND_ENTRIES:
+            self._shown_term = accepted_term(view) or self._shown_term
 
     def check(self, getters: Getters, settled: StateReading) -> None:
         """Report a contradicted variable, before the test judges its value."""
