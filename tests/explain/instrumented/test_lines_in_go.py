@@ -98,6 +98,7 @@ def test_the_case_of_a_select_that_drops_a_message_is_marked(tmp_path):
     drops = "select {\ncase applyCh <- message:\ncase <-time.After(40 * time.Millisecond):\n}"
     failure = blamed(tmp_path, "storm::TestSlowServiceStorm", "applyCh <- message", drops)
     assert marked(failure).startswith("case <-time.After")
+    assert [line.has_run for line in failure.code.in_full if line.text.strip() == "select {"] == [None]
 
 
 def test_a_slice_that_was_never_made_is_named_at_the_line_of_the_stack(tmp_path):
