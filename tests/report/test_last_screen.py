@@ -498,7 +498,8 @@ def test_the_screen_has_the_write_that_the_excerpt_lacks_and_why_has_all() -> No
 def test_the_write_behind_a_hints_line_stays_beside_the_rule(is_hint, name, stays) -> None:
     fact = FieldFact(name=name, text="1 → 2", at_ns=1, file="raft.go", line=90)
     marked = replace(code(20, text="if index < rf.floor {"), is_hint=is_hint)
-    record = failed("A2B", code=marked, fields=(fact,), advice="accept it")
+    unrelated = replace(fact, name="role", line=80)
+    record = failed("A2B", code=marked, fields=(unrelated, fact), advice="accept it")
     rows = short_report(record, 80, Detail(fields=1, has_fields_beside_advice=False))
     assert any("raft.go:90" in row for row in rows) is stays
 

@@ -222,10 +222,10 @@ class _Rows:
             yield from self.text("" if number else "output", line, min(detail.prose, LONGEST_HEAD))
         if code and code.basis is CodeBasis.UNWRITTEN:
             return  # its fields would only show that nothing has happened
-        facts = telling_facts(shown.fields, code)[: detail.fields]
+        facts = telling_facts(shown.fields, code)
         if shown.advice and not detail.has_fields_beside_advice:
             facts = [fact for fact in facts if code and is_behind_hint(fact, code)]
-        yield from fact_lines(facts, self.label("fields"), _room(self.width), self.spec)
+        yield from fact_lines(facts[: detail.fields], self.label("fields"), _room(self.width), self.spec)
 
     def of_advice(self, failure: Failure) -> Iterator[str]:
         if self.detail.has_advice:
