@@ -4,7 +4,7 @@ import contextlib
 import os
 import sys
 from pathlib import Path
-from typing import Any
+from typing import Any, BinaryIO
 
 import typer
 
@@ -72,7 +72,8 @@ class AtomicFile:
         """
         if self.is_special:
             _used_streams.add(self.path)
-            self.path.write_bytes(escape_commands_in_json(data))  # as with `--json -`, it may lead to the log
+            with self._open_stream() as stream:
+                stream.write(escape_commands_in_json(data))  # as with `--json -`, it may lead to the log
             return
         temporary = self._temporary
         try:
@@ -82,6 +83,12 @@ class AtomicFile:
             with contextlib.suppress(OSError):
                 temporary.unlink()
             raise
+
+    def _open_stream(self) -> BinaryIO:
+        # To open /dev/fd/3 anew would empty a file behind it, even after `--json - >> log`.
+        if self.path.parent == _OPEN_FILES and self.path.name.isdecimal():
+            return open(int(self.path.name), "wb", closefd=False)
+        return open(self.path, "wb")
 
     @property
     def _temporary(self) -> Path:

@@ -33,6 +33,17 @@ def test_each_error_of_gos_compiler_is_a_problem_with_a_path_from_here(tmp_path,
     ]
 
 
+def test_a_file_behind_the_stream_keeps_its_lines(tmp_path, monkeypatch):
+    """As after `--json - >> log`."""
+    monkeypatch.setattr("raftkit.support.files._used_streams", set())
+    log = tmp_path / "log"
+    log.write_text("earlier\n")
+    with log.open("a") as output:
+        write_refusal(ContractError("it has no Raft"), Path(f"/dev/fd/{output.fileno()}"))
+    earlier, _, report = log.read_text().partition("\n")
+    assert (earlier, "places" in json.loads(report)) == ("earlier", True)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["test", "stress", "chaos"])
 def test_a_syntax_error_in_python_is_a_problem(tmp_path, command):
