@@ -90,6 +90,7 @@ def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -
         ),
     ],
 )
+@pytest.mark.sweep(by=["disk"])
 def test_a_mistake_is_proved(
     run_skeleton: Run, test: str, disk: str, edits: list[tuple[str, str]], cause: str, line: str
 ) -> None:

@@ -25,6 +25,7 @@ CPU_TYPES = {"arm64": 0x0100000C, "amd64": 0x01000007}
 
 @pytest.mark.slow
 @pytest.mark.parametrize("cpu", CPU_TYPES)
+@pytest.mark.sweep(by=[lambda: "any processor"])
 def test_a_world_and_the_labs_own_tests_build_for_macos(
     cpu: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

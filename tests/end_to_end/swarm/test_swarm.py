@@ -78,6 +78,7 @@ def of(events, kind):
     ],
     ids=lambda value: Path(value).stem if isinstance(value, str | Path) else "",
 )
+@pytest.mark.sweep(by=["part"])
 def test_a_storm_convicts_the_bug_with_one_of_two_seeds(bug, part, kinds):
     results = (run(PLANTED / bug, test, seed) for seed in (1, 2) for test in storms(part))
     failed = next(result for result in results if result.verdict.is_failure)

@@ -38,6 +38,7 @@ def lines_in_loops(file):
     ("file", "shown", "right_lines", "wrong_lines"),
     [("bench/ordinary_raft.py", 10, 1, 2), ("impls/reference_asyncio/raft.py", 5, 0, 0)],
 )
+@pytest.mark.sweep(by=[lambda: "any Raft"])
 def test_the_counts_do_not_fall(file, shown, right_lines, wrong_lines, tmp_path, monkeypatch):
     """A change to one of these Rafts changes its draw. Then count again, with the explainer as it was."""
     monkeypatch.syspath_prepend(ROOT / "bench")

@@ -78,6 +78,7 @@ def test_each_client_sees_what_it_sees_on_loopback(child, tmp_path, server):
 
 
 @pytest.mark.parametrize("server", SERVERS)
+@pytest.mark.sweep(by=[lambda server: "grpc" in server])
 def test_a_fresh_and_a_reused_worker_give_the_same_trace(child, tmp_path, server):
     with closing(RunnerClient()) as fresh:
         first = in_raftkit(fresh, tmp_path, server)
