@@ -510,6 +510,15 @@ def a_candidate_that_counts_from_another_number():
     return history.apply(0, 1, "x")
 
 
+def a_later_candidate_with_an_entry_that_no_leader_has_made():
+    """The first candidate had none, so it is not in every log, and moves no index."""
+    history = History().vote(0, 1, 1).leads(0, 1)
+    history.send(2, 1, "request_vote", term=2, candidate_id=2, last_log_index=1, last_log_term=0)
+    history.vote(0, 1, 3).append(0, 1, 3, (1, 1), [(3, "x")], success=False)
+    history.append(0, 1, 3, (0, 0), [(1, "w"), (3, "x")])
+    return history.apply(0, 1, "w").apply(0, 2, "x")
+
+
 def an_entry_of_a_term_with_a_leader_committed_alone():
     """It was made in term 1, before anybody sent any."""
     history = History().vote(0, 1, 1).leads(0, 1).vote(0, 1, 2)
@@ -642,7 +651,8 @@ def accepts_behind_its_entry_of_a_silent_term(granted=True):
     """It won term 1, saved an empty entry, and crashed. As the leader of term 2, it passed that entry on."""
     history = History().vote(1, 0, term=1, granted=granted).save(1).restart(1)
     history.vote(1, 0, term=2).append(1, 0, 2, (0, 0), [(1, None)])
-    return history.vote(0, 1, term=3).append(0, 1, 3, (1, 1), [(3, "x")])
+    return history.vote(0, 1, term=3).append(0, 1, 3, (1, 1), [(3, "x")], success=False)
+    history.append(0, 1, 3, (0, 0), [(1, "w"), (3, "x")])
 
 
 def accepts_behind_an_entry_of_a_term_that_it_lost():
@@ -719,6 +729,7 @@ LEGAL = [
     a_follower_tells_how_much_it_has, a_follower_tells_the_first_that_it_lacks,
     a_follower_tells_that_where_it_tells_of_conflicts, a_refusal_tells_what_the_follower_has, a_log_that_begins_at_0, a_log_whose_first_entry_all_have,
     a_snapshot_tells_first_what_is_committed, a_log_that_begins_with_a_snapshot, a_first_leader_that_ended_before_it_sent_anything,
+    a_later_candidate_with_an_entry_that_no_leader_has_made,
     a_command_that_was_offered_again, a_commit_index_that_names_the_first_uncommitted,
     such_a_commit_index_with_a_command_before_any_heartbeat,
     a_log_that_begins_with_an_entry_of_a_term_without_a_leader, entries_that_hold_more_than_commands,

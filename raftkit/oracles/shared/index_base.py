@@ -22,6 +22,7 @@ class IndexBase:
         self.given = 0
         self.has_begun = False
         self.is_declared = False
+        self._has_seen_empty_log = False
 
     def on_created(self, event: ServerCreated) -> None:
         """Take the implementation's own word, if it gives one: then nothing is learned."""
@@ -67,8 +68,10 @@ class IndexBase:
         """Look at the last entry of a candidate's log, which no leader can have made.
 
         A first leader may crash before it sends anything. Then the next one's first message does not tell.
+        But if any candidate has had an empty log, this entry is none that all have: a torn save may have made it.
         """
-        if not self.has_begun and last_index > 0:
+        self._has_seen_empty_log |= last_index <= 0
+        if not (self.has_begun or self._has_seen_empty_log):
             self.given = last_index
 
     def in_messages(self, index: int) -> int:
