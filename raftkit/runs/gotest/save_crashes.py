@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, RunMode
-from raftkit.model.evidence import CRASHES_CUT_SHORT
+from raftkit.model.evidence import CRASHES_CUT_SHORT, PERSISTER_REPLACED
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, prestarted
 from raftkit.runner.child.process import can_copy
@@ -64,6 +64,9 @@ class SaveCrashes:
             result = self._run(request)
             if not result.verdict.is_failure:
                 reason = result.failure.summary if result.failure else _cut_short(result)
+            elif any(PERSISTER_REPLACED in warning for warning in result.warnings):
+                # The Raft may rely on its own Persister, with which the lab's tests run it.
+                reason = "the lab has changed how its Persister behaves, but these runs use the course's"
             elif CrashTrials(request, result, self._run).needs_crashes():
                 broke = failure_signature(result, request.implementation)
             else:

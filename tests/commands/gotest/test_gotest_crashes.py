@@ -162,6 +162,21 @@ def test_a_hunt_names_the_save_after_which_a_crash_does_harm(lab, tmp_path):
     assert (done.returncode, [test["repeat"] for test in report["tests"]]) == (1, [finding["repeat"]])
 
 
+def test_a_raft_that_relies_on_its_own_persister_is_not_accused(lab, tmp_path):
+    own = shutil.copytree(lab, tmp_path / "own")
+    saves = "\tp.snapshot = append([]byte{}, snapshot...)\n"
+    for name, old, new in (
+        ("persister.go", saves, f"\tif snapshot != nil {{\n{saves}\t}}\n"),
+        ("persistence.go", "SaveRaftState(rf.encoded())", "SaveStateAndSnapshot(rf.encoded(), nil)"),
+        ("snapshot.go", "\trf.snapshot = snapshot\n\trf.persist()\n", "\trf.snapshot = snapshot\n"),
+    ):
+        file = own / "src/raft" / name
+        assert old in file.read_text()
+        file.write_text(file.read_text().replace(old, new))
+    done, report = gotest(tmp_path, "TestWithSnapshot", "--impl", own, "--seed", "1", "-n", "10", "--calm")
+    assert (done.returncode, report["findings"]) == (0, [])
+
+
 @pytest.mark.parametrize("options", [(), ("--oracles", "all")])
 def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path, options):
     _, report = gotest(tmp_path, "TestOnlyLog", "--impl", lab, *options, "--seed", "1", "-n", "10")
