@@ -148,6 +148,13 @@ def test_a_leader_may_lose_an_entry_that_was_never_applied() -> None:
     assert story.cause("LeaderCompletenessViolated", index=2, term=2).cause == ""
 
 
+@pytest.mark.parametrize("is_accepted", [True, False])
+def test_a_term_for_index_0_is_wrong_only_if_the_follower_refuses_it(is_accepted: bool) -> None:
+    story = Story().append(0, 1, 1, (0, 1), [(1, 11)], success=is_accepted)
+    cause = story.cause("LogMatchingViolated", index=1).cause
+    assert (cause == "wrong_request") is not is_accepted
+
+
 @pytest.mark.parametrize(("term", "name"), [(0, "wrong_request"), (1, "")])
 def test_a_snapshot_has_the_term_of_its_last_entry(term: int, name: str) -> None:
     story = replicated().compacts(0, 2)

@@ -124,15 +124,16 @@ def _in_ballot(call: Call, log: KnownLog, wanted_index: int) -> Contradiction | 
 
 
 def _in_sent_terms(history: RunHistory, call: Call, log: KnownLog) -> Contradiction | None:
-    """A leader's request names another term for an index than its log has, or a term for index 0."""
+    """A leader's request names another term for an index than its log has, or is refused with a term for index 0."""
     for index, term, words, advice in _term_claims(call):
         if index is None or term is None:
             continue
         text = f"it sent S{call.target} {words} {term} for index {index}"
         is_prev_term = call.is_append and index == call.prev_index
         field = field_text(call, key_of(call.request.args, "prev_term")) if is_prev_term else ""
-        # A Raft that counts from 0 does have an entry there.
-        if index == 0 and term > 0 and not history.has_own_indexes:
+        # A Raft that counts from 0 does have an entry there. And a placeholder may have any term, if all agree on it.
+        is_refused_for_log = call.is_accepted is False and call.reply_term == call.term
+        if index == 0 and term > 0 and is_refused_for_log and not history.has_own_indexes:
             text += ", where no entry is"
             return Contradiction("wrong_request", call.request, text, None, _ALL_INDEXES, advice, field)
         entry = log.entry(index)
