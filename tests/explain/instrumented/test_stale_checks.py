@@ -78,6 +78,15 @@ def test_a_crash_that_does_not_depend_on_the_changed_field_is_not_blamed_on_the_
     assert failure.code.basis is CodeBasis.CRASH
 
 
+def test_of_two_outdated_inputs_of_a_crash_the_checked_one_is_named(tmp_path):
+    start = f"""{LOCK}            note = self.current_term
+{START}        {NAP}
+{LOCK}            self._others[0 * note + (0 if self.role == LEADER else 9)]
+"""
+    failure = watch(edited(tmp_path, (START, start)), "TestDeposedInStart", tmp_path).blamed()
+    assert (failure.code.basis, shown(failure)[0]) == (CodeBasis.STALE, "if self.role != LEADER:")
+
+
 def test_a_gap_before_a_new_term_is_marked_there_and_not_at_a_later_check(tmp_path):
     methods = """def _stand_again(self):
         with self._lock:

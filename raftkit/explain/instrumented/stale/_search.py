@@ -149,7 +149,9 @@ def _outdated_that_matter(
     """
     touched = _touched_paths(history, origin)
     if origin.step.flaw is Flaw.CRASH:
-        return [*filter(None, (_find_outdated(path, changes.get(path, []), reads) for path in touched))]
+        outdated = filter(None, (_find_outdated(path, changes.get(path, []), reads) for path in touched))
+        # A check was meant to prevent the crash. Another input may only be a neighbouring field of the same request.
+        return sorted(outdated, key=lambda each: not each.read.is_check)
     disturbed_at = max((changes[path][-1].position for path in touched if changes.get(path)), default=0)
     ruled = _ruled_paths(history, wrong)
     paths = dict.fromkeys([*ruled, *touched, *history.layout.paths.values()])
