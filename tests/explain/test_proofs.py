@@ -154,7 +154,7 @@ def test_a_leader_may_have_saved_an_entry_in_a_start_that_never_returned() -> No
 @pytest.mark.parametrize(("first_prev", "name"), [(0, "wrong_request"), (-1, "")])
 def test_a_log_that_counts_from_zero_has_an_entry_at_index_zero(first_prev: int, name: str) -> None:
     story = Story().append(0, 2, 1, (first_prev, 0), [(1, 11)])
-    story.send_append(0, 1, 1, (0, 1), ())
+    story.append(0, 1, 1, (0, 1), (), success=False)
     assert story.cause("LogMatchingViolated", index=1).cause == name
 
 

@@ -651,8 +651,7 @@ def accepts_behind_its_entry_of_a_silent_term(granted=True):
     """It won term 1, saved an empty entry, and crashed. As the leader of term 2, it passed that entry on."""
     history = History().vote(1, 0, term=1, granted=granted).save(1).restart(1)
     history.vote(1, 0, term=2).append(1, 0, 2, (0, 0), [(1, None)])
-    return history.vote(0, 1, term=3).append(0, 1, 3, (1, 1), [(3, "x")], success=False)
-    history.append(0, 1, 3, (0, 0), [(1, "w"), (3, "x")])
+    return history.vote(0, 1, term=3).append(0, 1, 3, (1, 1), [(3, "x")])
 
 
 def accepts_behind_an_entry_of_a_term_that_it_lost():
