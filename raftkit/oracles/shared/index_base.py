@@ -68,7 +68,7 @@ class IndexBase:
         """Look at the last entry of a candidate's log, which no leader can have made.
 
         A first leader may crash before it sends anything. Then the next one's first message does not tell.
-        But if any candidate has had an empty log, this entry is none that all have: a torn save may have made it.
+        But once a candidate has had an empty log, not all servers began with this entry. A torn save may have made it.
         """
         self._has_seen_empty_log |= last_index <= 0
         if not (self.has_begun or self._has_seen_empty_log):

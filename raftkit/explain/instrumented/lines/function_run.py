@@ -62,9 +62,8 @@ class FunctionRun:
             return None
         if self._cut_loops & self._loops_around(number):
             return None
-        if (
-            site.syntax.form is Form.SELECT
-        ):  # it has no record of its own; only the case that it takes has one
+        if site.syntax.form is Form.SELECT:
+            # A select has no record of its own. Only the case that it takes has one.
             return False if self._is_in_other_branch(number) else None
         is_passed = self._first < site.line and (site.line < self._last or self._has_returned)
         return False if is_passed or self._is_in_other_branch(number) else None
