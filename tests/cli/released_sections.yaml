@@ -1,7 +1,7 @@
-# The pages and sections that `raftkit docs` has accepted in the releases up to 1.5.0. Never remove one.
-bench: [a-save-in-go, apps-with-sockets, bugs-found, compared-with-go-test, correct-rafts-pass, go-labs, grading,
-  growth, how-fast-it-is, hunts, method, options, published-labs, python-labs, reports, runs-that-fail, short-runs,
-  what-the-caches-of-gob-save, what-the-checks-cost, what-they-find]
+# The pages and sections that `raftkit docs` has accepted in the releases up to 1.6.0. Never remove one.
+bench: [a-save-in-go, apps-with-sockets, bugs-found, compare-two-versions, compared-with-go-test, correct-rafts-pass,
+  go-labs, grading, growth, how-fast-it-is, hunts, method, options, published-labs, python-labs, reports, runs-that-fail,
+  short-runs, what-the-caches-of-gob-save, what-the-checks-cost, what-they-find]
 commands: [commands, raftkit-bisect-old-new-names, raftkit-chaos-run, raftkit-chaos-show-seed, raftkit-debug-run,
   raftkit-diff-run-other, raftkit-docs-page, raftkit-doctor, raftkit-explore-name, raftkit-export-runfile-, raftkit-gotest-names,
   raftkit-grade-init-gradescope-dir, raftkit-grade-submissions, raftkit-linearizable-file-, raftkit-logs-runfile-,
@@ -16,14 +16,14 @@ debugging: [a-check-that-went-stale, change-the-code-and-run-it-again, find-the-
   look-at-a-test-that-has-passed, look-at-the-run, make-the-test-smaller, mistakes-with-asyncio, one-bug-one-defect,
   read-the-last-screen, reports-and-debugging, run-again-after-each-save, run-the-failed-tests-again, the-cause,
   the-line, the-rows-cause-code-and-also, use-the-debugger, what-is-recorded, which-files-count, who-waits-for-whom]
-design: [a-batch-of-runs, a-run, an-app, how-raftkit-works, names-in-the-code, reading-a-trace, second-runs, the-way-of-raftkit-debug,
-  the-way-of-raftkit-gotest, the-way-of-raftkit-test, time-and-random-numbers, to-change-something, where-things-are,
-  words]
+design: [a-batch-of-runs, a-hunt, a-run, an-app, how-raftkit-works, names-in-the-code, reading-a-trace, second-runs,
+  the-way-of-raftkit-debug, the-way-of-raftkit-gotest, the-way-of-raftkit-test, time-and-random-numbers, to-change-something,
+  where-things-are, words]
 engineer: [connect-a-library, connect-an-app, keep-a-failure, run-it-in-ci, run-the-tests, test-harder, test-your-own-raft-or-a-library,
   what-a-pass-means]
 events: [events]
-findings: [crashes-at-bad-moments, figures-2-and-13, findings, how-much-was-checked, show-that-it-is-fixed, the-rules,
-  what-the-rules-miss, where-a-rule-is-silent, which-runs-are-checked]
+findings: [crashes-at-bad-moments, figures-2-and-13, findings, how-much-was-checked, hunts, show-that-it-is-fixed,
+  the-rules, what-the-rules-miss, where-a-rule-is-silent, which-runs-are-checked, witnesses]
 found: [found-in-real-libraries, hashicorpraft-elects-no-leader-after-a-removal, hashicorpraft-refuses-the-entries-after-a-snapshot,
   hashicorpraft-verifies-an-old-leader, known-bugs-of-etcds-raft, pysyncobj-counts-an-old-answer, pysyncobj-forgets-its-vote,
   pysyncobj-uses-wrong-members, pysyncobjs-snapshots-lose-entries, too-slow-for-a-test, what-was-run]
@@ -48,22 +48,24 @@ kv: [a-keyvalue-service, a-lost-or-doubled-write, raft-or-service, what-is-not-j
 library: [a-go-library, a-library-that-you-drive, a-library-with-its-own-goroutines, a-python-library, adapters,
   apps, files, late-and-repeated-messages, limits-of-the-simulated-files, missing-parts, reads-and-changes-of-members,
   reads-and-membership-changes, say-what-messages-mean, slow-timers, sockets, test-your-own-raft-or-a-library, the-first-adapter,
-  the-included-adapters, the-profile-library, what-a-pass-means, what-an-apps-adapter-can-say, what-is-simulated,
+  the-included-adapters, the-procfile, the-profile-library, what-a-pass-means, what-an-apps-adapter-can-say, what-is-simulated,
   which-tests-an-app-gets]
 linearizability: [formats, from-python, in-a-suite, limits, linearizability]
+logging: [choose-lines, log-lines, records, what-changes-a-run]
 protocol: [a-raft-in-any-language, events-on-stdin, lines-on-stdout, rules]
 python-student: [a-test-fails, add-log-lines, check-your-fix, go-further, start-from-the-skeleton, test-harder,
   write-a-raft-in-python, write-it-part-by-part]
 questions: [all-tests-pass-but-there-is-a-finding-must-i-fix-it, can-i-stop-a-long-run-and-continue-it, common-questions,
   does-it-run-on-macos-or-windows, failures, go-test-passes-but-raftkit-fails-who-is-right, grading, how-do-i-regrade-one-student,
   how-do-i-repeat-a-failure, how-do-i-see-the-logs-of-a-test-that-has-passed, how-do-i-test-a-scenario-of-my-own,
-  how-do-i-upgrade-or-uninstall-raftkit, how-many-seeds-do-i-need, installation, is-it-safe-to-run-other-peoples-code,
-  is-the-bug-in-my-keyvalue-service-or-in-my-raft, my-election-timeouts-are-several-seconds-long-must-i-change-them,
+  how-do-i-upgrade-or-uninstall-raftkit, how-does-raftkit-compare-with-jepsen-and-maelstrom, how-many-seeds-do-i-need,
+  installation, is-it-safe-to-run-other-peoples-code, is-the-bug-in-my-keyvalue-service-or-in-my-raft, my-election-timeouts-are-several-seconds-long-must-i-change-them,
   raftkit-passes-but-go-test-fails-why, testing, the-failing-seed-passes-now-is-the-bug-fixed, what-do-vacuous-not-applicable-and-inconclusive-mean,
   where-are-my-dprintf-lines, where-does-raftkit-keep-its-files, which-command-runs-which-tests, why-does-the-same-seed-give-another-run]
 race: [data-races, go-labs, python]
-readme: [a-failure, figures, gotest-or-test, how-it-compares, limits, look-at-a-failure, pages, raftkit, start-here,
-  the-labs-after-raft, the-manual, who-else-it-is-for]
+readme: [a-failure, a-flaky-go-test, figures, gotest-or-test, how-it-compares, limits, look-at-a-failure, pages,
+  raftkit, start-here, suites-and-logs, test-stress-and-grade, the-labs-after-raft, the-manual, the-repository,
+  who-else-it-is-for]
 results: [a-follower-that-commits-by-itself, a-run-that-ends-early, during-a-course, exit-codes, failures-in-json,
   faults-of-the-machine, files, floods, how-a-test-can-end, in-ci, instrumented-runs, limits, limits-on-explaining,
   results, results-and-exit-codes, results-exit-codes-and-ci, seeds-that-you-must-search-for-again, the-line-in-json,

@@ -5,6 +5,7 @@ The failures of v6 (1.1.0, e9c85381) have the histories of fields, and above Raf
 has an app, a hunt with a finding, the lists of ``--last-failed``, what a defect needs, and a decision about a grade.
 v9 (1.4.0, 9ad7921b) adds findings on fields, of ``stress`` and of ``test``.
 v10 (1.5.0, 899d7988) adds a finding from the crashes after saves, and a failure that needs a pause at a crash.
+v11 (1.6.0, cd20ad14) adds runs with ``--condition``, structured log records, and apps with TCP and XML-RPC.
 ``whole/`` has what the same commands wrote when they made all their runs, and the digests of runs under the release's
 schedule.
 """
@@ -22,7 +23,7 @@ from test_stored_v5 import entries, folder_of, runs
 from raftkit.worlds.sandbox import Level, isolation_here
 
 Command = Callable[..., str]
-SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6, "v10": 7}
+SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6, "v10": 7, "v11": 8}
 PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
 GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
 PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
@@ -33,6 +34,8 @@ TEST_FINDING = ".raftkit/runs/2*/TestInitialElection2A-1+checked+vote_cleared"
 SAVES_FINDING = "saves/TestCrashAfterEachSnapshot-3867432"
 PAUSE_AT_CRASH = "failed/TestCrashUnderLoad-1000000000002"
 """Under schedule 7, ``gotest --harsh`` holds goroutines only around crashes if the seed is as large as this one."""
+DELAYED_CALL, CONDITION_CRASHES = "hunt/TestShares-90000004+held-calls", "failed/TestCrashUnderLoad-2"
+LOST_SNAPSHOT = "saves/TestCrashAfterEachSnapshot-7790141"
 
 SHOWN = {
     ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
@@ -55,6 +58,10 @@ SHOWN = {
     ("v10", STRESS_FINDING): ["S2 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
     ("v10", SAVES_FINDING): ["S2 left a gap", "S2 crashed after the save at persistence.go:11"],
     ("v10", PAUSE_AT_CRASH): ["index out of range", "S1 was held for 242 ms", "Meanwhile it was killed"],
+    ("v11", DELAYED_CALL): ["index out of range", "before the arguments of a call were encoded"],
+    ("v11", STRESS_FINDING): ["S2 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
+    ("v11", LOST_SNAPSHOT): ["S0 left a gap", "its saved snapshot is missing"],
+    ("v11", CONDITION_CRASHES): ["index out of range", "S1 was held for 122 ms", "Meanwhile it was killed"],
 }
 """What the release said about each failure."""
 DIGESTS = {
@@ -137,7 +144,7 @@ def test_an_interrupted_batch_goes_on(
     raftkit(command, "--resume", name, "-j", "1", code=int(is_corrected))
     assert journal.read_text().startswith(before)
     assert runs(journal) == whole
-    if release == "v10":  # its hunt has every kind of further run that schedule 7 knows
+    if release in ("v10", "v11"):  # their hunts have every kind of further run that their schedules know
         assert further_runs(journal) == further_runs(lab / f"whole/{name}.jsonl")
 
 
@@ -190,6 +197,17 @@ def test_the_crashes_of_a_hunt_stay_in_their_batch_and_on_the_list(lab: Path, ra
     assert "10 runs, 1 finding" in raftkit("gotest", "--resume", "saves", "-j", "1")
     for test, seed in (("TestCrashUnderLoad", 1000000000002), ("TestCrashAfterEachSnapshot", 3867432)):
         raftkit("gotest", test, "--last-failed", "--impl", "torn", "-j", "1", "--json", "again.json", code=1)
+        repeated = json.loads((lab / "again.json").read_text())["tests"]
+        assert [(run["id"], run["seed"]) for run in repeated] == [(test, seed)]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("same_go")
+@pytest.mark.parametrize("release", ["v11"])
+def test_a_condition_stays_in_its_batch_and_on_the_list(lab: Path, raftkit: Command) -> None:
+    assert "10 runs, 1 finding" in raftkit("gotest", "--resume", "hunt", "-j", "1")
+    for test, impl, seed in (("TestShares", "shares", 90000004), ("TestCrashUnderLoad", "torn", 2)):
+        raftkit("gotest", test, "--last-failed", "--impl", impl, "-j", "1", "--json", "again.json", code=1)
         repeated = json.loads((lab / "again.json").read_text())["tests"]
         assert [(run["id"], run["seed"]) for run in repeated] == [(test, seed)]
 

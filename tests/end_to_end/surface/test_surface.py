@@ -34,6 +34,7 @@ def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
         "v8.yaml",
         "v9.yaml",
         "v10.yaml",
+        "v11.yaml",
     ],
 )
 def test_all_that_a_release_offered_is_still_there(file: str) -> None:

@@ -1,0 +1,58 @@
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl reference.py --seeds 1:
+  TestLateMessagesStorm-1: c7e5b924b8283a904f5b4566365ef402f63abddc29c8fef6081faa2021e00801
+  TestRejoin2B-1: dcf7657df4a6e15f4803caf65db75ea522b8149a33d700b710e6bb99d829091c
+  TestSnapshotCrashStorm-1: c2762578b40863658e7721b3126232b9e6075e7ac3b42731edab019c2bdde27d
+  TestSwarm6-1: 0dd975a0f5170ed5813b4aabed18a1a86043ddd480962881cc9bafa2f99133a3
+  TestUnreliableAgree2C-1: eb159136c4b5e7f22fc8c5662756034ac894730a7b780c59b51d65f54f34b7f3
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl go --seeds 1:
+  TestLateMessagesStorm-1: 6a8715e2125166f8c89807122729a402f7b75294140f6a62a8765246cdc1a873
+  TestRejoin2B-1: a34ae575cab1900ba7a5ee7fbd00993c5250ef14435148ca8990f965665b65ba
+  TestSnapshotCrashStorm-1: 88eb875eb739c5af165b9c8ed202840ab0e3089ee1a45a2adbe97603daa27e3e
+  TestSwarm6-1: f1fde2940d47ee1c6320f128fed42f836fb4dc6722526a88e743a70222e91bef
+  TestUnreliableAgree2C-1: c978c0923a3a00c38b1a32a1b246a16ab107049577eb7d4884341c9d4b448136
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl files --seeds 1:
+  TestLateMessagesStorm-1: ac35f8137f02fbd4300c428b97249412ce675f42c46afddf30094d9b7594c27b
+  TestRejoin2B-1: b36c89dcb5b385c20f2c35a943cd6cd1e9b2777ab5c316ee107f1f58bf9b148b
+  TestSnapshotCrashStorm-1: aff1888d9e0dbe014bc6dad256f7860ed9ce38d1bf292c272bcb74f92ba71d5c
+  TestSwarm6-1: 84a1e21b013f14b80dd9e7328eba20d10ca813d5453135c92a86a349668e3be7
+  TestUnreliableAgree2C-1: 313037390412319cd0a27c810762c7c5ecc2aa804cac17fb647503bb324c4df7
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_grpc --seeds 1:
+  TestLateMessagesStorm-1: 7ddb0adb3659abceb58e5f2d107c7824d1ef4fb07024e7c47366989fe0f1ccfd
+  TestPersist12C-1: 58fc40690345d9e2a81a8ec8f8e9815b3506bb4749d67cc22f17dbe5040cb916
+  TestReElection2A-1: c77fecf58a8b0c18cae0fe36a86d0e6c058585b21834a50b315fc27ce42d9431
+  TestRejoin2B-1: 5d044c6ab2e863fefcaee24b6cded96168292471c6f62933179eceddb0b6c0f5
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_fastapi --seeds 1:
+  TestLateMessagesStorm-1: 09894845788d827f6315cfb86707986d8198f45946c985ce98e00b6f1876f854
+  TestPersist12C-1: 2824c8c44d088a1a82557f33d2f2fc851e4536caefd45954959edf6487e33c7e
+  TestReElection2A-1: f46c143f40f86fba8bfe3d12b059652879a5806c7fc023a09ea739f23bbf88c6
+  TestRejoin2B-1: 1e0196e2ca4542c10dee0135746f742dc5ab82247b0001b1d1239dd510ee1bfb
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_tcp --seeds 1:
+  TestLateMessagesStorm-1: 4101311257f605a0c3c6cc7e3a1ba11b2fb8278c8da287ee44534367d6dbc044
+  TestPersist12C-1: 1ef2fddb2d8ef4139c6a75a444bdb8e763429237af987a6ac15c921a2d24c2d0
+  TestReElection2A-1: 8b2b30b716c15d7d95553571e5bda9e772546b8cb71d5e97941c67538110a919
+  TestRejoin2B-1: 5affd026cae30634b706ca8f2a10ee1030cca62b5265f2d4ce5e53e71e10d426
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_xmlrpc --seeds 1:
+  TestLateMessagesStorm-1: add30a07c1980e8e10d3584a09a560e1c5c8708db3a33fdd29ac674d53751c55
+  TestPersist12C-1: 7239a13b3e93a67119b0d760a035bad5ddc32973602dd40056fe5b56a8359492
+  TestReElection2A-1: cf048455de00ab4716abcf6d8934ca4daa8f17244cffcf7d1e7c70855f02c06d
+  TestRejoin2B-1: 6054c0ab8e30b9298f06e8e5823adb78480dc77a76d20ebeca0abc3f08a951ee
+stress TestUnreliableOneKey3A --impl reference.py --seeds 1:
+  TestUnreliableOneKey3A-1: 4ebffcc5063d9ee5a42959aff53ab4d8839b87e91fc714d9c3493034b5f7bfe3
+chaos --harsh --impl reference.py --seeds 1:
+  TestChaos-1: b07e9209b4c6a56ac65223e5eda48274967c1a5f6e832df28b6c5026011b97fa
+gotest TestReElection2A TestPersist12C --impl go --seed 1:
+  TestPersist12C-1: 6edfd75e10e0e60d657591bec1d7aef1a8ad24355285f3bb09da150e8c2e7872
+  TestReElection2A-1: a18eac2bc9ff26ad9e95a21069186a2bf1098f9a124a5f58a1da44ff658c842e
+gotest TestManyElections2A --harsh --impl go --seed 1:
+  TestManyElections2A-1: 40f85bf4a134882f11cfa78e6078a817fb7d25117ef05b4cd2ae870664b67267
+stress TestCrashAfterEachSave TestCrashAfterEachSnapshot --impl go --seeds 1:
+  TestCrashAfterEachSave-1: ff7ab72d4f0148824e1059d504c0896fe1c060dbe192ef49d2a8c0a505425903
+  TestCrashAfterEachSnapshot-1: 5849ffa1c70de6e3e007ed1b116414d9dabbc604dd18d1598b22059d892eed22
+gotest TestPersist12C --condition crashes --impl go --seed 1:
+  TestPersist12C-1: 99bc463279b428cce97ff37338638f3bcaca66c63cbd22030921bfcfeb317255
+gotest TestPersist12C --condition held-calls --impl go --seed 1:
+  TestPersist12C-1: e029eab8992efe828a963bbe861ec229b28e1bf4a79752c98958b2a75564fa89
+gotest TestPersist12C --condition slow-messages --impl go --seed 1:
+  TestPersist12C-1: bd598c8019484c6d8f2f45ef607b9dd565ab9908e93aea889f57759379a5d575
+stress TestReElection2A --impl logs_records.py --seeds 1:
+  TestReElection2A-1: e174a46c67951e4192a736f126edbf154eacd1b59cbce797d03a86b0673e114a
