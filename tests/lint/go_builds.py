@@ -19,7 +19,7 @@ from raftkit.contract import locate
 from raftkit.model import Clock, RunMode
 from raftkit.runner.gotest.build import _options
 from raftkit.runner.gotest.labs import find_package
-from raftkit.worlds.go import Replacements, Survey, find_toolchain, put_taps
+from raftkit.worlds.go import Replacements, Survey, find_toolchain, put_taps, recording_module
 from raftkit.worlds.go._build import survey_of
 from raftkit.worlds.go._flags import compile_flags
 from raftkit.worlds.go._go_command import _environment
@@ -31,7 +31,6 @@ from raftkit.worlds.go._service import put_service
 
 ROOT = Path(__file__).resolve().parents[2]
 HELPERS = ("reader", "rewriter", "tapper", "prober", "inspector")
-FINDING = re.compile(r'"posn": (".*"),\s+(?:"end": .*\s+)?"message": (".*")')
 
 
 @dataclass(frozen=True)
@@ -68,7 +67,7 @@ def debugged_tests(folder: Path) -> Build:
 
     package = find_package(lab, impls=ROOT / "impls")
     survey = package.source(isolate=False).survey(folder, BuildInputs())
-    seen, mod = survey.overlay(folder)
+    seen, mod = survey.overlay(folder, recording_module())
     _options(RunMode(), package, survey, seen, add_taps)
     return Build(survey.root, seen, mod)
 
@@ -111,10 +110,10 @@ def _vet_in(
     with TemporaryDirectory() as name:
         folder = Path(name).resolve()
         # vet needs the driver's folder on the disk. In the cache, that folder would break isolated builds.
-        with patch("raftkit.worlds.go._driver.cache", return_value=folder):
+        with patch("raftkit.worlds.go._shared_modules.cache", return_value=folder):
             build = lay_out(folder)
         places = known or _places(build, files)
-        findings = [line for file, place in places.items() for line in _findings(build, file, place)]
+        findings = list(_findings(build, places)) if places else []
     return findings, [file for file in files if file not in places]
 
 
@@ -130,26 +129,55 @@ def _places(build: Build, files: list[Path]) -> dict[Path, Path]:
     return places
 
 
-def _findings(build: Build, file: Path, place: Path) -> Iterator[str]:
-    """Vet the file's package. Leave out the findings in its other files, but nothing that has stopped vet."""
+def _findings(build: Build, places: dict[Path, Path]) -> Iterator[str]:
+    """Vet the packages of the files. Leave out the findings in their other files, but nothing that has stopped vet."""
     for path in build.seen.states():
         Path(path).parent.mkdir(parents=True, exist_ok=True)  # vet runs in the folder of each package
     toolchain = find_toolchain()
-    files = ["-overlay", str(build.seen.save()), "-modfile", str(build.mod)]
+    packages = sorted({place.parent for place in places.values()})
+    for package in packages:
+        if package.is_relative_to(toolchain.root):
+            # vet would also read Go's own tests, and compile all that they import, such as net/http.
+            for test in package.glob("*_test.go"):
+                build.seen.hide(test)
     command = [
         toolchain.go,
         "vet",
         "-json",
         *compile_flags(toolchain, Clock.VIRTUAL),
-        *files,
-        str(place.parent),
+        *("-overlay", str(build.seen.save()), "-modfile", str(build.mod)),
+        *map(str, packages),
     ]
     done = subprocess.run(
         command, cwd=build.root, env=_environment(), capture_output=True, text=True, check=False
     )
     if done.returncode:  # with -json, findings alone give 0
-        yield f"{file}: go vet cannot check it: {build.seen.with_original_paths(done.stderr, build.root)}"
-    for position, message in FINDING.findall(done.stdout):
-        found, line, _ = build.seen.with_original_paths(json.loads(position), build.root).rsplit(":", 2)
-        if (build.root / found).resolve() == place.resolve():
-            yield f"{file}:{line}: {json.loads(message)}"
+        names = ", ".join(map(str, places))
+        yield f"go vet cannot check {names}: {build.seen.with_original_paths(done.stderr, build.root)}"
+    files_by_place = {place.resolve(): file for file, place in places.items()}
+    for import_path, finding in _read_findings(done.stdout):
+        copy, line, _column = finding["posn"].rsplit(":", 2)
+        if file := files_by_place.get(_place_of(copy, import_path, build).resolve()):
+            yield f"{file}:{line}: {finding['message']}"
+
+
+def _read_findings(output: str) -> Iterator[tuple[str, dict[str, str]]]:
+    """Yield each finding with its package. ``go vet -json`` prints one JSON object after the other."""
+    while output := output.lstrip():
+        packages, end = json.JSONDecoder().raw_decode(output)
+        output = output[end:]
+        for import_path, findings_by_analyzer in packages.items():
+            for findings in findings_by_analyzer.values():
+                if "error" in findings:  # an analyzer that has failed gives this object instead of a list
+                    raise RuntimeError(f"go vet cannot check {import_path}: {findings}")
+                yield from ((import_path, finding) for finding in findings)
+
+
+def _place_of(copy: str, import_path: str, build: Build) -> Path:
+    """Return the place in a build of the file that a finding names."""
+    in_library = find_toolchain().root / "src" / import_path
+    if in_library.is_dir():
+        # Go repeats these findings from its cache, where they name the copy that an earlier run has made.
+        # A copy's name is a number, an underscore, and the name of its place.
+        return in_library / re.sub(r"^\d+_", "", Path(copy).name)
+    return build.root / build.seen.with_original_paths(copy, build.root)

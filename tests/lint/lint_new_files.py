@@ -1,6 +1,7 @@
 """The part of ``make check`` for Go and JavaScript: gofmt, ``go vet`` and ``deno lint`` on new files.
 
 A file is new unless ``older_files.txt`` lists it. That needs no git, so it also works in a shallow clone or a copy.
+``go vet`` has to compile Go, so it runs only after a change to Go source: see ``vet_record.py``.
 """
 
 import os
@@ -8,7 +9,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from go_builds import ROOT, vet
+from go_builds import ROOT
+from vet_record import vet_if_changed
 
 from raftkit.worlds.go import find_toolchain
 
@@ -60,7 +62,7 @@ def main() -> int:
     go_files, scripts = new_files(".go"), new_files(".js", ".mjs")
     # The Go of the tests is their input: parts of labs, often wrong on purpose.
     vetted = [file for file in go_files if ROOT / "tests" not in file.parents]
-    findings = [*gofmt(go_files), *vet(vetted), *deno_lint(scripts)]
+    findings = [*gofmt(go_files), *vet_if_changed(vetted, ROOT), *deno_lint(scripts)]
     print(
         "\n".join(findings)
         or f"No findings in the new files: {len(go_files)} in Go, {len(scripts)} in JavaScript."

@@ -35,6 +35,7 @@ from raftkit.worlds.go import (
     patch_virtual_time,
     program_flags,
     read_lab_files,
+    recording_module,
     refusal,
     run_build,
     share_gob_engines,
@@ -114,7 +115,7 @@ def build_tests(
     def build(inputs: BuildInputs) -> BuiltProgram:
         survey = replace(package.source(isolate=mode.isolate).survey(folder, inputs), schedule=mode.schedule)
         toolchain = survey.toolchain
-        seen, module = survey.overlay(folder)
+        seen, module = survey.overlay(folder, recording_module())
         options = ["-modfile", str(module), *_options(mode, package, survey, seen, add_taps)]
         options += [*flags, *debugger_flags(toolchain) * for_debugger]
         tests = _TestBuild(package, mode, survey, seen, options, has_taps=bool(add_taps))

@@ -4,9 +4,9 @@ The package is built with Go's own build tag ``faketime``, under which time stan
 run; through an overlay, so that nothing is written beside it. It speaks the boundary over two pipes, and is
 watched and checked like any world in a process.
 
-``_flags.py`` has the flags of Go's compiler and linker. ``source/driver/`` calls the lab; it is the same for all
-labs, and compiled once. Only what needs the lab's types goes into ``source/world/``, which is compiled after each
-save.
+``_flags.py`` has the flags of Go's compiler and linker. ``source/driver/`` calls the lab. Like the recorder, it is
+the same for all labs, and compiled once (``_shared_modules.py``). Only what needs the lab's types goes into
+``source/world/``, which is compiled after each save.
 """
 
 from raftkit.worlds.go._build import (
@@ -19,7 +19,6 @@ from raftkit.worlds.go._build import (
 )
 from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library_mark, notes_file
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
-from raftkit.worlds.go._driver import put_slow_places
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags, recorder_flags
 from raftkit.worlds.go._go_command import build_settings, cache, require_c_compiler, run_go
@@ -52,6 +51,7 @@ from raftkit.worlds.go._reader import built_edition, go_reader
 from raftkit.worlds.go._recorded_process import RecordedGoProcess, forget_recorded_processes
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._shared_modules import put_slow_places, recording_module
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._tapping import FIELDS_OF_ALL, NO_SERVERS, RECORDED_SERVERS, put_taps
@@ -129,6 +129,7 @@ __all__ = [
     "put_taps",
     "read_lab_files",
     "recorder_flags",
+    "recording_module",
     "refusal",
     "require_c_compiler",
     "requirements",

@@ -9,7 +9,6 @@ import msgspec
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
 from raftkit.worlds.go._cache import cached, own_source
-from raftkit.worlds.go._driver import driver_module, put_driver
 from raftkit.worlds.go._flags import program_flags
 from raftkit.worlds.go._go_command import run_go
 from raftkit.worlds.go._inputs import BuildInputs
@@ -18,6 +17,7 @@ from raftkit.worlds.go._modules import write_module
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._process import runtime_settings
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._shared_modules import driver_module, put_driver, recording_module
 from raftkit.worlds.go._toolchain import Toolchain
 
 HELPER_SECONDS = 60
@@ -94,7 +94,7 @@ def empty_module(
     """Make a module without packages in ``folder / "module"``; return the library and the driver that it sees."""
     (folder / "module").mkdir()
     seen = Replacements(folder)
-    write_module(seen, folder / "module", "raftkit", [driver_module()], folder / "module")
+    write_module(seen, folder / "module", "raftkit", [driver_module(), recording_module()], folder / "module")
     put_driver(seen)
     if library is None:
         (patch_real_time if clock is Clock.REAL else patch_virtual_time)(seen, toolchain)

@@ -11,8 +11,9 @@ from raftkit.course.go.course_files import TESTER_PACKAGES, is_for_tests, with_i
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import package_files
 from raftkit.worlds.go._helpers import ask_helper, put_source
-from raftkit.worlds.go._overlay import RECORDER, module_of
+from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._shared_modules import RECORDER, recording_module
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.messages import SourceLoaded
 
@@ -24,12 +25,19 @@ def put_instrumented_package(
     folder: Path,
     *,
     isolate: bool,
+    tables_file: Path,
+    tables_package: str,
     unrecorded: Collection[Path] = (),
     service: Sequence[GoFile] | None = None,
 ) -> list[SourceLoaded]:
     """Replace the lab's package by its rewritten copy, and add the recorder. Return the files and their sites.
 
     With the files of a ``service``, these are rewritten, and the Raft stays as it is.
+
+    Args:
+        tables_file: Where to put the recorder's tables about the lab. They change with most edits, so this should be in
+            a package that Go compiles after each edit anyway.
+        tables_package: The name of that package, such as ``main``.
 
     Raises:
         ContractError: The rewriter cannot read the package.
@@ -44,12 +52,13 @@ def put_instrumented_package(
     request = {
         "module": module,
         "is_service": service is not None,
-        "recorder": f"{module}/{RECORDER}",
+        "recorder": RECORDER,
+        "tables_package": tables_package,
         "files": [(file.relative_to(root).as_posix(), seen.read(file), file in own) for file in own + ours],
     }
     rewritten, tables = ask_helper(rewriter, request, _Result, folder, isolate=isolate)
-    put_source(seen, root / RECORDER, "recorder", "recorder")
-    seen.put(root / RECORDER / "tables.go", tables)
+    put_recording_module(seen)
+    seen.put(tables_file, tables)
     sources: list[SourceLoaded] = []
     first_site = 0
     for file, (text, sites, outline) in zip(own, rewritten, strict=False):
@@ -59,6 +68,15 @@ def put_instrumented_package(
         sources.append(SourceLoaded(name, original, first_site, msgspec.msgpack.encode(sites), outline))
         first_site += len(sites)
     return sources
+
+
+def put_recording_module(seen: Replacements) -> None:
+    """Let a build see the recorder and the taps. Its go.mod must require ``recording_module()``."""
+    folder = recording_module().folder
+    put_source(seen, folder / "recorder", "recorder", "recorder")
+    put_source(seen, folder / "taps", "taps", "taps", ["view.go"])
+    for file in seen.added_to(folder / "taps"):
+        seen.put(file, seen.read(file).replace("RAFTKIT_RECORDER", RECORDER))
 
 
 def service_files(seen: Replacements, survey: Survey, package: Path, raft: Location) -> list[GoFile]:

@@ -17,17 +17,21 @@ from raftkit.course.go.text import outlines, package_files
 from raftkit.course.tinykv import is_tinykv
 from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._additions import NeededAdditions
-from raftkit.worlds.go._driver import DRIVER_MODULE, driver_module, put_driver
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._shared_modules import (
+    DRIVER_MODULE,
+    RECORDER,
+    driver_module,
+    put_driver,
+    recording_module,
+)
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._tinykv import put_adapter
 
 DRIVER = "raftkit_world"
 """The package that is added to the student's module: ``source/world``, which hands the lab to the driver."""
-RECORDER = f"{DRIVER}/recorder"
-"""Another, in the build of an instrumented world."""
 # Lines of our files that a lab without these parts could not compile.
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
@@ -51,7 +55,7 @@ def write_overlay(
     root, package = location.roots[0], location.path.parent
     module = module_of(location)
     toolchain, additions = survey.toolchain, additions or NeededAdditions()
-    seen, mod = survey.overlay(survey.folder, driver_module())
+    seen, mod = survey.overlay(survey.folder, driver_module(), recording_module())
     put_driver(seen)
     seen.ignored.update(survey.ignored)
     if clock is Clock.REAL:
@@ -130,7 +134,7 @@ def _put_main(seen: Replacements, root: Path, shape: LabLayout, location: Locati
 
 def put_instrumented_main(seen: Replacements, location: Location) -> None:
     """Let the world's program hand the recorder to the driver."""
-    paths = {"DRIVER": DRIVER_MODULE, "RECORDER": f"{module_of(location)}/{RECORDER}"}
+    paths = {"DRIVER": DRIVER_MODULE, "RECORDER": RECORDER}
     seen.put(location.roots[0] / DRIVER / "watched.go", our_source("world/watched.go", "main", paths))
 
 

@@ -81,7 +81,8 @@ class Replacements:
 
     def added_to(self, folder: Path) -> list[Path]:
         """Return the Go files that the build sees in a folder, and that are not on the disk."""
-        paths = (Path(path) for path, file in self._seen.items() if file)
+        prefix = str(folder)  # most paths fail this test, which costs much less than making a Path
+        paths = (Path(path) for path, file in self._seen.items() if file and path.startswith(prefix))
         return [
             path for path in paths if path.parent == folder and path.suffix == ".go" and not path.exists()
         ]

@@ -9,7 +9,7 @@ import (
 
 // The driver's part in an instrumented run. In other runs, the functions of this file do nothing.
 
-// A Recorder has the functions of source/recorder, which is compiled with tables about the lab.
+// A Recorder has the functions of source/recorder, which only the program of an instrumented run imports.
 type Recorder struct {
 	Create                    func(label unsafe.Pointer, number int64, incarnation int64, applyCh interface{})
 	Takes                     func(label unsafe.Pointer, index int64, isSnapshot bool)

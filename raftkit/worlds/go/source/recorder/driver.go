@@ -29,7 +29,7 @@ func Start(fd int) {
 		panic(err)
 	}
 	records = shared[headBytes:headBytes]
-	if !WatchesService {
+	if !WatchesService() {
 		sync.RaftkitOnLock = onLock
 	}
 }
@@ -44,14 +44,14 @@ func End() { isFull = true }
 func Create(label unsafe.Pointer, number int64, incarnation int64, applyCh interface{}) {
 	channel := reflect.ValueOf(applyCh).UnsafePointer()
 	servers = append(servers, &server{label: label, number: number, incarnation: incarnation, applyCh: channel})
-	if WatchesService {
+	if WatchesService() {
 		servers[len(servers)-1].adopt()
 	}
 }
 
 // Made is called with the result of Make. If the lab's code has not shown the server's struct, this does.
 func Made(object interface{}) {
-	if t := current(); t.server != nil && !WatchesService {
+	if t := current(); t.server != nil && !WatchesService() {
 		if adapter, ok := object.(interface{ RaftkitNode() interface{} }); ok {
 			object, t.server.hasOutbox = adapter.RaftkitNode(), true
 		}
@@ -83,7 +83,7 @@ func Received(line int64) {
 	t := current()
 	if t.isOfRaft() {
 		t.server.begin(t.id, receivedTag, 1).integer(line)
-	} else if WatchesService && len(t.frames) == 0 {
+	} else if WatchesService() && len(t.frames) == 0 {
 		t.request = line // it counts only if a function of the service handles it
 	}
 	t.release()
@@ -111,7 +111,7 @@ func EmitsMessage() {
 
 // Takes says that the service has taken a message from a server's applyCh.
 func Takes(label unsafe.Pointer, index int64, isSnapshot bool) {
-	if s := labelled(label); s != nil && WatchesService {
+	if s := labelled(label); s != nil && WatchesService() {
 		s.beginCommand(index, isSnapshot)
 	} else if s != nil {
 		s.applying = send{}

@@ -59,7 +59,7 @@ var (
 
 // look records the fields that have changed. The statement under way has changed them.
 func (t *Thread) look() {
-	if t.server.object.IsValid() && WatchesService {
+	if t.server.object.IsValid() && WatchesService() {
 		t.lookAtData()
 	} else if t.server.object.IsValid() {
 		t.server.fields.look(t, t.server.object)
@@ -161,7 +161,7 @@ func isOwn(t reflect.Type) bool {
 	if strings.HasSuffix(path, "/raftkit_adapter") {
 		return false
 	}
-	return t.Kind() == reflect.Struct && t.Name() != "Persister" && (path == "" || strings.HasPrefix(path, module+"/"))
+	return t.Kind() == reflect.Struct && t.Name() != "Persister" && (path == "" || strings.HasPrefix(path, tables.ModulePrefix))
 }
 
 func (f *part) learn(t reflect.Type) {
@@ -211,9 +211,9 @@ func (f *part) partsOf(t reflect.Type, path string) (parts []part) {
 }
 
 func enumerationOf(owner reflect.Type, member reflect.StructField) int {
-	for _, each := range enumeratedFields {
-		if each.owner == owner.Name() && each.name == member.Name && (each.owner == "" || each.pkg == owner.PkgPath()) {
-			return each.enumeration
+	for _, each := range tables.EnumeratedFields {
+		if each.Owner == owner.Name() && each.Name == member.Name && (each.Owner == "" || each.Package == owner.PkgPath()) {
+			return each.Enumeration
 		}
 	}
 	return 0

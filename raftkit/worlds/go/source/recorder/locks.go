@@ -65,7 +65,7 @@ func (t *Thread) addHold() {
 func (t *Thread) leaveLocks() {
 	for i := range holds {
 		if h, last := &holds[i], t.top().last; h.thread == t.id && h.depth == len(t.frames) {
-			if last == noSite || sites[last].isWrapper {
+			if last == noSite || tables.Sites[last].IsWrapper {
 				h.depth--
 			} else {
 				h.depth, h.left = 0, last
@@ -76,7 +76,7 @@ func (t *Thread) leaveLocks() {
 
 // ReportLocks records the locks of a server for which threads wait, and where each of its threads waits.
 func ReportLocks(label unsafe.Pointer) {
-	if WatchesService || fieldsOnly {
+	if WatchesService() || fieldsOnly {
 		return
 	}
 	left := mostWaiting
@@ -96,7 +96,7 @@ func ReportLocks(label unsafe.Pointer) {
 			continue
 		}
 		p := h.server.begin(h.thread, heldLockTag, 6)
-		p.text(printable(sites[h.taken[0]].lock, longestName))
+		p.text(printable(tables.Sites[h.taken[0]].Lock, longestName))
 		p.sites(h.taken[:h.sites])
 		p.integer(h.at)
 		if holder := find(h.thread); holder != nil && len(holder.frames) > 0 {

@@ -99,7 +99,7 @@ func isData(t reflect.Type, depth int) bool {
 	case reflect.Map:
 		return t.Key().Kind() != reflect.Ptr && isData(t.Key(), depth+1) && isData(t.Elem(), depth+1)
 	case reflect.Struct, reflect.Interface:
-		isOwn := t.PkgPath() == "" || t.PkgPath() == "sync/atomic" || slices.Contains(packages, t.PkgPath())
+		isOwn := t.PkgPath() == "" || t.PkgPath() == "sync/atomic" || slices.Contains(tables.Packages, t.PkgPath())
 		return isOwn && t.Name() != "Clerk" && t.Name() != "Test"
 	}
 	return t.Kind() <= reflect.Float64 || t.Kind() == reflect.String

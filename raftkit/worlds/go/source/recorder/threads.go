@@ -15,13 +15,6 @@ import (
 
 const noSite = -1
 
-// A site is what the recorder needs to know of a statement.
-type site struct {
-	mayWrite  bool
-	isWrapper bool   // its function takes a lock for its caller
-	lock      string // the source text of the lock that it takes
-}
-
 // A server is one incarnation.
 type server struct {
 	label               unsafe.Pointer // of its goroutines
@@ -125,7 +118,7 @@ func labelled(label unsafe.Pointer) *server {
 }
 
 func (t *Thread) isRecorded() bool { return t.server != nil && !t.server.isCut && !isFull }
-func (t *Thread) isOfRaft() bool   { return !WatchesService && t.isRecorded() }
+func (t *Thread) isOfRaft() bool   { return !WatchesService() && t.isRecorded() }
 func (t *Thread) top() *frame      { return &t.frames[len(t.frames)-1] }
 
 // stack appends the statement under way, and the calls that led there.
@@ -228,7 +221,7 @@ func (t *Thread) ran(site int, outcome value) {
 }
 
 func (t *Thread) lookAfter(site int) {
-	if sites[site].mayWrite && t.isRecorded() {
+	if tables.Sites[site].MayWrite && t.isRecorded() {
 		t.look()
 	}
 }
@@ -300,7 +293,7 @@ func (t *Thread) Spawned() {
 // Built follows an assignment to a variable that points to a server's struct. In Make, that is this server's.
 func (t *Thread) Built(object interface{}) *Thread {
 	if v := reflect.ValueOf(object); t.isRecorded() && !t.server.isMade && !v.IsNil() {
-		t.server.object, t.server.isMade = v, WatchesService // a KVServer comes before its RSM
+		t.server.object, t.server.isMade = v, WatchesService() // a KVServer comes before its RSM
 		t.look()
 	}
 	return t

@@ -15,18 +15,6 @@ const (
 	longestName = 200
 )
 
-// A constant is a value of an enumeration.
-type constant struct {
-	value int64
-	name  string
-}
-
-// An enumeratedField is a field whose values are those of an enumeration.
-type enumeratedField struct {
-	pkg, owner, name string
-	enumeration      int
-}
-
 // A value is a Scalar of records.py. Its kind is Bool, Int or String; Invalid stands for None.
 // A field may also have a Float64, and an operand an Int64, which stands for a time.Duration.
 type value struct {
@@ -65,9 +53,9 @@ func scalar(v reflect.Value, enumeration int) value {
 }
 
 func integer(number int64, enumeration int) value {
-	for _, each := range enumerations[enumeration] {
-		if each.value == number {
-			return value{kind: reflect.String, text: each.name}
+	for _, each := range tables.Enumerations[enumeration] {
+		if each.Value == number {
+			return value{kind: reflect.String, text: each.Name}
 		}
 	}
 	return value{kind: reflect.Int, number: number}

@@ -101,7 +101,7 @@ func Handler(method string, handle func([]reflect.Value) []reflect.Value) func([
 		if s != nil && (len(given) == 2 || s.raft == receiver) {
 			replied = s.inRaft(replied)
 			recorder.Received(1)
-		} else if recorder.WatchesService {
+		} else if recorder.WatchesService() {
 			recorder.Keep(true)
 			defer recorder.Keep(false)
 			recorder.Received(1)

@@ -99,7 +99,7 @@ func Make(_ string, given ...interface{}) ending {
 	s.checkArguments(given)
 	state, snapshot := s.saved()
 	write("Making", s.number, s.me, s.peers, len(state), len(snapshot), checksum(snapshot))
-	if recorder.WatchesService || watched == "all" || strings.Contains(watched, ","+strconv.Itoa(s.number)+",") {
+	if recorder.WatchesService() || watched == "all" || strings.Contains(watched, ","+strconv.Itoa(s.number)+",") {
 		recorder.Create(unsafe.Pointer(s), int64(s.number), 1, s.applyCh.Interface()) // each group has a server with this me
 	}
 	end := s.inRaft(func(results ...interface{}) {
