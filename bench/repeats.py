@@ -45,7 +45,7 @@ def differences(
 ) -> Iterator[str]:
     """For each pair of runs, what differs first; nothing when they are the same."""
     until = time.monotonic() + minutes * 60
-    with closing(RunnerClient()) as one, closing(RunnerClient()) as other:
+    with closing(RunnerClient()) as one, closing(RunnerClient(new_python=True)) as other:
         for seed in seeds:
             for test in tests:
                 if time.monotonic() > until:

@@ -184,6 +184,11 @@ def serve_forks() -> None:
 if __name__ == "__main__":
     serve_forks()
 
-    from raftkit.cli import main
+    from raftkit.cli import exit_without_teardown, main
 
-    main()
+    try:
+        main()
+    except SystemExit as ending:
+        if isinstance(ending.code, int):  # as the installed command does
+            exit_without_teardown(ending.code)
+        raise

@@ -16,8 +16,8 @@ from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.exit_codes import Exit
 
 if TYPE_CHECKING:
     from raftkit.commands.debug.searches import DebugOptions

@@ -15,8 +15,8 @@ from enum import StrEnum
 from importlib import metadata
 from pathlib import Path
 
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.exit_codes import Exit
 
 OLDEST_PYTHON = (3, 11)
 BUILD_BYTES = 256 << 20

@@ -5,8 +5,8 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_error, print_text
+from raftkit.support.exit_codes import Exit
 
 if TYPE_CHECKING:
     from raftkit.linearizability import Counterexample, Operation

@@ -22,8 +22,8 @@ from raftkit.cli.default_failure import choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
 from raftkit.cli.tracing import trace_if_needed
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.exit_codes import Exit
 
 
 def replay(

@@ -64,8 +64,8 @@ def prune(
     keep: Annotated[int, typer.Option(metavar="N", min=0, help="How many of the newest runs to keep.")],
 ) -> int:
     """Remove this folder's old runs, except those that are in progress."""
-    from raftkit.model.exit_codes import Exit
     from raftkit.runs.past.store import prune_runs
+    from raftkit.support.exit_codes import Exit
 
     pruned = prune_runs(keep)
     size = f"{pruned.bytes / 1e6:.1f} MB"

@@ -10,8 +10,8 @@ from raftkit.cli.completion import complete_tests
 from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import name_tests_as_asked
 from raftkit.course.names import rename_tests, shown_part
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import print_error, print_text
+from raftkit.support.exit_codes import Exit
 from raftkit.support.text import pluralize
 
 NAME_WIDTH = 34

@@ -1,6 +1,6 @@
 """Timeouts that a test chooses in the place of chance, and where in its range each of them lies."""
 
-from dataclasses import dataclass
+import msgspec
 
 from raftkit.model import MS, TIMEOUT_LENGTHS
 from raftkit.simulator import DrawPlaces
@@ -11,8 +11,7 @@ def place_in_order(order: tuple[int, ...], server: int) -> float:
     return order.index(server) / max(1, len(order) - 1)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ChosenTimeout:
+class ChosenTimeout(msgspec.Struct, frozen=True, kw_only=True):
     """The length of the timeout that a server draws in the millisecond that contains ``at_ns``."""
 
     server: int
@@ -20,8 +19,7 @@ class ChosenTimeout:
     length: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class TimeoutOrder:
+class TimeoutOrder(msgspec.Struct, frozen=True, kw_only=True):
     """The order in which servers time out, up to a moment; after it, chance decides.
 
     Attributes:

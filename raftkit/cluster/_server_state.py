@@ -1,7 +1,6 @@
 """What the harness knows of a server, and of the questions that it has asked one."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
@@ -25,8 +24,7 @@ ServiceFactory = Callable[[int, int], ServiceProtocol]
 """Starts the service for a server and an incarnation."""
 
 
-@dataclass(slots=True)
-class ServerRecord:
+class ServerRecord(msgspec.Struct):
     """What the harness knows of one server over all its incarnations.
 
     It *runs* from the moment it is created, and is *alive* when its constructor has returned: only

@@ -11,10 +11,12 @@ when its turn was wrong. A place where the same operations led to the same state
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import chain
 from math import inf
 from typing import Any
+
+import msgspec
 
 from raftkit.linearizability._history import Kind, Operation, Outcome
 from raftkit.linearizability._models import ListAppend, Model, Register
@@ -27,24 +29,21 @@ LONG_STATE = 200
 """A step counts once more for each so many items or characters of the state: they are copied, compared and hashed."""
 
 
-@dataclass(frozen=True, slots=True)
-class Found:
+class Found(msgspec.Struct, frozen=True):
     """The history is linearizable: ``order`` explains it."""
 
     order: tuple[Operation, ...]
     steps: int
 
 
-@dataclass(frozen=True, slots=True)
-class Refuted:
+class Refuted(msgspec.Struct, frozen=True):
     """There is no such order, not even of what was known when ``by`` had returned."""
 
     by: Operation
     steps: int
 
 
-@dataclass(frozen=True, slots=True)
-class GaveUp:
+class GaveUp(msgspec.Struct, frozen=True):
     """The budget is used up, and nothing is known.
 
     Attributes:
@@ -86,8 +85,7 @@ def _runs(done: list[Operation], maybe: list[Operation]) -> list[list[Operation]
     return runs
 
 
-@dataclass(slots=True)
-class _Node:
+class _Node(msgspec.Struct):
     """A place that the search has come to: what was placed last, and what that led to.
 
     Attributes:

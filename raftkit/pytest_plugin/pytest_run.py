@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from raftkit.model.exit_codes import Exit
 from raftkit.pytest_plugin.environment import UNUSED_PLUGINS, without_user_pytest_config
+from raftkit.support.exit_codes import Exit
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.chosen_runs import ChosenRuns

@@ -5,10 +5,5 @@ and ``checks`` the findings of passing runs. ``screen`` prints all that, and ``f
 ``log_view``, ``timeline``, ``trace_diff`` and ``export`` show a trace.
 
 Everything here is made from :class:`~raftkit.model.Result` alone. What came from an implementation is
-untrusted, and passes through :func:`sanitize_line` before it reaches a terminal.
+untrusted, and passes through :func:`~raftkit.support.text.sanitize_line` before it reaches a terminal.
 """
-
-from raftkit.report.reported_result import ReportedResult
-from raftkit.support.text import sanitize_line, sanitize_lines
-
-__all__ = ["ReportedResult", "sanitize_line", "sanitize_lines"]

@@ -16,8 +16,8 @@ from enum import StrEnum
 from typing import Any, Self
 
 from raftkit.model import Result, Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.report.failure.side_failure import ReportedSideFailure
+from raftkit.support.exit_codes import Exit
 
 
 class RunVerdict(StrEnum):

@@ -1,6 +1,6 @@
 """The parts of one run, from its set-up until its result."""
 
-from dataclasses import dataclass
+import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.clerks import Clerks
@@ -15,8 +15,7 @@ from raftkit.runner.side_runs.restart_check import Promises
 from raftkit.suite import Test
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SimulatedRun:
+class SimulatedRun(msgspec.Struct, frozen=True, kw_only=True):
     """A test that is ready to begin, or under way.
 
     Attributes:

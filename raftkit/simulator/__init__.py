@@ -21,6 +21,7 @@ from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses
 from raftkit.simulator._preemption import INTERRUPTED
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
+from raftkit.simulator._stub_modules import STUB_MODULES
 from raftkit.simulator._sys_modules import current_space
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
 from raftkit.simulator.logs import LogRecord, lead_pathlib_to_logs
@@ -35,6 +36,7 @@ __all__ = [
     "NETWORK_PACKAGES",
     "NEVER",
     "SLEEP",
+    "STUB_MODULES",
     "TIMED_OUT",
     "TRUE_RATE",
     "BaseLock",

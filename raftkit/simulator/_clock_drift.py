@@ -5,8 +5,9 @@ that clock: one that is 10 % fast shows 11 s after 10, and a sleep of one second
 never goes back.
 """
 
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
+
+import msgspec
 
 if TYPE_CHECKING:
     from raftkit.simulator._kernel import Kernel
@@ -15,8 +16,7 @@ TRUE_RATE = 1_000_000
 """Microseconds that a true clock shows after a second."""
 
 
-@dataclass(slots=True)
-class DriftingClock:
+class DriftingClock(msgspec.Struct):
     """It showed ``shown_ns`` when it was ``since_ns``, and has run at ``rate`` since."""
 
     shown_ns: int

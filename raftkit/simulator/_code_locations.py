@@ -1,13 +1,13 @@
 """Places in an implementation's code, by number: what instrumented code says when it calls us."""
 
-from dataclasses import dataclass
 from types import CodeType, FrameType
+
+import msgspec
 
 from raftkit.support.paths import is_raftkit_file
 
 
-@dataclass(frozen=True, slots=True)
-class CodeLocation:
+class CodeLocation(msgspec.Struct, frozen=True):
     """A place.
 
     Attributes:

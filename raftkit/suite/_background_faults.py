@@ -1,7 +1,9 @@
 """Faults under ``background:``: they come and go beside a test's steps, until these heal them."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from random import Random
+
+import msgspec
 
 from raftkit.cluster.faults import Fault
 from raftkit.suite._context import Context
@@ -29,8 +31,7 @@ AT = WordSpec(
 TARGET = "target"
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class BackgroundFault:
+class BackgroundFault(msgspec.Struct, frozen=True, kw_only=True):
     """A fault that comes by itself.
 
     Attributes:

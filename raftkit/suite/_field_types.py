@@ -5,6 +5,8 @@ import unicodedata
 from dataclasses import dataclass
 from typing import Any, ClassVar, Protocol, TypeAlias
 
+import msgspec
+
 from raftkit.suite._mistakes import read_each
 from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, SourceLocation, YamlNode, describe, suggest
 from raftkit.suite.expressions import RESERVED, Expression, ListOf, Literal, Node, ValueKind, ValueType, parse
@@ -33,8 +35,7 @@ class Reader(Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
-class Saved:
+class Saved(msgspec.Struct, frozen=True):
     """A variable that a step saves into."""
 
     name: str

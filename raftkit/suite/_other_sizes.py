@@ -4,7 +4,9 @@ Traces name the lines of a suite. This field can stand at the end of a file, whe
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+import msgspec
 
 from raftkit.suite._mistakes import read_each
 from raftkit.suite._model import Test
@@ -13,8 +15,7 @@ from raftkit.suite._yaml_nodes import Sequence, SourceLocation, YamlNode, descri
 from raftkit.suite.expressions import Budget, Scope
 
 
-@dataclass(frozen=True, slots=True)
-class OtherSizes:
+class OtherSizes(msgspec.Struct, frozen=True):
     """One entry of ``other_sizes``. Without steps, it uses those of its test."""
 
     sizes: frozenset[int]

@@ -5,6 +5,8 @@ from dataclasses import dataclass
 from enum import Flag, auto
 from typing import ClassVar, TypeVar
 
+import msgspec
+
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Reader
 from raftkit.suite._fields import Fielded, build, specs
@@ -71,8 +73,7 @@ class Step(Fielded):
         return ()
 
 
-@dataclass(frozen=True, slots=True)
-class Block:
+class Block(msgspec.Struct, frozen=True):
     """Steps inside a step; the label says when they run, where that is not plain."""
 
     steps: tuple[Step, ...]
@@ -210,8 +211,7 @@ def _not_bare(cls: type[Step], body: YamlNode) -> Exception:
     )
 
 
-@dataclass(frozen=True, slots=True)
-class Shared:
+class Shared(msgspec.Struct, frozen=True):
     """Steps that several tests of a file use, with parameters; they see nothing else of the test that uses them."""
 
     name: str

@@ -1,4 +1,4 @@
-"""Translates each log entry once, although message after message repeats it."""
+"""Translates and reads each log entry once, although message after message repeats it."""
 
 from collections.abc import Callable
 from operator import is_
@@ -28,3 +28,33 @@ class EntryCache:
         if len(self._lists) > MOST_LISTS:
             del self._lists[next(iter(self._lists))]
         return translated
+
+
+Columns = tuple[tuple[int, ...], tuple[Any, ...]]
+"""The terms and the commands of some entries."""
+
+
+class ColumnCache:
+    """Remembers the terms and commands of the last long lists. Nobody may change an entry afterwards."""
+
+    def __init__(self) -> None:
+        self._lists: dict[int, tuple[list[Any], Columns]] = {}
+        """By the id of the first entry, which the list keeps alive; the oldest first."""
+
+    def known_prefix(self, entries: list[Any]) -> Columns:
+        """Return the columns of an earlier list with whose very objects this one begins; or else empty ones."""
+        if len(entries) < SHORTEST:
+            return (), ()
+        earlier, (terms, commands) = self._lists.pop(id(entries[0]), ([], ((), ())))
+        count = min(len(earlier), len(entries))
+        if not all(map(is_, earlier, entries)):
+            return (), ()
+        return terms[:count], commands[:count]
+
+    def remember(self, entries: list[Any], columns: Columns) -> None:
+        """Keep the columns of a list, if it is long."""
+        if len(entries) >= SHORTEST:
+            self._lists[id(entries[0])] = entries.copy(), columns
+            # Threads share this cache. An iterator over it would fail if another thread added a list meanwhile.
+            for oldest in list(self._lists)[:-MOST_LISTS]:
+                self._lists.pop(oldest, None)

@@ -4,6 +4,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+import msgspec
+
 from raftkit.trace.entry_cache import EntryCache
 from raftkit.trace.messages import MessageKind, key_of
 
@@ -12,8 +14,7 @@ Place = tuple[Any, ...]
 the message itself: some answer with nothing but a flag."""
 
 
-@dataclass(frozen=True, slots=True)
-class EnumResult:
+class EnumResult(msgspec.Struct, frozen=True):
     """A number or a word by which a reply says yes or no.
 
     Attributes:
@@ -118,8 +119,7 @@ class Layouts:
         return shown | {key: (cache or EntryCache()).map(self.entry.explain, shown[key])}
 
 
-@dataclass(frozen=True, slots=True)
-class Mark:
+class Mark(msgspec.Struct, frozen=True):
     """What tells one kind of message from the others that the same method carries.
 
     Attributes:
@@ -142,8 +142,7 @@ class Mark:
         return {key: value for key, value in message.items() if (key,) != self.place}
 
 
-@dataclass(frozen=True, slots=True)
-class MethodLayouts:
+class MethodLayouts(msgspec.Struct, frozen=True):
     """How the messages of a method are laid out: mostly all in one way.
 
     Attributes:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftkit import __version__
-from raftkit.model.exit_codes import Exit
+from raftkit.support.exit_codes import Exit
 
 ROOT = Path(__file__).parents[2]
 SCRIPT = ROOT / "cli.py"

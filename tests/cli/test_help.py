@@ -14,8 +14,8 @@ from raftkit.cli.commands import run
 from raftkit.cli.commands_page import commands_page
 from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS, options
 from raftkit.commands.zoo.session import ZooOptions
-from raftkit.model.exit_codes import Exit
 from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.support.exit_codes import Exit
 
 
 def names(group: Any, before: str = "") -> Iterator[str]:

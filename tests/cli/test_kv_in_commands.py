@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.model.exit_codes import Exit
 from raftkit.suite import load_suite
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir, suites_dir
 
 pytestmark = pytest.mark.slow

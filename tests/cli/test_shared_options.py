@@ -13,7 +13,7 @@ from raftkit.cli.commands import run
 from raftkit.cli.help_text import options
 from raftkit.cli.options import read_limits
 from raftkit.model import SECOND, Clock, Limits, RunMode
-from raftkit.model.exit_codes import Exit
+from raftkit.support.exit_codes import Exit
 
 ANOTHER_MEANING = {
     ("logs", "--just"),  # -j

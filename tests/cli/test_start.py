@@ -71,6 +71,36 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
     assert unused.intersection(found) == set()
 
 
+@pytest.mark.parametrize("option", ["--help", "-h", "--version"])
+def test_the_help_and_the_version_import_no_command_and_not_the_model(tmp_path, option):
+    found = imports(option, cwd=tmp_path)
+    assert "raftkit.cli.commands" in found
+    assert {"raftkit.cli.test", "raftkit.cli.options", "raftkit.model"}.intersection(found) == set()
+
+
+def test_the_help_is_that_of_the_app_with_all_commands(tmp_path):
+    whole_app = "from raftkit.cli import app; app(['--help'], prog_name='raftkit')"
+    expected = run("-c", whole_app, cwd=tmp_path).stdout
+    assert "grade init-gradescope" in expected
+    assert run("-m", "raftkit", "--help", cwd=tmp_path).stdout == expected
+
+
+AT_EXIT = """
+import atexit, threading
+
+atexit.register(print, "exit handler", end="")
+if "{waits}":
+    threading.Thread(target=lambda: (threading.main_thread().join(), print("thread"))).start()
+"""
+
+
+@pytest.mark.parametrize("waits", ["", "thread\n"], ids=["alone", "with a thread"])
+def test_the_command_ends_after_threads_and_exit_handlers_and_keeps_its_code(tmp_path, waits):
+    (tmp_path / "sitecustomize.py").write_text(AT_EXIT.format(waits=waits.strip()))
+    done = run("-m", "raftkit", "nonsense", cwd=tmp_path, PYTHONPATH=str(tmp_path))
+    assert (done.returncode, done.stdout) == (4, f"{waits}exit handler")
+
+
 RUNS_SUITES = {"pytest", "yaml", "structlog", "asyncio"} | {
     f"raftkit.{name}" for name in ("suite", "cluster", "oracles", "worlds.inline", "explain.failure")
 }

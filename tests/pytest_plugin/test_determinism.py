@@ -2,6 +2,8 @@
 
 import json
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -44,6 +46,16 @@ def test_the_order_of_a_set_is_worth_a_warning(check) -> None:
 
     assert (code, result["verdict"]) == (0, "passed")
     assert "depends on the order of strings in a set, or on hash(): with another PYTHONHASHSEED" in output
+
+
+def test_an_address_that_forks_share_cannot_be_repeated_either(check) -> None:
+    first, second = (subprocess.check_output([sys.executable, "-c", "print(hash(int))"]) for _ in range(2))
+    if first == second:
+        pytest.skip("this Python is always loaded at the same address")
+
+    code, result, _ = check("print(hash(int))")
+
+    assert (code, result["failure"]["kind"]) == (3, "NotRepeatable")
 
 
 def test_what_cannot_be_repeated_is_nobodys_verdict(check) -> None:

@@ -7,13 +7,13 @@ from random import Random
 import pytest
 
 from raftkit.model import Code, Explanation, Failure, Result, SourceLine, Verdict
-from raftkit.report import ReportedResult
 from raftkit.report.defects import find_defects
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.failure.source_listing import line_style, listing, listing_lines
 from raftkit.report.files.json_report import json_test
 from raftkit.report.log_view import cells
+from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.folding import fit
 
 

@@ -83,7 +83,7 @@ def test_a_parent_that_has_stalled_reads_all_heartbeats_before_it_judges(monkeyp
     process = Mock(is_open=True, cpu_seconds=0.0, resident_bytes=0)
     process.listen.side_effect = [[Ready(), CommandReceived()], [Heartbeat(1), Heartbeat(9)], [Done(passed)]]
     process.sample.side_effect = chain([ProcessSample(0, "R")], repeat(ProcessSample(9, "R")))
-    monkeypatch.setattr("raftkit.runner.child.client.Process", lambda *arguments: process)
+    monkeypatch.setattr("raftkit.runner.child.client.Process", lambda *arguments, **options: process)
     request = RunRequest(suite="", test="TestMini", implementation="", seed=1, limits=Limits(cpu_seconds=2))
 
     assert RunnerClient().run(request, ABOUT) == passed

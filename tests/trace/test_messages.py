@@ -3,6 +3,7 @@
 import pytest
 
 from raftkit.trace import RpcSent
+from raftkit.trace.entry_cache import MOST_LISTS, ColumnCache
 from raftkit.trace.messages import (
     AppendRequest,
     MessageKind,
@@ -101,6 +102,44 @@ def test_a_heartbeat_vouches_for_what_lies_before_it():
             {"term": 3, "prev_log_index": 4, "prev_log_term": 2, "entries": entries}
         )
         assert append.last_index == 4
+
+
+def columns(entries):
+    read = parse_append_request({"term": 3, "prev_log_index": 0, "prev_log_term": 0, "entries": entries})
+    return read and (read.terms, read.commands)
+
+
+class CountedEntry(dict):
+    reads = 0
+
+    def __getitem__(self, key):
+        self.reads += 1
+        return super().__getitem__(key)
+
+
+def test_an_entry_that_is_sent_again_is_read_once():
+    log = [{"term": 1, "command": 0}, *(CountedEntry(term=1, command=number) for number in range(1, 60))]
+    for length in (40, 60, 60, 30):
+        assert columns(log[:length]) == ((1,) * length, tuple(range(length)))
+    assert {entry.reads for entry in log[1:]} == {2}  # its term and its command
+
+
+@pytest.mark.parametrize("place", [1, 20, 39])
+def test_an_entry_that_replaces_an_equal_one_is_read_anew(place):
+    log = [{"term": 1, "command": 1} for _ in range(40)]
+    columns(log)
+    log[place] = {"term": 1, "command": True}
+    assert columns(log)[1][place] is True
+    log[place] = {"term": True, "command": 1}
+    assert columns(log) is None
+
+
+def test_only_the_last_long_lists_are_remembered():
+    cache = ColumnCache()
+    logs = [[{} for _ in range(20)] for _ in range(MOST_LISTS + 1)]
+    for log in logs:
+        cache.remember(log, ((1,) * 20, (None,) * 20))
+    assert [len(cache.known_prefix(log)[0]) for log in logs] == [0] + [20] * MOST_LISTS
 
 
 def test_fields_have_types():

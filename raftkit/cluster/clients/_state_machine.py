@@ -1,15 +1,15 @@
 """The service: a state machine above each server, which does what the commands in the server's log ask for."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from functools import partial
 from typing import Any
+
+import msgspec
 
 from raftkit.linearizability import Action, Model, Result
 
 
-@dataclass(frozen=True, slots=True)
-class ClientRequest:
+class ClientRequest(msgspec.Struct, frozen=True):
     """What a client wants done, once; all its attempts bear the same number."""
 
     client: int

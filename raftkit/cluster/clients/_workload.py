@@ -1,8 +1,10 @@
 """A workload: clients at work on a cluster, and the judgement of what they saw."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
+
+import msgspec
 
 from raftkit.cluster import ClusterTask
 from raftkit.cluster.clients._client import Client, RequestRouter
@@ -29,8 +31,7 @@ from raftkit.model.evidence import Evidence
 from raftkit.simulator import random_stream
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class WorkloadOptions:
+class WorkloadOptions(msgspec.Struct, frozen=True, kw_only=True):
     """Corners that the service may cut, to see that this is noticed; a suite cannot.
 
     Attributes:

@@ -15,6 +15,8 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import ClassVar
 
+import msgspec
+
 from raftkit.cluster import Cluster, ClusterTask, CrashPoint
 from raftkit.cluster.faults._fault import End, Fault, OnEffect
 from raftkit.cluster.faults._late_snapshot import LateSnapshot
@@ -34,8 +36,7 @@ SPARED_SAVES = 40
 """Enough for two snapshots of a test that takes one every few entries. Some saves never happen again."""
 
 
-@dataclass(slots=True)
-class _SecondAttempt:
+class _SecondAttempt(msgspec.Struct):
     """Follows a server that has crashed before a save. No new place crashes it meanwhile: that could hide the harm."""
 
     interrupted: Kind

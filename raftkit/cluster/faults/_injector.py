@@ -2,8 +2,10 @@
 
 from collections import Counter
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from random import Random
+
+import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.faults._fault import End, Fault
@@ -20,8 +22,7 @@ SHORTEST_NS = 1 * MS
 """How long a fault that comes again and again lasts at least, so that time goes on."""
 
 
-@dataclass(slots=True)
-class _ActiveFault:
+class _ActiveFault(msgspec.Struct):
     fault: Fault
     end: End
     bites: int = 0

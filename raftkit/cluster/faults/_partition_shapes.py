@@ -11,8 +11,9 @@
 """
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
 from random import Random
+
+import msgspec
 
 from raftkit.cluster.network import Link
 from raftkit.model import Quorum
@@ -22,8 +23,7 @@ Shape = Callable[[int, int, Random], "Sides"]
 """From the number of servers, the server that it is about, and chance."""
 
 
-@dataclass(frozen=True, slots=True)
-class Sides:
+class Sides(msgspec.Struct, frozen=True):
     """A partition.
 
     Attributes:

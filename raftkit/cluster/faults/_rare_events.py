@@ -10,10 +10,11 @@ That of a save also has the save before it, so the first save after a snapshot i
 
 from collections import Counter
 from collections.abc import Callable, Hashable
-from dataclasses import dataclass
 from math import sqrt
 from random import Random
 from typing import Any
+
+import msgspec
 
 from raftkit.cluster import Cluster, CrashPoint
 from raftkit.model import MS
@@ -65,8 +66,7 @@ Strike = Callable[[int, str], None]
 """Begins a fault at a server. The text names the event."""
 
 
-@dataclass(slots=True, eq=False)
-class _Waiting:
+class _Waiting(msgspec.Struct, eq=False):
     task: Task
     strike: Strike
     chosen: Counter[Kind]

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from random import Random
 from typing import Protocol
 
+import msgspec
+
 from raftkit.model import MS, machine_name
 from raftkit.trace.messages import MessageKind
 
@@ -22,8 +24,7 @@ LEARNS_SOON_MS = (0, 99)
 """The same in the tests of a key/value service, as in the lab."""
 
 
-@dataclass(frozen=True, slots=True)
-class SentMessage:
+class SentMessage(msgspec.Struct, frozen=True):
     """A request or a reply, when it is sent; ``term`` is the request's in both cases."""
 
     sender: int

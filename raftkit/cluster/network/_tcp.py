@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+import msgspec
+
 from raftkit.cluster.network._delays import LOSS, REORDER, ROUGH_MS, STEADY_NS, UNRELIABLE_WAIT_MS, latency_ns
 from raftkit.cluster.network._message_faults import ORDINARY
 from raftkit.cluster.network._network import Network, RpcCall
@@ -24,8 +26,7 @@ CONNECT_NS = 7 * SECOND
 """After this time, an attempt to connect across a partition is refused, like a call of HTTP."""
 
 
-@dataclass(slots=True, eq=False)
-class _Packet:
+class _Packet(msgspec.Struct, eq=False):
     """A request or a reply of a ``call``, or else a segment."""
 
     deliver: Callable[[], None]

@@ -5,7 +5,8 @@ that is recorded or judged.
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+
+import msgspec
 
 from raftkit.errors import RunFailed
 from raftkit.model import LATE_INDEX_NS
@@ -13,8 +14,7 @@ from raftkit.model.evidence import LateIndex
 from raftkit.worlds import ApplyMessage, TakeApply, World
 
 
-@dataclass(frozen=True, slots=True)
-class MissingIndex:
+class MissingIndex(msgspec.Struct, frozen=True):
     """An index that a service should have got next.
 
     Attributes:

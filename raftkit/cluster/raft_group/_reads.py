@@ -1,6 +1,5 @@
 """Reads that bypass the log: the tester's calls of ``read_index``, and the check that they are served."""
 
-from dataclasses import dataclass
 from itertools import count
 
 import msgspec
@@ -16,8 +15,7 @@ APPLY_POLL_NS = 2 * MS
 _decode_index = msgspec.msgpack.Decoder(int | None).decode
 
 
-@dataclass(slots=True)
-class ReadCall:
+class ReadCall(msgspec.Struct):
     """One call of ``read_index``.
 
     Attributes:

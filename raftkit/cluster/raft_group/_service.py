@@ -7,7 +7,6 @@ over ``apply_ch.put`` which its ``snapshot`` needs stands still here.
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
 import msgspec
@@ -40,8 +39,7 @@ and the commands since, so a newer one may contain an older one of the service."
 _decode = msgspec.msgpack.Decoder().decode
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ServiceOptions:
+class ServiceOptions(msgspec.Struct, frozen=True, kw_only=True):
     """How the services of a group behave.
 
     Attributes:

@@ -10,7 +10,6 @@ from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
 from raftkit.commands.stress.command import USUAL_RUNS, examine_folders, first_lines, matching_tests
 from raftkit.contract import locate
 from raftkit.model import Limits
-from raftkit.model.exit_codes import Exit
 from raftkit.report.ending import EXITS
 from raftkit.report.screen.terminal import print_error, say
 from raftkit.runner.setup.subject import scope_for
@@ -30,6 +29,7 @@ from raftkit.runs.batch.workers.task import BatchTask, TaskFiles
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.shown_build import make_first_build
 from raftkit.suite import Test
+from raftkit.support.exit_codes import Exit
 from raftkit.support.files import check_writable
 
 

@@ -27,10 +27,10 @@ from raftkit.commands.debug.probe_files import (
 from raftkit.commands.debug.searches import DebugOptions, searches_for
 from raftkit.errors import RaftkitError
 from raftkit.model import seconds
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import open_screen, say
 from raftkit.runner.gotest.build import Package
 from raftkit.runs.past.replay import ReplayPlan
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line

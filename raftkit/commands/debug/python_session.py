@@ -7,7 +7,6 @@ from raftkit.commands.debug.first_screen import PDB_COMMANDS, show_failure, show
 from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_for
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import say
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
@@ -17,6 +16,7 @@ from raftkit.runner.purpose import ForDebugger
 from raftkit.runner.request import RunRequest
 from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
 from raftkit.runs.past.replay_text import replay_lines
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import TRACE_FILE
 
 

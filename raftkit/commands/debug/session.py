@@ -8,11 +8,11 @@ from raftkit.commands.debug.searches import DebugOptions
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
-from raftkit.model.exit_codes import Exit
 from raftkit.runner.setup.left_out import refuse_mode
 from raftkit.runs.gotest.replay import plan_gotest_replay
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import plan_replay
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 
 

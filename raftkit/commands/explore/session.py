@@ -16,7 +16,6 @@ from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
 from raftkit.model import FIRST_SCHEDULE, Limits, Result, RunMode
-from raftkit.model.exit_codes import Exit
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
 from raftkit.report.screen.terminal import Screen, open_screen
@@ -28,6 +27,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.plan.subjects import name_of_raft
 from raftkit.runs.batch.record.folder_lock import FolderInUse, lock_folder
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.support.exit_codes import Exit
 from raftkit.support.files import check_writable
 from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.text import format_duration, pluralize, sanitize_line

@@ -21,7 +21,6 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
@@ -29,6 +28,7 @@ from raftkit.runner.setup.subject import name_for
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.past.lookup import find_run
 from raftkit.runs.past.replay import plan_replay
+from raftkit.support.exit_codes import Exit
 from raftkit.support.files import check_writable
 from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.text import pluralize, sanitize_line

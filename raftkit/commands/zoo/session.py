@@ -26,12 +26,12 @@ from raftkit.commands.zoo.mutants import with_header
 from raftkit.commands.zoo.summary import cell_line, names, problem_lines, summary, table
 from raftkit.contract import defines_raft, defines_service
 from raftkit.model import Limits
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runs.batch.record.folder_lock import lock_folder
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile, check_writable
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import pluralize

@@ -14,12 +14,12 @@ from typing import Literal
 from xml.etree import ElementTree as xml
 
 from raftkit.model import Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.report.checks.check_summary import ReportedFinding
 from raftkit.report.checks.finding_text import LABEL, finding_sentence
 from raftkit.report.ending import CommandEnding, count_texts
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
+from raftkit.support.exit_codes import Exit
 from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.support.workflow_commands import escape_commands
 

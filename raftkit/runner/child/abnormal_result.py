@@ -1,7 +1,9 @@
 """How a test ended whose child could not say so itself: verdict, reason and evidence."""
 
 import time
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+import msgspec
 
 from raftkit.errors import MachineFault
 from raftkit.model import Failure, FailureLocation, Limits, Result, Verdict
@@ -21,8 +23,7 @@ from raftkit.support.processes.stacks import python_stacks
 from raftkit.support.text import describe_exit_code
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class RunInfo:
+class RunInfo(msgspec.Struct, frozen=True, kw_only=True):
     """What a result says about its test when the child can no longer say it."""
 
     part: str

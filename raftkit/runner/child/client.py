@@ -10,7 +10,7 @@ several cores at once, gets at least 5 s of real time.
 import time
 from collections import deque
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -38,7 +38,8 @@ from raftkit.runner.child.messages import (
     RunCommand,
     ToChild,
 )
-from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
+from raftkit.runner.child.process import GOODBYE_SECONDS, USUAL_HASHES, Process, can_copy
+from raftkit.runner.child.template import copy_as_template
 from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog, harness_limits
 from raftkit.runner.explaining.examining_limits import (
     EXAMINING_FACTOR,
@@ -60,8 +61,6 @@ LISTEN_SECONDS = 0.1
 """How long to listen before checking the clock, and whether the run is cancelled."""
 START_SECONDS = 60.0
 """How long a child may take to import everything: far above what the slowest machine needs."""
-USUAL_HASHES = "0"
-"""PYTHONHASHSEED, which fixes the order of sets of strings."""
 
 OnFrame = Callable[[LogForwarded | Judged], None]
 """Gets what a child sends before its answer."""
@@ -73,14 +72,23 @@ _ahead: list[Process] = []
 def prestarted(count: int) -> Iterator[None]:
     """Start children for the next RunnerClients. Call it before any thread starts, so that they can be forked.
 
-    A fork has everything imported. A child that replaces a spent one is a new Python.
+    A fork has everything imported. One more fork becomes the template, for the children that replace these.
     """
-    try:
-        _ahead.extend(Process(USUAL_HASHES, as_copy=can_copy()) for _ in range(count))
+    as_copy = can_copy()
+    with ExitStack() as stack:
+        if as_copy:
+            from raftkit.runner.child.main import load_harness
+
+            load_harness()  # once, for all forks
+            stack.enter_context(copy_as_template())
+        stack.callback(_end_unused_children)
+        _ahead.extend(Process(USUAL_HASHES, as_copy=as_copy) for _ in range(count))
         yield
-    finally:
-        while _ahead:
-            _ahead.pop().end()
+
+
+def _end_unused_children() -> None:
+    while _ahead:
+        _ahead.pop().end()
 
 
 class RunCancelled(Exception):
@@ -109,11 +117,16 @@ class RunnerClient:
         *,
         hash_seed: str = USUAL_HASHES,
         cwd: Path | None = None,
+        new_python: bool = False,
     ) -> None:
-        """``should_stop`` is asked ten times a second while a test runs; the child's folder is ``cwd``, or ours."""
+        """``should_stop`` is asked ten times a second while a test runs; the child's folder is ``cwd``, or ours.
+
+        Forks have their types and modules at the same addresses. With ``new_python``, the child is never a fork.
+        """
         self._should_stop = should_stop
         self._hash_seed = hash_seed
         self._cwd = cwd
+        self._new_python = new_python
         self._process: Process | None = None
         self._inbox: deque[FromChild | InvalidBytes] = deque()
         self._only_harness = False
@@ -124,10 +137,10 @@ class RunnerClient:
     def start(self) -> Process:
         """Start a child, unless there is one; it imports while we do something else."""
         if self._process is None:
-            if self._hash_seed == USUAL_HASHES and self._cwd is None:
+            if self._hash_seed == USUAL_HASHES and self._cwd is None and not self._new_python:
                 with suppress(IndexError):
                     self._process = _ahead.pop()
-            self._process = self._process or Process(self._hash_seed, self._cwd)
+            self._process = self._process or Process(self._hash_seed, self._cwd, new_python=self._new_python)
             self._inbox.clear()
             self._is_ready = False
         return self._process

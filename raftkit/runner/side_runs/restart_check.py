@@ -8,7 +8,8 @@ more, which begins behind what it had accepted: a follower that remembers its en
 """
 
 from collections import deque
-from dataclasses import dataclass
+
+import msgspec
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Failure, seconds
@@ -25,8 +26,7 @@ TRIED = 2
 """How many votes and how many successes: the last ones, which are the least like each other's."""
 
 
-@dataclass(slots=True)
-class Success:
+class Success(msgspec.Struct):
     """Entries that a follower has accepted.
 
     Attributes:

@@ -1,7 +1,9 @@
 """Repeats a failed run with one difference, for the explainer."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+import msgspec
 
 from raftkit.cluster.folders import Folders
 from raftkit.model import SECOND, Clock, Code, Result, RunMode
@@ -28,8 +30,7 @@ _measured: dict[tuple[str, RunMode, int], list[int]] = {}
 """By the digest of an implementation: many tests of one run fail for the same reason."""
 
 
-@dataclass(frozen=True, slots=True)
-class RunVariations:
+class RunVariations(msgspec.Struct, frozen=True):
     """The ``Variations`` of ``explain.failed_run``, for a test of a suite."""
 
     request: RunRequest

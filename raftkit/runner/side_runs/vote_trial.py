@@ -5,7 +5,9 @@ what it had saved. So copies are asked in more than one way, until one reason is
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+import msgspec
 
 from raftkit.model import MS, Failure, seconds
 from raftkit.model.evidence import Evidence, SecondVote
@@ -17,8 +19,7 @@ HEAD_START_MS = (250, 100)
 """How much earlier the old leader starts, so as to stand first: what suits usual election timeouts, and short ones."""
 
 
-@dataclass(frozen=True, slots=True)
-class Vote:
+class Vote(msgspec.Struct, frozen=True):
     """A vote that was given in a run.
 
     Attributes:
@@ -52,8 +53,7 @@ def find_forgotten_vote(vote: Vote, new_side_run: Callable[[], RestartedCopy]) -
     return None
 
 
-@dataclass(slots=True)
-class _Election:
+class _Election(msgspec.Struct):
     """What a voter says to the rival, and then to the candidate that it had voted for.
 
     Attributes:

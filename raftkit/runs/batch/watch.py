@@ -11,10 +11,10 @@ from functools import partial
 
 from raftkit.errors import NothingToRepeat, RaftkitError
 from raftkit.model import RunMode
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import TerminalScreen, open_screen, print_error
 from raftkit.runs.batch.saved_files import SavedFiles
 from raftkit.runs.open_failures import Command, FailedRuns, open_entries
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import relative_path
 from raftkit.support.processes.fork import Fork
 from raftkit.support.text import sanitize_lines

@@ -12,7 +12,6 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import SHOWN_UP_TO, Clock, Result, Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.report.reported_result import next_line
 from raftkit.report.screen.lab_output import ending, heading
 from raftkit.report.screen.terminal import open_screen, print_error, say
@@ -42,6 +41,7 @@ from raftkit.runs.past.replay import (
     unchanged_text,
 )
 from raftkit.runs.past.replay_text import passing_lines, replay_lines
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE, impls_dir, relative_path
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line

@@ -31,7 +31,8 @@ class DeterminismCheck:
 
     def __init__(self, should_stop: Callable[[], bool] = never_cancel) -> None:
         self._other = RunnerClient(should_stop, hash_seed=OTHER_HASHES)
-        self._same = RunnerClient(should_stop)
+        # A fork would repeat a run that depends on addresses, and the hash seed would then be blamed.
+        self._same = RunnerClient(should_stop, new_python=True)
 
     def close(self) -> None:
         """End the children."""

@@ -12,10 +12,10 @@ import msgspec
 
 from raftkit.contract import locate
 from raftkit.model import Failure
-from raftkit.model.exit_codes import Exit
 from raftkit.report.files.json_report import SCHEMA_VERSION, json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.repeating.recipe import SUITE_COPY, Recipe
+from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE, impls_dir, suites_dir
 from raftkit.support.run_names import current_folder

@@ -13,7 +13,6 @@ from pathlib import Path
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.report.log_view import (
     Line,
     LineStyle,
@@ -28,6 +27,7 @@ from raftkit.report.screen.pager import Write, paged
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runs.past.log_source import STDIN, open_source, resolve
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import OUTPUT_FILE
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line

@@ -7,15 +7,15 @@ taken once, when the first handler has accepted it, or when structlog prints it.
 import logging
 from collections.abc import Callable, Iterable
 from contextvars import ContextVar
-from dataclasses import dataclass
 from typing import Any
 from weakref import WeakSet
+
+import msgspec
 
 _STANDARD_ATTRIBUTES = frozenset({*vars(logging.makeLogRecord({})), "message", "asctime"})
 
 
-@dataclass(slots=True)
-class LogRecord:
+class LogRecord(msgspec.Struct):
     """A record of any library.
 
     Attributes:
@@ -28,8 +28,7 @@ class LogRecord:
     fields: dict[str, Any]
 
 
-@dataclass(slots=True)
-class _LibraryCall:
+class _LibraryCall(msgspec.Struct):
     """A call of a library that is under way. Once ``is_writing``, the text that it writes is only the record again."""
 
     record: LogRecord | None = None

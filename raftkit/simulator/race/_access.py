@@ -1,6 +1,6 @@
 """What a task did to something that others may have, and two such deeds that nothing orders."""
 
-from dataclasses import dataclass
+import msgspec
 
 from raftkit.simulator._code_locations import SITES, CodeLocation
 from raftkit.simulator._kernel import Task
@@ -11,8 +11,7 @@ class Variables:
     """Stands for the variables of one call of a function, into which functions inside it store; or for all globals."""
 
 
-@dataclass(slots=True)
-class Access:
+class Access(msgspec.Struct):
     """One access of a task to memory. It is never changed; freezing it would double its cost.
 
     Attributes:
@@ -33,8 +32,7 @@ class Access:
         return SITES[self.site]
 
 
-@dataclass(frozen=True, slots=True)
-class Race:
+class Race(msgspec.Struct, frozen=True):
     """Two accesses of which neither happens before the other.
 
     Attributes:

@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from random import Random
 
+import msgspec
+
 from raftkit.model import MS
 from raftkit.simulator._chance import random_stream
 
@@ -18,8 +20,7 @@ FEW_SLOW_PLACES = 12
 """With more, all rest longer. A Raft that locks in each getter has dozens of gaps, and would never commit anything."""
 
 
-@dataclass(frozen=True, slots=True)
-class _Rule:
+class _Rule(msgspec.Struct, frozen=True):
     """How places are treated.
 
     Attributes:

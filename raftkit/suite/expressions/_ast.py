@@ -1,30 +1,28 @@
 """The syntax tree of an expression. Every node knows its place in the file."""
 
-from dataclasses import dataclass
 from typing import TypeAlias
+
+import msgspec
 
 from raftkit.suite._yaml_nodes import SourceLocation
 from raftkit.suite.expressions._values import Value
 
 
-@dataclass(frozen=True, slots=True)
-class Literal:
+class Literal(msgspec.Struct, frozen=True):
     """A value written out: ``20``, ``50ms``, ``10%``, ``true``, ``"text"``."""
 
     value: Value
     place: SourceLocation
 
 
-@dataclass(frozen=True, slots=True)
-class Name:
+class Name(msgspec.Struct, frozen=True):
     """A known name or a variable."""
 
     name: str
     place: SourceLocation
 
 
-@dataclass(frozen=True, slots=True)
-class Unary:
+class Unary(msgspec.Struct, frozen=True):
     """``-operand`` or ``not operand``."""
 
     operator: str
@@ -32,8 +30,7 @@ class Unary:
     place: SourceLocation
 
 
-@dataclass(frozen=True, slots=True)
-class Binary:
+class Binary(msgspec.Struct, frozen=True):
     """``left operator right``; the place is the operator's."""
 
     operator: str
@@ -42,8 +39,7 @@ class Binary:
     place: SourceLocation
 
 
-@dataclass(frozen=True, slots=True)
-class FunctionCall:
+class FunctionCall(msgspec.Struct, frozen=True):
     """``random_string(5000)``."""
 
     function: str
@@ -51,16 +47,14 @@ class FunctionCall:
     place: SourceLocation
 
 
-@dataclass(frozen=True, slots=True)
-class ListOf:
+class ListOf(msgspec.Struct, frozen=True):
     """``[leader + 1, leader + 2]``."""
 
     items: tuple["Node", ...]
     place: SourceLocation
 
 
-@dataclass(frozen=True, slots=True)
-class Item:
+class Item(msgspec.Struct, frozen=True):
     """``commands[i]``; items count from 0."""
 
     list: "Node"

@@ -5,6 +5,8 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Protocol
 
+import msgspec
+
 from raftkit.model import PPM, SECOND, Quorum
 from raftkit.suite._cluster_interface import ClusterProtocol, GroupProtocol
 from raftkit.suite.expressions._values import Duration, Percentage, ServerNumber, Value, ValueKind
@@ -150,8 +152,7 @@ def _random_string(rng: Rng, length: int) -> str:
     return bits.translate(_LETTER_OF_BYTE).decode()
 
 
-@dataclass(frozen=True, slots=True)
-class KnownFunction:
+class KnownFunction(msgspec.Struct, frozen=True):
     """A function; it takes one whole number from 0 to ``most``."""
 
     kind: ValueKind

@@ -2,8 +2,9 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
 from fractions import Fraction
+
+import msgspec
 
 from raftkit.model import MS, SECOND, US
 from raftkit.suite._yaml_nodes import SourceLocation, suggest
@@ -44,8 +45,7 @@ _INSTEAD = {
 }
 
 
-@dataclass(frozen=True, slots=True)
-class Token:
+class Token(msgspec.Struct, frozen=True):
     """One word, sign or literal; ``what`` is word, literal, operator or end."""
 
     what: str

@@ -2,6 +2,8 @@
 
 from dataclasses import dataclass, field
 
+import msgspec
+
 from raftkit.suite._booleans import BOOLEANS
 from raftkit.suite._yaml_nodes import SourceLocation, close_words, suggest
 from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
@@ -12,8 +14,7 @@ RESERVED = frozenset({*NAMES, *FUNCTIONS, *WORD_OPERATORS, "true", "false", "non
 """Words that no variable can have for its name."""
 
 
-@dataclass(frozen=True, slots=True)
-class Variable:
+class Variable(msgspec.Struct, frozen=True):
     """Something a step has saved."""
 
     kind: ValueKind
@@ -28,8 +29,7 @@ MAX_NESTING = 24
 """Steps inside steps, shared ones included: the lab's suites need six."""
 
 
-@dataclass(slots=True)
-class Budget:
+class Budget(msgspec.Struct):
     """How many steps may still be checked: shared steps that use each other twice grow like powers of two."""
 
     left: int = MAX_STEPS

@@ -4,6 +4,8 @@ from dataclasses import dataclass, field
 from types import EllipsisType
 from typing import Any
 
+import msgspec
+
 from raftkit.errors import SuiteError
 from raftkit.suite._yaml_nodes import SourceLocation
 from raftkit.suite.expressions._ast import Binary, Literal, Name, Node
@@ -14,8 +16,7 @@ from raftkit.suite.expressions._type_check import kind
 from raftkit.suite.expressions._values import Range, ServerNumber, Value, ValueKind, kind_of, show
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ValueType:
+class ValueType(msgspec.Struct, frozen=True, kw_only=True):
     """The kinds that a field takes.
 
     Attributes:

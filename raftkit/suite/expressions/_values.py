@@ -1,7 +1,6 @@
 """What an expression can be worth: kinds for the check before a run, values while it runs."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from enum import StrEnum
 from fractions import Fraction
 from typing import TypeAlias
@@ -28,8 +27,7 @@ class ValueKind(StrEnum):
     ANY = "anything"
 
 
-@dataclass(frozen=True, slots=True, order=True)
-class Duration:
+class Duration(msgspec.Struct, frozen=True, order=True):
     """A length of virtual time."""
 
     ns: int
@@ -41,8 +39,7 @@ class Duration:
         return f"{self.ns} ns" if self.ns else "0 ms"
 
 
-@dataclass(frozen=True, slots=True, order=True)
-class Percentage:
+class Percentage(msgspec.Struct, frozen=True, order=True):
     """A share of one: 10% is 1/10."""
 
     share: Fraction
@@ -60,8 +57,7 @@ class ServerNumber(msgspec.Struct, frozen=True, gc=False):
         return str(self.number)
 
 
-@dataclass(frozen=True, slots=True)
-class Range:
+class Range(msgspec.Struct, frozen=True):
     """Everything from low to high, both included."""
 
     low: int | Duration

@@ -4,6 +4,8 @@
 
 from dataclasses import dataclass
 
+import msgspec
+
 from raftkit.errors import RunFailed
 from raftkit.suite._cluster_interface import Command
 from raftkit.suite._context import Context
@@ -63,8 +65,7 @@ def allows(allowed: Value, number: int) -> bool:
     return number in allowed if isinstance(allowed, list | tuple) else number == allowed
 
 
-@dataclass(frozen=True, slots=True)
-class _Answer:
+class _Answer(msgspec.Struct, frozen=True):
     server: int
     command: Command
     index: int | None

@@ -6,10 +6,11 @@ only of the implementation's own files: a forged stack must not make the judge r
 
 import linecache
 import re
-from dataclasses import dataclass
 from itertools import takewhile
 from pathlib import Path
 from typing import IO
+
+import msgspec
 
 from raftkit.support.paths import is_harness_frame
 from raftkit.support.processes.stacks import DumpedFrame, dumped_stacks, from_implementation
@@ -21,8 +22,7 @@ LAST_OUTPUT = "last output"
 _FATAL = re.compile(r"^Fatal Python error: (?P<what>.{1,100})$", re.MULTILINE)
 
 
-@dataclass(frozen=True, slots=True)
-class CrashOutput:
+class CrashOutput(msgspec.Struct, frozen=True):
     """Untrusted text.
 
     Attributes:

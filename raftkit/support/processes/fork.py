@@ -25,11 +25,48 @@ def wait_for_threads() -> None:
             thread.join(THREAD_SECONDS)
 
 
-class Fork:
+class ChildProcess:
+    """A child of this process, by its process id. The methods are those of ``subprocess.Popen``."""
+
+    def __init__(self, pid: int) -> None:
+        self.pid = pid
+        self.returncode: int | None = None
+
+    def poll(self) -> int | None:
+        """Return the exit code, negative for a signal; None while the child runs."""
+        self._reap(os.WNOHANG)
+        return self.returncode
+
+    def wait(self) -> int:
+        """Wait for the exit code."""
+        self._reap(0)
+        assert self.returncode is not None
+        return self.returncode
+
+    def send_signal(self, number: int) -> None:
+        """Send a signal, unless the child has ended."""
+        if self.poll() is None:
+            os.kill(self.pid, number)
+
+    def kill(self) -> None:
+        """End the child at once."""
+        self.send_signal(signal.SIGKILL)
+
+    def _reap(self, options: int) -> None:
+        if self.returncode is None:
+            try:
+                pid, status = os.waitpid(self.pid, options)
+            except ChildProcessError:  # SIGCHLD is ignored, or another thread was first
+                self.returncode = self.returncode or 0
+            else:
+                self.returncode = os.waitstatus_to_exitcode(status) if pid else None
+
+
+class Fork(ChildProcess):
     """A copy of this process that calls a function, and ends with the function's result as its exit code.
 
     As after ``exec``, the copy has the default signal handlers, and only the descriptors that it is given. It never
-    returns to the caller's code. The methods are those of ``subprocess.Popen``.
+    returns to the caller's code.
 
     Args:
         streams: Descriptors that replace standard input (0), output (1) or error (2).
@@ -44,41 +81,12 @@ class Fork:
         gc.freeze()  # else the copy's collector would touch every page, and close descriptors that it has reused
         mask = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         try:
-            self.pid = os.fork()
-            if self.pid == 0:
+            pid = os.fork()
+            if pid == 0:
                 _run(main, streams, keep, mask)
         finally:
             signal.pthread_sigmask(signal.SIG_SETMASK, mask)
-        self.returncode: int | None = None
-
-    def poll(self) -> int | None:
-        """Return the exit code, negative for a signal; None while the copy runs."""
-        self._reap(os.WNOHANG)
-        return self.returncode
-
-    def wait(self) -> int:
-        """Wait for the exit code."""
-        self._reap(0)
-        assert self.returncode is not None
-        return self.returncode
-
-    def send_signal(self, number: int) -> None:
-        """Send a signal, unless the copy has ended."""
-        if self.poll() is None:
-            os.kill(self.pid, number)
-
-    def kill(self) -> None:
-        """End the copy at once."""
-        self.send_signal(signal.SIGKILL)
-
-    def _reap(self, options: int) -> None:
-        if self.returncode is None:
-            try:
-                pid, status = os.waitpid(self.pid, options)
-            except ChildProcessError:  # SIGCHLD is ignored, or another thread was first
-                self.returncode = self.returncode or 0
-            else:
-                self.returncode = os.waitstatus_to_exitcode(status) if pid else None
+        super().__init__(pid)
 
 
 def _run(
@@ -88,7 +96,7 @@ def _run(
     try:
         for number, descriptor in streams.items():
             os.dup2(descriptor, number)
-        for below, above in pairwise([2, *sorted(keep), _highest_descriptor() + 1]):
+        for below, above in pairwise([2, *sorted(keep), highest_descriptor() + 1]):
             os.closerange(below + 1, above)
         for number in signal.valid_signals():
             if callable(signal.getsignal(number)):
@@ -108,8 +116,11 @@ def _run(
             os._exit(code)
 
 
-def _highest_descriptor() -> int:
-    """The limit on open files may be a billion, and some systems close a range one by one."""
+def highest_descriptor() -> int:
+    """Return a number that no open descriptor exceeds.
+
+    The limit on open files may be a billion, and many builds of Python close a range of descriptors one by one.
+    """
     try:
         return max(map(int, os.listdir("/dev/fd")))
     except (OSError, ValueError):

@@ -7,6 +7,8 @@ become an object.
 import os
 import struct
 import threading
+from collections.abc import Callable
+from functools import cache
 from typing import Any
 
 import msgspec
@@ -52,11 +54,17 @@ def encode(frame: msgspec.Struct) -> bytearray:
     return data
 
 
+@cache
+def decoder_for(frame_type: Any) -> Callable[[bytes | memoryview], Any]:
+    """Return the function that decodes such frames. Making it is slow, so a process can do that for all its forks."""
+    return msgspec.msgpack.Decoder(frame_type).decode
+
+
 class FrameReader:
     """Cuts a stream of bytes, as it arrives, into frames."""
 
     def __init__(self, frame_type: Any) -> None:
-        self._decode = msgspec.msgpack.Decoder(frame_type).decode
+        self._decode = decoder_for(frame_type)
         self._bytes: bytes | bytearray = b""
 
     def feed(self, data: bytes) -> Any:
@@ -125,6 +133,6 @@ class ChildPipe:
         """
         data = encode(frame)
         with self._lock:
-            rest = memoryview(data)[os.write(self._answers, data) :]
-            while rest:
-                rest = rest[os.write(self._answers, rest) :]
+            written = os.write(self._answers, data)
+            while written < len(data):
+                written += os.write(self._answers, memoryview(data)[written:])

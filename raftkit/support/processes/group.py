@@ -24,6 +24,7 @@ class GroupLeader(subprocess.Popen[bytes]):
 
     If we die first, even by SIGKILL, the system closes a pipe that only we write to, and that kills the group. None
     of this needs a ``preexec_fn``. With one, Python must fork itself, which costs as much as a short Go test.
+    The price is a moment after the start in which the group is not guarded yet.
     """
 
     def __init__(self, command: list[str], *, pass_fds: Sequence[int] = (), **options: Any) -> None:

@@ -5,8 +5,9 @@ Where the trace leaves room for two logs, less is known. So a step that contradi
 
 from bisect import bisect_left, insort
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
+
+import msgspec
 
 from raftkit.trace._events import (
     Event,
@@ -25,8 +26,7 @@ if TYPE_CHECKING:
     from raftkit.trace.history import TraceHistory
 
 
-@dataclass(frozen=True, slots=True)
-class KnownEntry:
+class KnownEntry(msgspec.Struct, frozen=True):
     """An entry that a server has shown.
 
     Attributes:

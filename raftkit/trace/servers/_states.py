@@ -5,8 +5,9 @@ in a reply is the replier's own. That last rule goes further than ``term_shown``
 request's term is believed here. So nobody may be convicted on these states.
 """
 
-from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from raftkit.model import Configuration
 from raftkit.trace._events import (
@@ -39,8 +40,7 @@ class ShownRole(StrEnum):
     LEADER = "leader"
 
 
-@dataclass(slots=True)
-class ShownState:
+class ShownState(msgspec.Struct):
     """What a server has shown so far.
 
     Attributes:

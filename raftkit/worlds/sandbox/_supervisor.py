@@ -1,6 +1,6 @@
 """The keeper: forked from the zygote, it starts a world's process, waits for its end, and reports both.
 
-It stays outside the sandbox of the world's process, and closes all descriptors but two pipes.
+It stays outside the sandbox of the world's process, and closes its copies of that process's descriptors.
 """
 
 import contextlib
@@ -10,6 +10,7 @@ import signal
 import traceback
 from typing import NoReturn
 
+from raftkit.support.processes.fork import highest_descriptor
 from raftkit.support.processes.frames import ChildPipe, encode
 from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._lockdown import leave_namespaces, lock_down
@@ -153,4 +154,4 @@ def _hold(wanted: dict[int, int]) -> None:
         os.dup2(high + offset, target)
     for unused in set(range(3, max(wanted))) - wanted.keys():
         os.closerange(unused, unused + 1)
-    os.closerange(max(wanted) + 1, os.sysconf("SC_OPEN_MAX"))
+    os.closerange(max(wanted) + 1, highest_descriptor() + 1)

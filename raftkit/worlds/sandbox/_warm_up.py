@@ -13,7 +13,7 @@ from stat import S_ISREG
 from raftkit.contract import Location, app_files, is_app_adapter
 from raftkit.course.import_statements import read_imports
 from raftkit.model import Instrumentation
-from raftkit.simulator import compile_source, forget_code
+from raftkit.simulator import STUB_MODULES, compile_source, forget_code
 from raftkit.worlds.inline import InlineWorld
 from raftkit.worlds.messages import (
     Answer,
@@ -67,6 +67,7 @@ def warm_up_app(adapter: str) -> tuple[str, ...]:
     from raftkit.worlds.inline.app import import_packages_of
 
     project = Path(adapter).parent
+    STUB_MODULES.begin(())  # what these packages put into sys.modules is no stub of the last implementation
     import_packages_of(project)
     # A link may lead to a file that the app must not see, and a fork would find that in its memory.
     return tuple(str(file) for file in app_files(project) if file.resolve() == file)

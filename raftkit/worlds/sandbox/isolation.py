@@ -1,7 +1,8 @@
 """How far an implementation can be locked in on this machine, and what stays possible."""
 
-from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 
 class Level(StrEnum):
@@ -13,8 +14,7 @@ class Level(StrEnum):
     NONE = "none"  # no process of its own can be had at all
 
 
-@dataclass(frozen=True, slots=True)
-class Isolation:
+class Isolation(msgspec.Struct, frozen=True):
     """What holds here.
 
     Attributes:

@@ -16,11 +16,11 @@ from raftkit.commands.shrink.suite_tree import suite_text
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Limits, RunMode
-from raftkit.model.exit_codes import Exit
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.left_out import impossible_faults, refuse_faults
 from raftkit.suite import load_suite
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 from raftkit.trace import (
     Event,

@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from runner_children import runner_children
 from waiting import children, is_alive, wait_for
 
 from raftkit.cli.commands import run
@@ -36,8 +37,7 @@ def test_nothing_is_left_and_the_search_goes_on(
     )
     wait_for(lambda: runs() > 2)
     (folder,) = scratch.iterdir()
-    workers = [pid for pid in children(search.pid) if "runner" in Path(f"/proc/{pid}/cmdline").read_text()]
-    os.kill(workers[0], signal.SIGKILL)
+    os.kill(runner_children(search.pid)[0], signal.SIGKILL)
     wait_for(lambda: runs() > 6)
     left = children(search.pid)
     search.kill()

@@ -13,12 +13,12 @@ from raftkit.commands.shrink.suite_tree import suite_text, the_test
 from raftkit.contract import locate
 from raftkit.explain.server_names import short_headline
 from raftkit.model import USUAL_MODE, Limits, Result, Verdict
-from raftkit.model.exit_codes import Exit
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
 from raftkit.suite import suites_dir
 from raftkit.suite._step import STEPS
 from raftkit.suite.steps import FaultStep
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 from raftkit.trace import read_trace
 

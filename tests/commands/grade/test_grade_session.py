@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.cli.commands import run
-from raftkit.model.exit_codes import Exit
+from raftkit.support.exit_codes import Exit
 
 RAFT = "class Raft:\n    def start(self, command): ...\n    def get_state(self): ...\n"
 ROSTER = 'Student,ID,SIS Login ID,Section,Lab 2 (78)\n    Points Possible,,,,5\n"One, S",1001,one,A,\n"Six, S",1006,six,A,\n'

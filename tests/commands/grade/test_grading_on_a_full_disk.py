@@ -9,8 +9,8 @@ from typer.testing import CliRunner
 from raftkit.cli import app
 from raftkit.commands.grade.course_tests.runs import CourseBuilds
 from raftkit.model import USUAL_MODE
-from raftkit.model.exit_codes import Exit
 from raftkit.runner.gotest.build import Package
+from raftkit.support.exit_codes import Exit
 from raftkit.worlds.go import _go_command
 
 RUBRIC = "tests_from: handout\nseeds: 1\nparts:\n  2B: 50\n  3A: {points: 50, lab: kvraft}\n"

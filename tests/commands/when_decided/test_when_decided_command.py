@@ -16,12 +16,13 @@ from typing import Any
 
 import pytest
 from raftkit_command import run_raftkit
+from runner_children import runner_children
 from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.commands.when_decided.session import show_if_cheap
-from raftkit.model.exit_codes import Exit
 from raftkit.report.screen.terminal import PlainScreen
+from raftkit.support.exit_codes import Exit
 
 pytestmark = pytest.mark.slow
 
@@ -204,10 +205,11 @@ def test_a_search_that_is_ended_leaves_nothing(
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, env=os.environ | {"TMPDIR": str(temporary)}
     ) as process:
-        while len(workers := children(process.pid)) < 2:
+        while len(runner_children(process.pid)) < 2:
             assert process.poll() is None
             time.sleep(0.01)
+        started = children(process.pid)
         process.send_signal(number)
         assert process.wait(60) == code
-    wait_until_ended(workers)
+    wait_until_ended(started)
     assert (set(os.listdir(folder)), os.listdir(temporary)) == (files, [])

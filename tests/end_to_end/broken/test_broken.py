@@ -6,8 +6,6 @@ child, as far as they let it live, so that the last tests see what all of them h
 """
 
 import os
-import subprocess
-import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -26,10 +24,12 @@ from expectations import (
     story_of,
 )
 from raftkit_command import run_raftkit
+from runner_children import runner_children
 from table import PAGE, missing_from
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner.child.client import RunnerClient
+from raftkit.support.processes.stats import command_cpu_seconds
 
 pytestmark = pytest.mark.slow
 
@@ -38,8 +38,8 @@ LIMITS = Limits(memory_bytes=320 * 2**20)
 ENDED_BY_REAL_TIME = {"never_returns_from_c", "never_returns_from_c_at_import", "spins_in_a_finalizer"}
 """Only these get a short idle limit: on a slow machine, others take more than a second."""
 CHECK_LIMITS = Limits(idle_seconds=1.0, cpu_seconds=20.0)
-LONGEST_SECONDS = 60.0
-"""What any end may cost, the test included, beside other work; alone, the longest takes ten."""
+LONGEST_CPU_SECONDS = 60.0
+"""What any end may cost, the test included; the longest takes ten. On a busy machine, real time may be ten times that."""
 KEPT_BYTES = 30 * 2**20
 DEEDS = [pytest.param(each, id=f"{each.id}-{each.test}") for each in expectations()]
 CONVICTING = {each.test for each in expectations() if each.verdict != REFUSED}
@@ -50,7 +50,7 @@ ACQUITTING = sorted(test for test in CONVICTING if not test.endswith("2N"))
 @pytest.fixture(scope="module")
 def others() -> set[int]:
     """Runner children of other tests that ran in this process before."""
-    return runner_children()
+    return set(runner_children(os.getpid()))
 
 
 @pytest.fixture(scope="module")
@@ -94,11 +94,11 @@ def test_it_ends_as_its_file_says(
     if expectation.id in ENDED_BY_REAL_TIME:
         monkeypatch.setattr("raftkit.runner.child.client.CHECK_LIMITS", CHECK_LIMITS)
         limits = replace(LIMITS, idle_seconds=1.0)
-    began = time.monotonic()
+    began = command_cpu_seconds()
     seen = attempt(child, expectation, limits)
     assert seen.verdict == expectation.verdict, seen.shown
     assert expectation.phrase in seen.shown
-    assert time.monotonic() - began < LONGEST_SECONDS
+    assert command_cpu_seconds() - began < LONGEST_CPU_SECONDS
 
 
 @pytest.mark.parametrize("test", ACQUITTING)
@@ -110,7 +110,7 @@ def test_the_reference_is_acquitted_in_the_same_child(child: RunnerClient, test:
 
 def test_the_reference_has_the_same_trace_as_in_a_fresh_child(child: RunnerClient) -> None:
     """Byte for byte: nothing that was wrong before has left a mark."""
-    fresh = RunnerClient()
+    fresh = RunnerClient(new_python=True)
     try:
         first, second = (run(each, SOUND, "TestPersist12C", 1, LIMITS) for each in (child, fresh))
     finally:
@@ -126,8 +126,8 @@ def test_no_memory_is_kept(child: RunnerClient, memory_at_first: int) -> None:
 
 def test_nothing_is_left_running(child: RunnerClient, others: set[int]) -> None:
     """Of all children that there were, the last one lives."""
-    last = child.start().pid
-    assert runner_children() - others == {last}
+    run(child, SOUND, "TestInitialElection2A", 1, LIMITS)
+    assert set(runner_children(os.getpid())) - others == {child.start().pid}
 
 
 def runner_children() -> set[int]:
@@ -148,7 +148,7 @@ def _command_line(pid: int) -> str:
 @pytest.mark.parametrize("name", ["spins_at_import", "raises_at_import"])
 def test_what_cannot_be_imported_ends_the_command_before_any_test(tmp_path: Path, name: str) -> None:
     """With exit code 4, and a message that names the place."""
-    done = run_raftkit("test", "2A", "--impl", HERE / f"{name}.py", "-j1", cwd=tmp_path, timeout=60)
+    done = run_raftkit("test", "2A", "--impl", HERE / f"{name}.py", "-j1", cwd=tmp_path)
     assert done.returncode == 4, done.stdout + done.stderr
     assert "ContractError: " in done.stdout + done.stderr
     assert f"{name}.py" in done.stdout + done.stderr

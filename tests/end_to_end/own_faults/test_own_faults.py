@@ -22,7 +22,7 @@ from raftkit_command import run_raftkit
 from waiting import wait_for
 
 from raftkit.errors import ContractError
-from raftkit.model.exit_codes import Exit
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go import find_toolchain
 

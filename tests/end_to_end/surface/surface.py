@@ -19,10 +19,10 @@ import raftkit
 from raftkit.cli import app
 from raftkit.commands.zoo import COLUMNS
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS, TOPICS
-from raftkit.model.exit_codes import Exit
 from raftkit.pytest_plugin.options import add_options
 from raftkit.runs.chaos import NEMESES, SERVICES, WORKLOADS
 from raftkit.suite.expressions import FUNCTIONS, NAMES
+from raftkit.support.exit_codes import Exit
 
 ROOT = Path(raftkit.__file__).parents[1]
 ROOMS = (

@@ -8,10 +8,10 @@ from watching import edited, go_lab, marked, watch
 from raftkit.explain.instrumented.delays.timers import silent_senders
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.elections import unelected_leaders
-from raftkit.report import ReportedResult
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import Detail, short_report
 from raftkit.report.files.places import report_json
+from raftkit.report.reported_result import ReportedResult
 
 pytestmark = pytest.mark.slow
 

@@ -7,10 +7,10 @@ import pytest
 from watching import edited, marked, watch
 
 from raftkit.model import CodeBasis
-from raftkit.report import ReportedResult
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import cause_of
 from raftkit.report.failure.source_listing import around_marked, listing
+from raftkit.report.reported_result import ReportedResult
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow

@@ -9,8 +9,8 @@ import pytest
 from watching import watch
 
 from raftkit.model import CodeBasis
-from raftkit.report import ReportedResult
 from raftkit.report.failure.short_failure import short_report
+from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.last_screen import COLUMNS, ROWS, shrunk
 from raftkit.support.paths import impls_dir
 

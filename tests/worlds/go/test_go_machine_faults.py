@@ -9,7 +9,7 @@ import pytest
 from raftkit.cli import doctor
 from raftkit.cli.commands import run
 from raftkit.errors import MachineFault
-from raftkit.model.exit_codes import Exit
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._machine_check import check_machine
 

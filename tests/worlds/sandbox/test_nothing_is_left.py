@@ -5,10 +5,17 @@ import signal
 import subprocess
 import sys
 import time
+from functools import partial
 from pathlib import Path
 
 import pytest
-from waiting import is_alive, wait_until_ended
+from waiting import children, is_alive, wait_for, wait_until_ended
+
+from raftkit.contract import locate
+from raftkit.model import Limits
+from raftkit.runner.child.watchdog import Watchdog
+from raftkit.worlds.sandbox import SandboxProcess, spawn_request_for
+from raftkit.worlds.sandbox._zygote_client import ZygoteClient
 
 pytestmark = pytest.mark.slow
 
@@ -70,3 +77,31 @@ print("runs")
 @pytest.mark.parametrize(("keeper", "printed"), [("alive", b"runs\n"), ("dead", b"")])
 def test_a_world_whose_keeper_died_during_the_lock_down_runs_no_code(keeper, printed):
     assert subprocess.check_output([sys.executable, "-c", LOCKED_IN_LATE, keeper]) == printed
+
+
+# Another thread takes SIGCHLD, so it interrupts no system call of the main thread. The same happens by chance
+# when the signal arrives just before the call.
+UNINTERRUPTED_ZYGOTE = """
+import signal, threading, warnings
+from raftkit.worlds.sandbox import zygote
+
+warnings.simplefilter("ignore", DeprecationWarning)  # about a fork in a process with threads
+threading.Thread(target=threading.Event().wait, daemon=True).start()
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
+zygote.main()
+"""
+
+
+def test_a_keeper_is_reaped_although_its_signal_does_not_interrupt_the_zygote(tmp_path, monkeypatch):
+    (tmp_path / "uninterrupted_zygote.py").write_text(UNINTERRUPTED_ZYGOTE)
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
+    limits = Limits()
+    order = spawn_request_for(locate(str(HOSTILE / "base.py")), "1", limits)
+    zygote = ZygoteClient(module="uninterrupted_zygote")
+    try:
+        process = SandboxProcess(order, limits, partial(Watchdog, limits), zygote)
+        wait_for(lambda: len(children(zygote._zygote.pid)) == 1)  # only the keeper
+        process.end()
+        wait_for(lambda: not children(zygote._zygote.pid))
+    finally:
+        zygote.close()

@@ -16,6 +16,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
+from raftkit.runner.child.template import close_template
 from raftkit.runs.batch.dask.bundle import Bundle, below
 from raftkit.runs.batch.dask.version_check import engine, require_same_version
 from raftkit.runs.batch.workers.task import TaskWorker
@@ -83,6 +84,7 @@ class WorkerFolder:
         self._is_closed = True
         while self._tools:
             self._tools.pop().close()
+        close_template()  # a Dask worker lives on, and should keep no process of ours
         shutil.rmtree(self._folder, ignore_errors=True)
 
 

@@ -113,7 +113,7 @@ class LocalPool(Generic[W]):
         self._spare_children = ExitStack()
 
     def fork_children(self) -> None:
-        """Fork the runner children now, if that is possible: once threads run, each must start a new Python."""
+        """Fork the runner children now, if that is possible: once threads run, this process cannot fork."""
         if can_copy():
             self._spare_children.enter_context(prestarted(min(self.jobs, cores())))
 

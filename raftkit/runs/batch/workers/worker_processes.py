@@ -16,6 +16,7 @@ from typing import Any, Generic, TypeVar
 
 from raftkit.errors import MachineFault
 from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.child.template import close_template
 from raftkit.runs.batch.workers.pool import LocalPool, W
 from raftkit.support.processes.fork import Fork, can_fork
 from raftkit.support.processes.group import wait_for_end
@@ -112,6 +113,7 @@ def _serve(connection: Connection, make_worker: Callable[[ShouldStop], W]) -> No
     with closing(make_worker(connection.poll)) as worker, suppress(EOFError, ConnectionError):
         while True:
             connection.send(_answer(connection.recv(), worker))
+    close_template()  # a fork ends without Python's exit handlers
 
 
 def _answer(work: Callable[[W], T], worker: W) -> T | Exception:

@@ -30,8 +30,8 @@ class LocalDaskCluster:
         return [pid for pid, command in self._processes() if "spawn_main" in command]
 
     def runner_children(self) -> list[int]:
-        """The processes in which tests run."""
-        return [pid for pid, command in self._processes() if "raftkit.runner.child.main" in command]
+        """The processes in which tests run, and their template."""
+        return [pid for pid, command in self._processes() if "raftkit.runner.child." in command]
 
     def worker_folders(self) -> list[Path]:
         """The folders with what was sent."""
