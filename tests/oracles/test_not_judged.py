@@ -273,6 +273,7 @@ def test_a_declared_flag_may_say_the_opposite(is_rejected: bool) -> None:
         ({"term": 1, "rejected": False}, "success", "append.rejected:false"),
         ({"term": 1, "leader": 0, "prv_log_idx": 0}, "prev_log_index", "prv_log_idx"),
         ({"term": 1, "leader_id": 0}, "leader_commit", None),
+        ({"kind": "append", "stamp": 1, "sender": []}, "entries", None),  # only an adapter's own keys
         ({"term": 1, "one": True, "other": True}, "success", None),
         ({"term": 1, '"; evil()': True}, "success", None),
     ],

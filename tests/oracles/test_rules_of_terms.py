@@ -111,6 +111,15 @@ def test_a_candidate_that_asks_again_after_it_has_accepted_its_leader(voter, ter
     assert kinds(StepsDown(), history) == expected
 
 
+def test_only_a_request_for_a_vote_shows_that_a_candidate_goes_on():
+    history = Slow().vote(0, 1, 1, granted=False)
+    for _ in range(2):
+        history.append(2, 0, 1)
+        history.paused_ms += 100
+        beat(history, 1)
+    assert kinds(StepsDown(), history) == []
+
+
 @pytest.mark.parametrize(
     ("send", "term", "reply", "expected"),
     [
