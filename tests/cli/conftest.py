@@ -55,6 +55,6 @@ def raftkit() -> Raftkit:
     """Run ``raftkit`` as a command, in the current folder."""
 
     def run(*arguments: str) -> "subprocess.CompletedProcess[str]":
-        return run_raftkit(*arguments, timeout=60)
+        return run_raftkit(*arguments)
 
     return run

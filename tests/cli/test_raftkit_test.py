@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from waiting import wait_for, wait_until_ended
+from waiting import PATIENCE_SECONDS, wait_for, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.runs.past.lookup import find_run
@@ -340,7 +340,7 @@ def test_an_interrupted_run_keeps_what_it_knows_and_leaves_no_process(
     process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
     wait_for(lambda: count_tests("out.json") >= 1 and len(list(Path().glob("*.pid"))) >= int(jobs))
     process.send_signal(number)
-    output, _ = process.communicate(timeout=30)
+    output, _ = process.communicate(timeout=PATIENCE_SECONDS)
 
     assert process.returncode == 2
     assert output.splitlines()[-1].startswith("INTERRUPTED  ")
@@ -370,7 +370,7 @@ def test_when_nobody_reads_any_more_the_run_ends_quietly(lab) -> None:
     process.stdout.readline()
     process.stdout.close()
 
-    assert process.wait(timeout=30) == 2
+    assert process.wait(timeout=PATIENCE_SECONDS) == 2
     assert process.stderr.read() == ""
     process.stderr.close()
 

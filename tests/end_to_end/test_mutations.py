@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from waiting import PATIENCE_SECONDS
 
 ROOT = Path(__file__).parents[2]
 PYTHON = '''\
@@ -100,9 +101,14 @@ def test_a_command_runs_on_each_bug_in_a_copy_and_goes_on_where_it_stopped(mutat
         mutations.main(["lab", "lab.py:3-5", *command])
 
 
-def test_a_command_that_hangs_is_ended(mutations):
+def test_a_command_that_hangs_is_ended(mutations, monkeypatch):
+    # The first run has no bug and must pass, however long a busy machine takes for it.
+    extra_seconds, wait = iter([PATIENCE_SECONDS, 0]), mutations.wait_for_end
+    monkeypatch.setattr(
+        mutations, "wait_for_end", lambda pid, seconds: wait(pid, seconds + next(extra_seconds))
+    )
     hangs = ["sh", "-c", '[ -z "$MUTATED_FILE" ] || sleep 60']
-    mutations.main(["lab", "lab.py:3-3", "--timeout", "2", "-o", "out", "--", *hangs])
+    mutations.main(["lab", "lab.py:3-3", "--timeout", "0.1", "-o", "out", "--", *hangs])
     assert [row["exit"] for row in mutations.read_rows(Path("out"))] == [None]
 
 

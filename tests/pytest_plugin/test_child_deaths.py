@@ -18,7 +18,9 @@ from raftkit.runner.request import LogEvent, RunRequest
 pytestmark = pytest.mark.slow
 
 ABOUT = RunInfo(part="2A", title="initial election", servers=3)
-LIMITS = Limits(idle_seconds=0.4)
+SHORT_LIMITS = Limits(idle_seconds=0.4)
+HANGS = ("time.sleep(60)", "while True: pass")
+"""Only these bodies get the short limit. Any other may need longer on a busy machine, as when it waits for a pipe."""
 
 
 @pytest.fixture
@@ -32,7 +34,8 @@ def request(tmp_path: Path, body: str, **fields: object) -> RunRequest:
     """A request for an implementation whose ``behave`` has this body."""
     path = tmp_path / f"impl{len(list(tmp_path.iterdir()))}.py"
     path.write_text(f"import os, signal, sys, time\n\ndef behave(request, on_log):\n    {body}\n")
-    plain = {"suite": "2A.yaml", "test": "TestX", "seed": 7, "limits": LIMITS}
+    limits = SHORT_LIMITS if body in HANGS else Limits()
+    plain = {"suite": "2A.yaml", "test": "TestX", "seed": 7, "limits": limits}
     return RunRequest(
         implementation=str(path), trace_file=str(tmp_path / "trace.jsonl"), **{**plain, **fields}
     )
@@ -148,7 +151,7 @@ def test_an_implementation_of_the_wrong_shape_is_refused_and_the_next_one_runs(
 def test_a_module_that_never_finishes_loading_is_a_contract_error(
     child: RunnerClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftkit.runner.child.client.CHECK_LIMITS", LIMITS)
+    monkeypatch.setattr("raftkit.runner.child.client.CHECK_LIMITS", SHORT_LIMITS)
     path = tmp_path / "endless.py"
     path.write_text("while True: pass\n")
 
@@ -201,7 +204,7 @@ def test_a_run_that_is_called_off_ends_the_child_at_once(tmp_path: Path) -> None
     body = f"open({str(tmp_path / 'stop')!r}, 'w'); time.sleep(600)"
 
     with pytest.raises(RunCancelled):
-        child.run(request(tmp_path, body, limits=Limits()), ABOUT)
+        child.run(request(tmp_path, body), ABOUT)
     wait_until_ended([pid])
 
 

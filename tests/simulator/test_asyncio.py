@@ -6,11 +6,15 @@ Each row of the table is a small program. It runs in a real event loop and in ou
 import asyncio
 import gc
 import io
+import selectors
 import subprocess
 import sys
 import textwrap
+import threading
+import time
 import warnings
-from contextlib import redirect_stdout
+from collections.abc import Iterator
+from contextlib import contextmanager, redirect_stdout
 from typing import Any
 
 import pytest
@@ -371,9 +375,11 @@ PROGRAMS = {
             print(await gather(*(loop.run_in_executor(pool, work, n) for n in (3, 4))))
             print(await wrap_future(pool.submit(work, 5)))
         await attempt(to_thread(lambda: 1 / 0))
-        task = create_task(to_thread(work, 6))
+        may_end = threading.Event()
+        task = create_task(to_thread(may_end.wait))
         await sleep(0)
         task.cancel()
+        may_end.set()
         await attempt(task)
         await loop.shutdown_default_executor()
         await attempt(to_thread(work, 7))
@@ -388,7 +394,7 @@ PROGRAMS = {
             for coroutine in (boom(), cancelled()):
                 try: run_coroutine_threadsafe(coroutine, loop).result()
                 except BaseException as error: print(type(error).__name__, error)
-            waits = run_coroutine_threadsafe(sleep(10), loop)
+            waits = run_coroutine_threadsafe(sleep(1000), loop)
             time.sleep(T)
             print(waits.cancel(), waits.cancelled())
         async def cancelled(): raise CancelledError
@@ -515,24 +521,56 @@ def _program(name: str) -> str:
     return f"{HEADER}\nasync def read(variable): return variable.get()\nasync def main():\n{body}\nasyncio.run(main())\n"
 
 
+@contextmanager
+def _punctual_clock() -> Iterator[None]:
+    """Give each thread a clock that counts only the waits that it has asked for.
+
+    On a busy machine, a real loop wakes late and runs timers together that are a step apart. By this clock it is never
+    late. The waits themselves stay real, so that other threads get their turn.
+    """
+    real_sleep = time.sleep
+
+    class Clock(threading.local):
+        now = 0.0
+
+    clock = Clock()
+
+    def monotonic() -> float:
+        clock.now += 1e-6  # of two timers with the same delay, the one that was set first must be due first
+        return clock.now
+
+    def sleep(seconds: float) -> None:
+        real_sleep(seconds)
+        clock.now += seconds
+
+    class Selector(selectors.DefaultSelector):
+        def select(self, timeout: float | None = None) -> Any:
+            events = super().select(timeout)
+            if timeout and not events:
+                clock.now += timeout
+            return events
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(time, "monotonic", monotonic)
+        patch.setattr(time, "sleep", sleep)
+        patch.setattr(selectors, "DefaultSelector", Selector)
+        yield
+
+
 def _real(source: str) -> str:
     out = io.StringIO()
-    with redirect_stdout(out), warnings.catch_warnings():
+    with redirect_stdout(out), warnings.catch_warnings(), _punctual_clock():
         warnings.simplefilter("ignore")
-        try:
-            exec(compile(source, "real.py", "exec"), {"__name__": "real"})
-        except Exception as error:  # a program that depends on moments may meet another moment
-            print(repr(error))
+        exec(compile(source, "real.py", "exec"), {"__name__": "real"})
     return out.getvalue()
 
 
 @pytest.mark.parametrize("name", [*PROGRAMS, *WHOLE])
 def test_behaves_as_real_asyncio_does(lab: Any, name: str) -> None:
-    """The real loop waits for real moments, and may be late on a busy machine: it has a few tries."""
     source = _program(name)
     ours = lab.run(source)
     assert ours
-    assert any(_real(source) == ours for _ in range(5)), f"ours:\n{ours}\nreal:\n{_real(source)}"
+    assert ours == _real(source)
 
 
 # -- time ------------------------------------------------------------------------

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from waiting import PATIENCE_SECONDS
 
 from raftkit.simulator import Kernel, RefusedOperation, guard, unguard
 
@@ -237,13 +238,13 @@ def test_another_real_thread_is_not_the_implementation(watched: Watched, tmp_pat
     go, done = threading.Event(), threading.Event()
 
     def watchdog() -> None:
-        go.wait(10)
+        go.wait(PATIENCE_SECONDS)
         (tmp_path / "x").write_text("x")
         done.set()
 
     def task() -> None:
         go.set()
-        assert done.wait(10)
+        assert done.wait(PATIENCE_SECONDS)
 
     thread = threading.Thread(target=watchdog)
     thread.start()

@@ -33,6 +33,12 @@ def run(*bodies):
         thread.start()
     for thread in threads:
         thread.join()
+
+def until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, "it never happened"
+        time.sleep(0.001)
 """
 
 PROGRAMS = {
@@ -132,7 +138,7 @@ PROGRAMS = {
         with condition, condition:
             thread = Thread(target=waker)
             thread.start()
-            print(condition.wait(5))
+            print(condition.wait(120))
         thread.join()
     """,
     "condition-notify-one-and-all": """
@@ -146,9 +152,10 @@ PROGRAMS = {
         threads = [Thread(target=waiter) for _ in range(5)]
         for thread in threads: thread.start()
         while len(waiting) < 5: time.sleep(0.001)
-        for count in (1, 2):
+        for count, total in ((1, 1), (2, 3)):
             with condition: condition.notify(count)
-            time.sleep(0.02)
+            until(lambda: len(woken) >= total)
+            time.sleep(0.02)  # for any that should not have woken
             print(len(woken))
         with condition: condition.notify_all()
         for thread in threads: thread.join()
@@ -171,7 +178,7 @@ PROGRAMS = {
                 flag.append("set")
                 condition.notify_all()
         Thread(target=setter).start()
-        with condition: print(condition.wait_for(lambda: flag, timeout=5))
+        with condition: print(condition.wait_for(lambda: flag, timeout=120))
     """,
     "conditions-share-a-lock": """
         lock = Lock()
@@ -211,9 +218,9 @@ PROGRAMS = {
         print(event.is_set(), event.wait(), event.wait(0))
         event.clear()
         got = []
-        threads = [Thread(target=lambda: got.append(event.wait(5))) for _ in range(3)]
+        threads = [Thread(target=lambda: got.append(event.wait(120))) for _ in range(3)]
         for thread in threads: thread.start()
-        time.sleep(0.005)
+        until(lambda: len(getattr(event, "_cond", event)._waiters) == 3)  # nothing public shows who waits
         event.set(); event.clear()
         for thread in threads: thread.join()
         print(got, event.is_set())
@@ -252,7 +259,7 @@ PROGRAMS = {
         fired = []
         timer = Timer(0.002, lambda *args, **kwargs: fired.append((args, kwargs)), [1], {"two": 2})
         timer.start(); timer.join()
-        cancelled = Timer(0.002, fired.append, ["never"])
+        cancelled = Timer(120, fired.append, ["never"])
         cancelled.start(); cancelled.cancel(); cancelled.join()
         print(fired, timer.is_alive(), cancelled.finished.is_set())
     """,
@@ -380,24 +387,32 @@ PROGRAMS = {
             return n * n
         with ThreadPoolExecutor(max_workers=4, thread_name_prefix="pool") as pool:
             print(list(pool.map(work, [2, 1, 0])))
-            futures = {pool.submit(work, n): n for n in (4, 0, 2)}
-            print([futures[done] for done in as_completed(futures)])
+            gates = {n: Event() for n in (4, 0, 2)}
+            futures = {pool.submit(gate.wait): n for n, gate in gates.items()}
+            completed = as_completed(futures)
+            for n in (0, 2, 4):
+                Timer(0.002, gates[n].set).start()
+                print(futures[next(completed)])
             bad = pool.submit(work, 3)
             attempt(bad.result)
             print(type(bad.exception()).__name__, bad.done())
-            slow = pool.submit(time.sleep, 0.05)
+            gate = Event()
+            slow = pool.submit(gate.wait)
             attempt(slow.result, timeout=0.001)
             done, left = wait([slow, pool.submit(work, 0)], return_when=FIRST_COMPLETED)
             print(len(done), len(left))
+            gate.set()
             print(pool.submit(lambda: current_thread().name.split("_")[0]).result())
             got = []
             pool.submit(work, 2).add_done_callback(lambda future: got.append(future.result()))
         print(got)
         attempt(pool.submit, work, 1)
         one = ThreadPoolExecutor(1)
-        blocker, waiting = one.submit(time.sleep, 0.01), one.submit(work, 1)
+        gate.clear()
+        blocker, waiting = one.submit(gate.wait), one.submit(work, 1)
         print(waiting.cancel(), waiting.cancelled())
         attempt(waiting.result)
+        Timer(0.01, gate.set).start()
         one.shutdown(wait=True, cancel_futures=True)
         print(blocker.done())
     """,
@@ -411,10 +426,11 @@ PROGRAMS = {
     "sched": """
         import sched
         scheduler, order = sched.scheduler(time.monotonic, time.sleep), []
+        start = time.monotonic()
         for delay, priority, name in ((0.004, 1, "c"), (0.002, 2, "b"), (0.002, 1, "a")):
-            scheduler.enter(delay, priority, order.append, (name,))
+            scheduler.enterabs(start + delay, priority, order.append, (name,))
         scheduler.run()
-        print(len(order), order[-1], scheduler.empty())
+        print(order, scheduler.empty())
     """,
     "low-level-threads": """
         import _thread
@@ -454,7 +470,7 @@ def test_behaves_as_real_threads_do(lab: Any, name: str) -> None:
     """Implementations are written for Python, not for us."""
     source = _indented(PROGRAMS[name])
     ours = lab.run(source)
-    # Real threads on a busy machine may miss a sleep of a few milliseconds: they get another chance.
+    # No program depends on how long a sleep takes. But one counts threads, and those of earlier tests may end meanwhile.
     assert any(_real(source) == ours for _ in range(10)), f"ours:\n{ours}\nreal:\n{_real(source)}"
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from raftkit_command import run_raftkit
+from waiting import PATIENCE_SECONDS
 
 from raftkit.model import seconds
 
@@ -78,8 +79,10 @@ def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> No
         run_raftkit("test", "TestBasicAgree2B", "--impl", "mine.py", "--seed", "1", cwd=tmp_path).returncode
         == 1
     )
-    assert "mine.py:4" in run_raftkit("why", cwd=tmp_path, timeout=30).stdout
-    assert "(raftkit t=" in run_raftkit("debug", cwd=tmp_path, input="exit\n", timeout=30).stdout
+    assert "mine.py:4" in run_raftkit("why", cwd=tmp_path, timeout=PATIENCE_SECONDS).stdout
+    assert (
+        "(raftkit t=" in run_raftkit("debug", cwd=tmp_path, input="exit\n", timeout=PATIENCE_SECONDS).stdout
+    )
 
 
 def test_it_does_not_stop_in_a_try_that_a_copy_excuses(tmp_path):

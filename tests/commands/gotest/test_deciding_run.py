@@ -30,7 +30,7 @@ CHECKED, HARSH = RunMode(checks_rules=True), RunMode(harsh=True)
 ONLY_LATE = {"slow": LATE, "slow+taps": LATE, "slow+taps+ending": LATE}
 
 
-def decide(mode, endings, checks, *, has_taps=True, purpose=None, stop_ns=None):
+def decide(mode, endings, checks, *, has_taps=True, purpose=None, stop_ns=None, end="TIMEOUT"):
     """Return the run that decides, and the names of all runs. ``endings`` and ``checks`` go by these names."""
     made, checked = [], []
 
@@ -41,7 +41,7 @@ def decide(mode, endings, checks, *, has_taps=True, purpose=None, stop_ns=None):
             "ending": program.harsh and program.harsh.last_pause,
         }
         made.append(name := "+".join(trait for trait, has in traits.items() if has) or "plain")
-        ended = SimpleNamespace(name=name, lab_ns=9 if program.harsh else 4, note=lambda kind: "TIMEOUT")
+        ended = SimpleNamespace(name=name, lab_ns=9 if program.harsh else 4, note=lambda kind: end)
         return GoTestRun(program=program, ended=ended, output=None, ending=endings.get(name), histories={})
 
     class TableChecker(RuleChecker):
@@ -118,6 +118,12 @@ def test_in_a_run_that_is_cut_short_only_a_broken_rule_counts(found, kind):
     mode = RunMode(harsh=True, checks_rules=True)
     run, made = decide(mode, ONLY_LATE, {"slow+taps": found}, purpose=ForRuleCheck(), stop_ns=SECOND)
     assert (made, run.failure and run.failure.kind) == ("slow+taps", kind)
+
+
+@pytest.mark.parametrize(("end", "is_cut_short"), [("TIMEOUT", True), ("FAIL", False), (None, False)])
+def test_a_run_that_ends_before_its_stop_is_not_cut_short(end, is_cut_short):
+    run, _ = decide(HARSH, {"slow": RACE}, {}, purpose=ForVariation(), stop_ns=SECOND, end=end)
+    assert (run.was_cut_short, run.failure is None) == (is_cut_short, is_cut_short)
 
 
 def test_a_hunt_without_taps_makes_only_the_slow_run():

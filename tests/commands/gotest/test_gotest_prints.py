@@ -70,7 +70,10 @@ def test_each_ending_has_its_verdict_whatever_was_printed(lab: Path) -> None:
 
 
 def test_the_same_holds_in_real_time(lab: Path) -> None:
-    found = results(lab, "--real", "-j", "1", "--test-limit", "2s", "-run", "AfterUnfinished")
+    """Only the test that hangs gets a short limit, which the others might exceed on a busy machine."""
+    others = "|".join(ending for ending in ENDS if ending != "Hangs")
+    found = results(lab, "--real", "-j", "1", "-run", f"({others})AfterUnfinished")
+    found |= results(lab, "--real", "-j", "1", "--test-limit", "2s", "-run", "HangsAfterUnfinished")
     assert ends(found) == {f"Test{ending}AfterUnfinished": end[1:] for ending, end in ENDS.items()}
 
 

@@ -15,6 +15,7 @@ from raftkit.model import USUAL_MODE, Clock, Limits, Verdict
 from raftkit.runner.gotest import build_tests, find_package, process
 from raftkit.runner.gotest.go_test_output import Numbers, read_output, readable_output
 from raftkit.runner.gotest.verdict import judge
+from raftkit.support.processes.stats import sample_of
 
 SPEAKER = """
 func TestSpeaks2A(t *testing.T) {
@@ -277,6 +278,8 @@ def test_a_test_ends_with_whoever_runs_it(how: signal.Signals, tmp_path: Path) -
     try:
         wait_for(told.exists)
         started = children(running.pid)
+        # On a busy machine, the test program may get this far before the command has set up its guard.
+        wait_for(lambda: all(sample_of(pid).is_asleep() for pid in (running.pid, *started)))
         running.send_signal(how)
         said, _ = running.communicate(timeout=60)
         wait_until_ended(started)

@@ -5,7 +5,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -154,8 +153,7 @@ def test_what_is_known_when_time_is_up_or_somebody_wants_an_end_is_written(
 )
 def test_what_cannot_be_shrunk_is_refused(raftkit: Raftkit, arguments: tuple[str, ...], says: str) -> None:
     """In a sentence, before anything is searched."""
-    began = time.monotonic()
     done = raftkit("shrink", *arguments)
     assert done.returncode == 4
     assert says in done.stderr
-    assert time.monotonic() - began < 60
+    assert done.stdout == ""  # a search prints its failure first

@@ -10,8 +10,10 @@ from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+from waiting import PATIENCE_SECONDS
 
 from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, page
 
@@ -19,7 +21,7 @@ from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgre
 def get(address: str) -> tuple[int, str, Any]:
     """Ask the page's server; status, content and headers."""
     try:
-        with urllib.request.urlopen(address, timeout=10) as answer:
+        with urllib.request.urlopen(address, timeout=PATIENCE_SECONDS) as answer:
             return answer.status, answer.read().decode(), answer.headers
     except urllib.error.HTTPError as error:
         with error:
@@ -91,17 +93,17 @@ def test_a_failures_picture_is_one_click_away(served: LivePage, tmp_path: Path) 
 
 def test_it_ends_when_it_is_closed_and_tells_the_end_first(monkeypatch: pytest.MonkeyPatch) -> None:
     """To a browser that looks on; nobody else is waited for."""
-    monkeypatch.setattr("raftkit.runs.batch.views.live_page.LOOKS_SECONDS", 60.0)
     shown = LivePage()
-    began = time.monotonic()
+    monkeypatch.setattr(shown._has_told_the_end, "wait", wait := Mock())
     shown.close()
-    assert time.monotonic() - began < 60
+    wait.assert_not_called()
     with pytest.raises(urllib.error.URLError):
         get(shown.address)
 
 
 def test_the_page_is_closed_only_after_its_last_answer_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
     """The process exits next, and would cut that answer off."""
+    monkeypatch.setattr("raftkit.runs.batch.views.live_page.LOOKS_SECONDS", PATIENCE_SECONDS)
     shown, order, end_headers = LivePage(), [], BaseHTTPRequestHandler.end_headers
     get(f"{shown.address}state")
 

@@ -5,11 +5,11 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from waiting import wait_for
 
 from raftkit.cli.commands import run
 from raftkit.commands.zoo import COLUMNS, Column
@@ -190,9 +190,7 @@ def test_ctrl_c_keeps_what_is_known_and_leaves_nobody_behind(tmp_path: Path) -> 
     options = ["-j", "2", "--out", "zoo.md", "--headers"]
     hunt = subprocess.Popen([*command, *options], cwd=tmp_path, stdout=subprocess.PIPE, text=True)
     try:
-        deadline = time.monotonic() + 60
-        while not (RECORD.exists() and RECORD.stat().st_size > 1000) and time.monotonic() < deadline:
-            time.sleep(0.05)
+        wait_for(lambda: RECORD.exists() and RECORD.stat().st_size > 1000)
         hunt.send_signal(signal.SIGINT)
         told, _ = hunt.communicate(timeout=60)
     finally:

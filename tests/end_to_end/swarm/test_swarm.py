@@ -8,6 +8,9 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+from raftkit.cli.commands import run as run_command
+from raftkit.commands.shrink.session import Shrinking
+from raftkit.commands.shrink.suite_tree import the_test
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Configuration, Limits, Verdict
 from raftkit.oracles import Configurations, Record
@@ -104,7 +107,17 @@ def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path):
     assert json.loads((tmp_path / "r.json").read_text())["tests"][0]["drawn"] == test.drawn
     assert "setup   servers: 7" in done.stdout
     assert "servers: 7" in run_raftkit("why", cwd=tmp_path).stdout
-    assert run_raftkit("shrink", "-o", "small.yaml", "--for", "20s", "-j", "1", cwd=tmp_path).returncode == 0
+
+    # The whole search is long, and a limit on its time would cut it off sooner on a busy machine.
+    def until_a_fault_is_cut(shrinking, search=Shrinking.run):
+        for cut in search(shrinking):
+            yield cut
+            if len(the_test(shrinking.best.tree).get("background", ())) < len(test.background):
+                return
+
+    monkeypatch.setattr(Shrinking, "run", until_a_fault_is_cut)
+    monkeypatch.chdir(tmp_path)
+    assert run_command(["shrink", "-o", "small.yaml", "--for", "1h", "-j", "1"]) == 0
     (small,) = load_suite(tmp_path / "small.yaml").tests
     assert not small.drawn
     assert len(small.background) < len(test.background)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from raftkit_command import run_raftkit
-from waiting import children, is_alive, wait_for
+from waiting import PATIENCE_SECONDS, children, is_alive, wait_for
 
 from raftkit.cli.commands import run
 from raftkit.model import SCHEDULE
@@ -153,7 +153,7 @@ def test_a_replay_that_is_terminated_leaves_no_process(raftkit: Raftkit) -> None
     wait_for(lambda: replayed.exists() and replayed.stat().st_size)
     started = children(process.pid)
     process.terminate()
-    _, errors = process.communicate(timeout=30)
+    _, errors = process.communicate(timeout=PATIENCE_SECONDS)
 
     assert (process.returncode, errors) == (2, "interrupted\n")
     assert started

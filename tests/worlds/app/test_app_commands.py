@@ -92,7 +92,7 @@ def test_the_page_shows_a_procfile_that_is_read_and_what_the_commands_print(tmp_
     assert read_procfile(tmp_path / "Procfile").client is not None
 
     (changed_example(tmp_path / "tcp", "with_tcp", {}) / "raftkit_adapter.py").unlink()
-    assert run_raftkit("new", "--adapter", ".", cwd=tmp_path / "tcp").stdout.endswith(made)
+    assert new_adapter(tmp_path / "tcp").endswith(made)
 
     command, *shown = session.splitlines()
     changed_example(tmp_path / "impls/apps/with_grpc", "with_grpc", {})

@@ -15,7 +15,7 @@ PORTS = (5000, 5001, 5002)
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("main", "changes"), [("node.py", {}), ("raft.py", {"CALL_SECONDS = 3.0": "CALL_SECONDS = 3 + int(sys.argv[1])"})])  # fmt: skip
-def test_a_project_is_led_to_its_adapter(tmp_path, main, changes):
+def test_a_project_is_led_to_its_adapter(new_adapter, tmp_path, main, changes):
     adapter = changed_example(tmp_path, "with_grpc", changes) / "raftkit_adapter.py"
     adapter.unlink()
     (tmp_path / "node.py").rename(tmp_path / main)
@@ -25,7 +25,7 @@ def test_a_project_is_led_to_its_adapter(tmp_path, main, changes):
     assert "_pb2" not in refused.stdout + refused.stderr
 
     before = set(tmp_path.iterdir())
-    assert run_raftkit("new", "--adapter", ".", cwd=tmp_path).returncode == 0
+    new_adapter(tmp_path)
     assert set(tmp_path.iterdir()) - before == {adapter, tmp_path / "Procfile"}
     assert run_raftkit("test", "TestBasicAgree2B", cwd=tmp_path).returncode == 0
 
@@ -82,9 +82,9 @@ def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(tmp_path):
         "python node.py": "",
     }
     (adapter := socket_raft(tmp_path, "udp", changes) / "raftkit_adapter.py").unlink()
-    done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
-    assert "runs the app" in done.stdout
-    assert "test 2A 2B --profile library --clock-factor 10" in done.stdout
+    output = new_adapter(tmp_path)
+    assert "runs the app" in output
+    assert "test 2A 2B --profile library --clock-factor 10" in output
     assert all(each in adapter.read_text() for each in ("cluster_size = 4", '"127.0.0.1:10000"'))
     assert "To do" not in adapter.read_text()
 

@@ -48,10 +48,8 @@ SHOWN_AS = {
 
 
 @pytest.fixture
-def plug_in(tmp_path, monkeypatch):
+def plug_in(tmp_path, patient_trial):
     """Rename the variables of an example, and let raftkit write its adapter."""
-    monkeypatch.setattr(_trial, "RUN_SECONDS", 600)  # a busy machine must not fail a test
-    monkeypatch.setattr(_trial, "MOST_SECONDS", 600)
 
     def run(example, changes, servers, client_line="", client=""):
         (changed_example(tmp_path, example, changes) / "raftkit_adapter.py").unlink()

@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from waiting import PATIENCE_SECONDS
 
 from raftkit.errors import RunFailed
 from raftkit.model import ChangeRule, InForce, Limits, OptionalParts, Result, Verdict
@@ -41,7 +42,7 @@ from raftkit.worlds.program._process import ended
 
 MS = 1_000_000
 FAR_NS = 1 << 50
-LIMITS = Limits(idle_seconds=0.5)
+LIMITS = Limits()
 DONE = '{"type":"done"}'
 SCRIPT = """#!/bin/sh
 while read -r event; do
@@ -65,13 +66,14 @@ def begin(tmp_path: Path) -> Iterator[Begin]:
         saved: tuple[bytes, bytes] = (b"", b""),
         text: str = "",
         voters: tuple[int, ...] | None = None,
+        limits: Limits = LIMITS,
         **lines: str,
     ) -> ProgramWorld:
         program = tmp_path / "program"
         cases = "\n".join(f"    *'\"type\":\"{event}\"'*) echo '{line}' ;;" for event, line in lines.items())
         program.write_text(text or SCRIPT % cases)
         program.chmod(0o755)
-        start = lambda: ProgramProcess(program, LIMITS, lambda now, sample: Watchdog(LIMITS, now, sample))  # noqa: E731
+        start = lambda: ProgramProcess(program, limits, lambda now, sample: Watchdog(limits, now, sample))  # noqa: E731
         worlds.append(world := ProgramWorld(start, seed=5))
         world.send(CreateServer(1, 1, 1, 3, *saved, voters=voters))
         return world
@@ -302,7 +304,10 @@ def test_a_wrong_answer_about_an_optional_part_is_shown(
     assert summary in raised.summary
 
 
-def test_a_program_that_ends_is_shown_with_its_last_words(begin: Begin) -> None:
+def test_a_program_that_ends_is_shown_with_its_last_words(
+    begin: Begin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftkit.worlds.program._process.END_SECONDS", PATIENCE_SECONDS)
     world = begin(text="#!/bin/sh\necho out of paper >&2\nexit 3\n")
     with pytest.raises(RunFailed) as caught:
         world.run_until(0)
@@ -321,7 +326,7 @@ def test_a_program_that_closes_its_stdout_is_not_said_to_have_been_killed(begin:
 
 
 def test_a_program_that_is_never_done_is_busy(begin: Begin) -> None:
-    world = begin(text="#!/bin/sh\nread -r event\nexec sleep 60\n")
+    world = begin(text="#!/bin/sh\nread -r event\nexec sleep 60\n", limits=Limits(idle_seconds=0.5))
     with pytest.raises(RunFailed) as caught:
         world.run_until(0)
     assert (caught.value.failure.kind, caught.value.verdict) == ("NeverDone", Verdict.BUSY)

@@ -4,12 +4,14 @@ import os
 from collections import deque
 from collections.abc import Callable
 from contextlib import closing
+from functools import partial
 from types import SimpleNamespace
 from typing import Any
 
 import msgspec
 import pytest
 from dask_cluster import WITHOUT_DASK
+from waiting import PATIENCE_SECONDS
 
 from raftkit.commands.grade.execution.worker import GradingWorker
 from raftkit.runs.batch.dask import cluster as dask_cluster
@@ -113,7 +115,10 @@ def test_an_adaptive_cluster_at_rest_starts_a_worker_for_us(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """It has none before there is work; a cluster that never gets one is refused, after a line that says what is awaited."""
-    monkeypatch.setattr(dask_cluster, "CONNECT_SECONDS", 2.0)
+    # This limit is for the first wait for a worker. Connecting to the scheduler may take longer on a busy machine.
+    monkeypatch.setattr(dask_cluster, "CONNECT_SECONDS", 0.5)
+    client = partial(distributed.Client, timeout=PATIENCE_SECONDS, set_as_default=False)
+    monkeypatch.setattr(dask_cluster, "_connected", client)
     monkeypatch.setattr(dask_cluster, "PATIENCE_SECONDS", 1.0)
     options = {
         "n_workers": 0,
