@@ -7,15 +7,16 @@ VENV   := .venv
 BIN    := $(VENV)/bin
 IMPL   ?= impls/reference
 SEEDS  ?= 1..50
-TESTS  ?= --seed 1
+SHARD  ?= 1/1
 
-.PHONY: help lab test test-slow test-ci test-all coverage check bench bench-go isolation repeats stress zoo schema clean
+.PHONY: help lab test test-slow test-ci test-all durations coverage check bench bench-go isolation repeats stress zoo schema clean
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
-	@echo "make test-ci    every test function, with a sample of each large sweep"
+	@echo "make test-ci    the quick tests, and the slow ones that are not marked nightly"
 	@echo "make test-slow  those of them that make test leaves out"
-	@echo "make test-all   every test, with the whole sweeps"
+	@echo "make test-all   every test, and the lowest dependencies; or one part of that: make test-all SHARD=2/4"
+	@echo "make durations  record the time of slow tests: make durations TESTS=tests/oracles"
 	@echo "make coverage   which branches the tests take; needs Python 3.14 or newer"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md and the README's times"
@@ -53,13 +54,21 @@ test: $(VENV)/.with-test
 	$(BIN)/python tests/compile_ahead.py
 	$(BIN)/python -m pytest -n 2 --dist loadfile -m "not slow" --ignore=tests/architecture
 
-test-slow: CHOSEN := -m "slow and not unsampled"
-test-ci:   CHOSEN := -m "not unsampled" --ignore=tests/architecture
+test-slow: CHOSEN := -m "slow and not nightly"
+test-ci:   CHOSEN := -m "not nightly" --ignore=tests/architecture
+test-all:  CHOSEN := --shard=$(SHARD)
+test-all:  AFTERWARDS := $(if $(filter 1/%,$(SHARD)),.ci/lowest-dependencies)
 
 # Many of these tests wait for a time limit, a browser or a cluster. A third worker uses the core meanwhile.
+# tests/tiers.py puts the longest files first, and pytest-xdist must keep that order.
 test-slow test-ci test-all: $(VENV)/.with-dev
 	$(BIN)/python tests/compile_ahead.py
-	$(BIN)/python -m pytest -n 3 --dist loadfile --seed 1 $(CHOSEN) -k "$(KEYWORDS)"
+	$(BIN)/python -m pytest -n 3 --dist loadfile --no-loadscope-reorder $(CHOSEN) -k "$(KEYWORDS)" $(TESTS)
+	$(AFTERWARDS)
+
+durations: $(VENV)/.with-dev
+	$(BIN)/python tests/compile_ahead.py
+	$(BIN)/python tests/durations.py $(TESTS)
 
 # `make coverage TESTS=tests/oracles` measures only some tests.
 coverage: export COVERED_ROOT := $(CURDIR)

@@ -47,9 +47,15 @@ YOUNG_OBJECTS = 20_000
 """New objects before a garbage collection. Python's own 700 is made for programs that allocate far less than a run."""
 
 
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
+    pluginmanager.register(tiers)
+    parser.addoption(
+        "--cpu-times", type=Path, metavar="FILE", help="Write the CPU seconds of each test as JSON."
+    )
+
+
 def pytest_configure(config: pytest.Config) -> None:
-    config.pluginmanager.register(tiers)
-    config.pluginmanager.register(CpuTimes())
+    config.pluginmanager.register(CpuTimes(config.getoption("cpu_times")))
 
 
 @pytest.hookimpl(wrapper=True)

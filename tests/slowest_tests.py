@@ -4,8 +4,10 @@ pytest's own ``--durations`` shows real time, which says little on a busy machin
 a test has started.
 """
 
+import json
 from collections import Counter
 from collections.abc import Generator
+from pathlib import Path
 
 import pytest
 
@@ -49,9 +51,14 @@ def report_lines(seconds_by_test: Counter[str]) -> list[str]:
 
 
 class CpuTimes:
-    """A pytest plugin. Each worker measures its tests, and the controller adds up their reports."""
+    """A pytest plugin. Each worker measures its tests, and the controller adds up their reports.
 
-    def __init__(self) -> None:
+    Args:
+        times_file: Gets the seconds of each test, by its node id.
+    """
+
+    def __init__(self, times_file: Path | None = None) -> None:
+        self._times_file = times_file
         self._began_at = 0.0
         self._seconds_by_test = Counter[str]()
         self._seconds_by_quick_test = Counter[str]()
@@ -79,6 +86,11 @@ class CpuTimes:
             self._has_slow_tests = True
         elif "smoke" not in report.marks:
             self._seconds_by_quick_test[report.nodeid] += report.cpu_seconds
+
+    def pytest_sessionfinish(self, session: pytest.Session) -> None:
+        is_worker = hasattr(session.config, "workerinput")
+        if self._times_file and not is_worker:
+            self._times_file.write_text(json.dumps(self._seconds_by_test), encoding="utf-8")
 
     def pytest_terminal_summary(self, terminalreporter: "pytest.TerminalReporter") -> None:
         slowest = report_lines(self._seconds_by_test) if self._has_slow_tests else []

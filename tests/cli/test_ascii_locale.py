@@ -37,6 +37,7 @@ def python(*arguments: str, cwd: Path) -> str:
     return done.stdout.decode()
 
 
+@pytest.mark.nightly
 def test_a_roster_is_graded(tmp_path):
     (tmp_path / "class").mkdir()
     shutil.copy(impls_dir() / "reference/raft.py", tmp_path / "class/one.py")

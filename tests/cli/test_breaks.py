@@ -68,6 +68,7 @@ def failure(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+@pytest.mark.nightly
 def test_break_at_shows_the_right_server_and_ends_the_same(failure):
     """Its variables are there, time stands still, and afterwards the trace is the same."""
     terminal = Terminal(failure, "replay", "last", "--break-at", "1.0s", "--server", "2")
@@ -81,6 +82,7 @@ def test_break_at_shows_the_right_server_and_ends_the_same(failure):
     assert "REPEATED  the same trace" in terminal.shown
 
 
+@pytest.mark.nightly
 def test_break_on_stops_at_a_vote(failure):
     """A topic with conditions."""
     terminal = Terminal(failure, "replay", "last", "--break-on", "VOTE server=2 term=2")
@@ -92,6 +94,7 @@ def test_break_on_stops_at_a_vote(failure):
     assert "REPEATED  the same trace" in terminal.shown
 
 
+@pytest.mark.nightly
 def test_break_before_failure_stops_shortly_before_it(failure):
     """Within the last 200 ms."""
     terminal = Terminal(failure, "replay", "last", "--break-before-failure")
@@ -100,6 +103,7 @@ def test_break_before_failure_stops_shortly_before_it(failure):
     assert terminal.wait() == 2
 
 
+@pytest.mark.nightly
 def test_breakpoint_stops_under_test_s(tmp_path):
     """In the student's own frame."""
     source = (ROOT / "impls/reference/raft.py").read_text()

@@ -12,7 +12,7 @@ GOOD = (impls_dir() / "reference/raft.py").read_text()
 BROKEN = f"{GOOD}\nRaft.start = lambda self, command: self.misspelt\n"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_pass_of_another_test_leaves_a_failure_open_and_its_own_pass_closes_it(
     tmp_path, monkeypatch, capfd
 ):

@@ -73,6 +73,7 @@ def test_on_a_disk_that_is_read_only_the_run_goes_on_without_traces(small_disk: 
     assert "warning: traces cannot be saved" in output.stdout
 
 
+@pytest.mark.nightly
 @not_under_coverage
 def test_what_was_written_before_the_disk_was_full_stays_whole(lab, monkeypatch) -> None:
     """With a limit on the length of files in the disk's place: the report grows beyond it."""
@@ -148,6 +149,7 @@ def test_an_output_that_nobody_reads_is_an_interruption(lab, raftkit, command: s
     assert (done.returncode, done.stderr) == (2, "")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("closed", [">&-", "2>&-", ">&- 2>&- <&-"])
 @not_under_coverage
 def test_closed_streams_disturb_nothing(lab, closed: str) -> None:
@@ -158,6 +160,7 @@ def test_closed_streams_disturb_nothing(lab, closed: str) -> None:
     assert json.loads(Path("out.json").read_text())["verdict"] == "failed"
 
 
+@pytest.mark.nightly
 def test_a_terminal_that_is_closed_interrupts_the_run(lab) -> None:
     """The window is gone: SIGHUP comes, and every write fails."""
     lab("time.sleep(0.02)")

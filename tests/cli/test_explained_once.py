@@ -28,7 +28,7 @@ def without_names_and_times(screen: str) -> str:
     return re.sub(r"(why|timeline|debug) \w{5}|\s+[\d.]+(?=.*(FAIL|PASS|CPU))", "", screen)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_one_failure_is_watched_with_any_number_of_jobs_and_why_watches_another(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     screens = []
@@ -48,7 +48,7 @@ def test_one_failure_is_watched_with_any_number_of_jobs_and_why_watches_another(
     assert "in request_vote" in run_raftkit("why", "TestManyElections2A").stdout
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_report_for_a_program_has_the_line_of_every_failure(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run_raftkit(*RED, "-j", "1", "--json", "r.json")
@@ -64,7 +64,7 @@ def explain():
 """
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_the_line_of_a_failure_does_not_wait_for_its_explanation(lab, jobs):
     raft = (

@@ -48,6 +48,7 @@ def stress(lab):
     return run(lab, "stress", TEST, "-n", "10", "--seed", "1", "-o", "batch")
 
 
+@pytest.mark.nightly
 def test_stress_names_the_line_once_and_passes(stress):
     done, report = stress
     assert (done.returncode, report["counts"]["passed"], lines_of(report)) == (0, 10, [LINE])
@@ -61,6 +62,7 @@ def test_fields_are_recorded_until_soon_after_the_step_and_why_says_so(lab, stre
     assert step_seconds < float(re.search(r"recording ends at t=([\d.]+)s", listing)[1]) < step_seconds + 1.2
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("options", "code", "word"), [((), 0, "PASS"), (("--fail-on-remarks",), 1, "FAIL")])
 def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:], *options)
@@ -71,6 +73,7 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("command", "level", "tag"),
     [("stress -n 1", "warning", "system-out"), ("test --fail-on-remarks", "error", "failure")],
@@ -116,6 +119,7 @@ main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("arguments", "verdict", "lines"),
     [
@@ -145,6 +149,7 @@ def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, opti
     )
 
 
+@pytest.mark.nightly
 def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
     lowers_term = "                if dropped: self.current_term -= 1; self._save(); self.current_term += 1\n"
     (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, lowers_term + CUTS))
@@ -162,6 +167,7 @@ def test_a_sound_raft_has_no_finding(tmp_path):
     assert (done.returncode, report["checked"]["runs"], report["findings"]) == (0, 1, [])
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("source", "verdict"),
     [

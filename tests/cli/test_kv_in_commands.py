@@ -27,6 +27,7 @@ def write(folder: Path, **files: str) -> Path:
     return folder
 
 
+@pytest.mark.nightly
 def test_a_failure_of_stress_can_be_replayed_read_and_shrunk(tmp_path: Path) -> None:
     def raftkit(*arguments: str) -> str:
         return run_raftkit(*arguments, cwd=tmp_path).stdout
@@ -72,6 +73,7 @@ def test_commands_for_a_raft_refuse_a_service(tmp_path: Path, words: tuple[str, 
     assert f"raftkit {words[0]} tests a Raft, and not a key/value service" in done.stderr
 
 
+@pytest.mark.nightly
 def test_a_grading_gives_points_only_for_the_layers_that_were_handed_in(tmp_path: Path) -> None:
     students = {
         "both": {"raft": RAFT, "kv": SERVICE},
@@ -94,6 +96,7 @@ def test_a_grading_gives_points_only_for_the_layers_that_were_handed_in(tmp_path
     assert "has no key/value service" in (tmp_path / "out" / "students" / "raft" / "report.html").read_text()
 
 
+@pytest.mark.nightly
 def test_the_failure_in_the_manual_is_what_raftkit_prints(tmp_path: Path) -> None:
     page = (Path(__file__).parents[2] / "docs/reference/kv.md").read_text()
     (example,) = re.findall(r"^```\n(NotLinearizable.*?)^```", page, re.DOTALL | re.MULTILINE)

@@ -26,7 +26,7 @@ def test(raftkit):
     return lambda *arguments: raftkit("test", *arguments, "-j", "1", "--json", "r.json")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_from_red_to_the_whole_run(lab, test):
     lab(*fails_if("request.test != 'TestFirst2A' and request.seed == 8"))
     assert test("2A.yaml", "--impl", "raft.py", "--seed", "7", "-n", "2", "--preempt").returncode == 1
@@ -49,7 +49,7 @@ def test_from_red_to_the_whole_run(lab, test):
     assert WHOLE in none.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_run_of_one_test_leaves_the_other_failures(lab, test):
     lab(FAILS)
     test("2A.yaml", "--impl", "raft.py", "--seed", "3")
@@ -59,7 +59,7 @@ def test_a_run_of_one_test_leaves_the_other_failures(lab, test):
     assert runs() == [("TestFirst2A", 3), ("TestThird2A", 3)]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_repeat_that_stops_early_forgets_no_failure(lab, test):
     lab(FAILS)
     test("2A.yaml", "--impl", "raft.py", "--seeds", "1,2")
@@ -76,7 +76,7 @@ def test_a_seed_that_crosses_the_total_limit_is_repeated_with_all_tests(lab, tes
     assert len(runs()) == 3
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_it_works_in_a_folder_below(lab, test, monkeypatch):
     folder = lab(*fails_if("request.test == 'TestThird2A'"))
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")
@@ -99,7 +99,7 @@ def test_without_an_earlier_failure_nothing_runs(lab, test, stored):
     assert ("no test" in done.stderr) is (stored is None)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_other_runs_and_one_that_stops_early_forget_no_failure(lab, test):
     lab(*fails_if("(request.test, request.seed) in (('TestThird2A', 1), ('TestFirst2A', 2))"))
     test("2A.yaml", "--impl", "raft.py", "--seed", "1")
@@ -109,7 +109,7 @@ def test_other_runs_and_one_that_stops_early_forget_no_failure(lab, test):
     assert {("TestThird2A", 1), ("TestFirst2A", 2)} <= set(runs())
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_failures_with_other_options_are_named_and_come_next(lab, test):
     lab(FAILS)
     test("2A.yaml::TestFirst2A", "--impl", "raft.py", "--seed", "1", "--preempt")
@@ -121,7 +121,7 @@ def test_failures_with_other_options_are_named_and_come_next(lab, test):
     assert runs() == [("TestFirst2A", 1)]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_pass_with_other_options_leaves_the_failure_open(lab, test):
     lab(*fails_if("request.mode.oracles == 'all'"))
     test("2A.yaml", "--impl", "raft.py")
@@ -130,7 +130,7 @@ def test_a_pass_with_other_options_leaves_the_failure_open(lab, test):
     assert (test("--lf").returncode, len(runs())) == (1, 3)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_it_repeats_what_stress_has_found(lab, raftkit, test):
     lab(*fails_if("(request.test, request.seed) == ('TestThird2A', 2)"))
     raftkit("stress", "2A.yaml", "--impl", "raft.py", "--seeds", "1..3", "-j", "1")
@@ -161,7 +161,7 @@ def test_an_option_that_chooses_seeds_is_refused(lab, raftkit, arguments):
     assert f"does not work with {arguments.split()[1]}" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(not (packaged_go() or shutil.which("go")), reason="no Go toolchain here")
 def test_gotest_explains_one_bug_once_and_repeats_its_tests(tmp_path, monkeypatch, raftkit):
     shutil.copytree(impls_dir() / "go" / "2022", tmp_path / "lab")
@@ -196,7 +196,7 @@ def test_a_name_that_has_not_failed_leads_to_one_that_has(lab, test):
     assert (none.returncode, "TestSecond2A" in none.stderr) == (5, True)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_each_test_is_repeated_only_with_its_own_seeds(lab, raftkit, test, jobs):
     failing = [("TestThird2A", 1), ("TestFirst2A", 2), ("TestThird2A", 3)]

@@ -148,7 +148,7 @@ def test_after_explore(faults: str, wider: str, monkeypatch: pytest.MonkeyPatch)
     assert " ".join(given[0].wider) == wider
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", ["test 2A.yaml", "stress 2A.yaml -n 1"])
 def test_only_a_pass_has_a_next_step_and_the_verdict_stays_last(command: str, lab, raftkit) -> None:
     lab()

@@ -51,7 +51,7 @@ def printed(output, command):
     return re.findall(rf"raftkit ({command}\b[^`\n]*)", output)[-1]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", ["test", "stress -n 1", "stress -n 1 -o hunt"])
 @pytest.mark.parametrize(
     ("limit", "kind"), [("--test-limit 2s", "TestLimit"), ("--total-limit 3.5s", TOTAL_LIMIT)]
@@ -68,7 +68,7 @@ def test_why_and_its_repeat_work_after_another_run_and_in_a_subfolder(
     assert said(why, 0) == explained  # although this folder now has runs of its own
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_batch_in_an_output_folder_is_the_last_run_and_is_never_pruned(project, monkeypatch):
     said("stress my.yaml --test-limit 2s -n 1 -j 1 -o hunt", 1)
     assert find_run().path == project / "hunt"
@@ -82,7 +82,7 @@ def test_a_batch_in_an_output_folder_is_the_last_run_and_is_never_pruned(project
 
 
 @needs_go
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_gotest_repeats_a_total_limit_with_all_tests_and_advises_nothing_that_is_not_kept(
     tmp_path, monkeypatch
 ):

@@ -84,6 +84,7 @@ def test_the_command_that_a_failure_prints_repeats_it(lab, raftkit) -> None:
     assert command[0] in again.stdout
 
 
+@pytest.mark.nightly
 def test_who_judged_is_a_part_of_what_repeats_a_failure(lab, raftkit) -> None:
     lab("if request.mode.oracles == 'lab':", *(f"    {line}" for line in FAIL_SECOND))
     assert raftkit("test", "2A.yaml", "-j", "1").returncode == 0
@@ -102,6 +103,7 @@ def test_quiet_prints_failures_and_the_last_line_alone(lab, raftkit) -> None:
     assert len(lines) == 9
 
 
+@pytest.mark.nightly
 def test_why_tells_a_failure_in_full(lab, raftkit) -> None:
     lab(*FAIL_SECOND)
     raftkit("test", "2A.yaml", "--seed", "7")
@@ -310,6 +312,7 @@ def test_json_and_junit_reports_are_written(lab, raftkit) -> None:
     assert 'failures="1"' in Path("out.xml").read_text()
 
 
+@pytest.mark.nightly
 def test_suites_that_lie_elsewhere_keep_their_names(
     lab, raftkit, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -325,6 +328,7 @@ def test_suites_that_lie_elsewhere_keep_their_names(
     assert 'classname="suites.2A.yaml" name="TestFirst2A"' in Path("out.xml").read_text()
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("jobs", ["1", "2"])
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 @pytest.mark.sweep(by=["jobs", "number"])
@@ -361,6 +365,7 @@ def test_a_killed_run_leaves_its_results_and_no_process(lab) -> None:
     wait_until_ended(int(path.stem) for path in Path().glob("*.pid"))
 
 
+@pytest.mark.nightly
 def test_when_nobody_reads_any_more_the_run_ends_quietly(lab) -> None:
     lab("time.sleep(0.05)")
     command = [sys.executable, "-m", "raftkit", "test", "2A.yaml", "--seeds", "1..20"]

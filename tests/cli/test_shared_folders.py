@@ -49,7 +49,7 @@ def test_a_run_is_resumed_only_once_at_a_time() -> None:
     assert "1 run done already" in run_raftkit(*resume).stdout
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_second_search_leaves_the_journal_of_the_first_alone() -> None:
     """A new search runs without a journal; --resume is refused."""
     assert run_raftkit(*EXPLORE).returncode == 0

@@ -47,6 +47,7 @@ def screen(folder: Path, *arguments: str, rows: int = ROWS, **environment: str) 
     return re.sub(r"\x1b\[[\d;?]*[A-Za-z]", "", shown.decode()).splitlines()
 
 
+@pytest.mark.nightly
 def test_why_ends_with_the_cause_if_the_text_is_taller_than_the_screen(folder: Path) -> None:
     lines = screen(folder, "why")
     assert max(map(len, lines)) <= COLUMNS
@@ -55,6 +56,7 @@ def test_why_ends_with_the_cause_if_the_text_is_taller_than_the_screen(folder: P
     assert "In short:" not in screen(folder, "why", rows=200)
 
 
+@pytest.mark.nightly
 def test_a_failing_run_ends_with_a_whole_report_and_the_verdict(tmp_path: Path) -> None:
     wrong = str(ROOT / "impls/mutants/forgets_its_log.py")
     rows = screen(
@@ -64,6 +66,7 @@ def test_a_failing_run_ends_with_a_whole_report_and_the_verdict(tmp_path: Path) 
     assert rows[-1].startswith("FAIL  0 passed, 2 failed")
 
 
+@pytest.mark.nightly
 def test_replay_of_a_fix_fits_on_the_screen(folder: Path) -> None:
     lines = screen(folder, "replay", "--impl", "reference")
     assert lines[0].startswith("PASSES NOW  ")
@@ -107,6 +110,7 @@ def test_a_page_of_the_manual_is_laid_out_for_the_pager(folder: Path) -> None:
     assert screen(folder, "docs", "go#editions", PAGER="head -n 1") == ["Editions"]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", ["runs", "runs show", "suites list", "doctor", "test --for 1s"])
 def test_no_line_is_wider_than_the_terminal(folder: Path, command: str) -> None:
     assert max(map(len, screen(folder, *command.split()))) <= COLUMNS

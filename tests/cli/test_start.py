@@ -47,6 +47,7 @@ def imports(*arguments: str, cwd: Path) -> list[str]:
     return [line.rpartition("|")[2].strip() for line in done.stderr.splitlines()]
 
 
+@pytest.mark.nightly
 def test_one_test_imports_nothing_of_other_commands(tmp_path):
     unused = {"rich.console", "jinja2", "xdist", "watchfiles", "distributed"}
     unused |= {
@@ -147,6 +148,7 @@ main()
 """
 
 
+@pytest.mark.nightly
 def test_no_folder_above_the_suite_is_listed(tmp_path):
     """Such a folder may be huge, or not readable."""
     here = tmp_path.resolve() / "lab"
@@ -160,6 +162,7 @@ def test_no_folder_above_the_suite_is_listed(tmp_path):
     assert listed & {here, *here.parents} == {here}
 
 
+@pytest.mark.nightly
 def test_workers_import_neither_pytest_nor_the_harness_again(tmp_path):
     found = imports("test", "2A", "-j", "2", cwd=tmp_path)
     assert [found.count(name) for name in ("pytest", "raftkit.suite", "execnet")] == [1, 1, 1]
@@ -178,6 +181,7 @@ def test_a_forked_child_writes_the_trace_of_a_new_python(tmp_path, jobs):
     assert traces[0] == traces[1]
 
 
+@pytest.mark.nightly
 def test_a_forked_child_that_dies_is_replaced(tmp_path):
     source = (impls_dir() / "reference" / "raft.py").read_text()
     dies = "\n_start = Raft.start\nRaft.start = lambda *arguments: __import__('faulthandler')._sigsegv()\n"

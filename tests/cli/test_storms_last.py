@@ -46,6 +46,7 @@ def ran(folder: Path) -> dict[str, list[int]]:
     return seeds
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_storms_follow_with_two_seeds(lab, raftkit, jobs: str) -> None:
     """However many run at a time, and each is named once."""
@@ -80,6 +81,7 @@ def test_no_storm_runs_only_the_labs_tests(lab, raftkit) -> None:
     assert len(ran(folder)) == LAB
 
 
+@pytest.mark.nightly
 def test_after_a_failure_there_are_none(lab, raftkit) -> None:
     """The run looks as if there were none at all."""
     folder = lab(ONE_FAILS[0], ONE_FAILS[1] % "TestPersist12C")

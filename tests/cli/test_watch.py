@@ -69,7 +69,7 @@ def results(file: Path) -> list[tuple[object, ...]]:
     return [(test["id"], test["seed"], test["verdict"], test["trace_digest"]) for test in tests]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_failure_goes_first_and_results_are_those_of_a_fresh_start(tmp_path):
     raft = tmp_path / "raft.py"
     raft.write_text(NEVER_COMMITS)
@@ -103,7 +103,7 @@ def test_the_failure_goes_first_and_results_are_those_of_a_fresh_start(tmp_path)
     assert results(tmp_path / "watched.json") == results(tmp_path / "fresh.json")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_it_begins_with_the_open_failures_of_its_own_tests(lab, raftkit):
     folder = lab(
         "return dict(verdict=Verdict.FAILED, reason='no', failure=Failure(kind='NoLeader', summary='no'))"
@@ -116,7 +116,7 @@ def test_it_begins_with_the_open_failures_of_its_own_tests(lab, raftkit):
     assert re.findall(r"(?m)^PASS .* seed (\d+)", raftkit("test", "--lf").stdout) == ["48"]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(("end", "code"), [(signal.SIGINT, 2), (signal.SIGKILL, -9)])
 def test_a_save_restarts_a_run_and_no_process_is_left(tmp_path, end, code):
     raft = tmp_path / "raft.py"

@@ -50,6 +50,7 @@ def test_a_pass_opens_with_the_trace_that_it_had():
     ]
 
 
+@pytest.mark.nightly
 def test_changed_code_is_named_and_a_moved_folder_runs_nothing(tmp_path, monkeypatch):
     passes("test", TEST, "--seed", "7")
     with open("raft.py", "a") as source:
@@ -63,6 +64,7 @@ def test_changed_code_is_named_and_a_moved_folder_runs_nothing(tmp_path, monkeyp
     assert (refused.returncode, refused.stdout, "has been moved" in refused.stderr) == (4, "", True)
 
 
+@pytest.mark.nightly
 def test_a_pager_does_not_hide_that_the_code_has_changed(monkeypatch):
     passes("test", TEST, "--seed", "7")
     with open("raft.py", "a") as source:
@@ -84,6 +86,7 @@ def test_a_damaged_record_of_the_passes_is_named():
     assert (refused.returncode, "untraced.json is damaged" in " ".join(refused.stderr.split())) == (4, True)
 
 
+@pytest.mark.nightly
 def test_a_changed_suite_is_noticed():
     suite = "part: X\ntests:\n  TestWait: {title: wait, servers: 3, steps: [sleep: 1s, check_one_leader]}\n"
     Path("own.yaml").write_text(suite)
@@ -92,6 +95,7 @@ def test_a_changed_suite_is_noticed():
     assert "has not given the same run again" in passes("logs", "TestWait").stderr
 
 
+@pytest.mark.nightly
 def test_a_batch_opens_the_seed_that_is_named_or_else_its_lowest():
     passes("stress", TEST, "--seeds", "4..5", "-o", "out", "-j", "1")
     assert "seed 5" in passes("logs", f"out/{TEST}-5").stdout

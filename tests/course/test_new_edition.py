@@ -66,6 +66,7 @@ def test_its_labs_are_found(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert names_a_lab("store")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", ["test TestInitialElection7A", "test TestBasic8A", "gotest kvraft"])
 def test_its_labs_run(lab: Path, command: str) -> None:
     (lab.parent / "sitecustomize.py").write_text(ROW)  # each process of the command needs the row

@@ -76,7 +76,7 @@ def test_the_readme_has_the_figures_of_the_page(monkeypatch):
         bench.with_figures("", page)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_ordinary_raft_passes_and_is_measured(tmp_path):
     code = "import sys, bench; print(*bench.Lab(sys.argv[1], bench.ORDINARY).test_row('test TestPersist12C'))"
     done = in_bench(code, str(tmp_path))

@@ -78,7 +78,7 @@ def test_the_first_mistake_has_the_time_of_its_line(hunts):
     assert hunts.outcome_of(REPORT, lines[0], heading, moments).first_mistake is None
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(sys.platform != "linux", reason="only on Linux does a link give a process its name")
 def test_a_hunt_gets_its_time_beside_the_build_and_is_made_once(tmp_path):
     (tmp_path / "labs/one").mkdir(parents=True)

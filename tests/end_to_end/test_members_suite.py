@@ -119,7 +119,7 @@ def test_a_sound_design_passes_the_reads_that_it_offers(design: str) -> None:
     assert [each.id for each in results if each.not_judged or each.remarks] == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mutant", "test", "cause"), CAUSES)
 def test_a_mutant_fails_with_its_cause_and_the_members(
     mutant: str, test: str, cause: str, tmp_path: Path

@@ -71,6 +71,7 @@ def test_every_wrong_service_is_listed() -> None:
     assert {file.stem for file in (impls_dir() / "kv" / "mutants").glob("*.py")} == {*SERVICES, "kv"}
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", SERVICES)
 def test_a_wrong_service_is_blamed_and_its_call_is_followed(
     name: str, child: RunnerClient, tmp_path: Path
@@ -105,6 +106,7 @@ def test_a_wrong_service_is_blamed_and_its_call_is_followed(
         assert failure.explanation.waits[0].is_handler
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", RAFTS)
 def test_a_wrong_raft_below_a_correct_service_is_blamed(
     name: str, child: RunnerClient, tmp_path: Path
@@ -138,6 +140,7 @@ CHANGES = {
 """By cause: a test, and old and new text of the correct service."""
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("cause", CHANGES)
 def test_a_wrong_clerk_is_blamed_by_its_name(cause: str, child: RunnerClient, tmp_path: Path) -> None:
     test, old, new = CHANGES[cause]
@@ -161,6 +164,7 @@ def test_an_exception_at_a_late_request_shows_that_request(child: RunnerClient, 
     assert any(" arrived late: it was sent at " in each.text for each in failure.explanation.moments[-3:])
 
 
+@pytest.mark.nightly
 def test_a_deadlock_of_a_service_is_shown_as_a_chain(child: RunnerClient, tmp_path: Path) -> None:
     shutil.copy(impls_dir() / "reference" / "raft.py", tmp_path)
     pop = "self._waiters.pop(request, None)"

@@ -173,7 +173,7 @@ def test_an_election_that_comes_too_late(tmp_path):
     assert "0.5 to 1 s" in seen.result.failure.advice
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_flood_of_rpcs(tmp_path):
     """Who sends what to whom, how fast, and what makes it send again."""
     seen = told(tmp_path, MUTANTS / "calls_without_pause.py", "TestInitialElection2A")

@@ -87,6 +87,7 @@ def test_a_copy_shows_that_a_save_lacks_the_vote(package):
     assert "sent a message before it saved" in screen
 
 
+@pytest.mark.nightly
 def test_the_type_of_an_object_is_read_as_the_role(package):
     history = run_with_fields(package, "TestBasicAgree2B").history()
     assert {change.after.role for change in history.changes} == {"follower", "candidate", "leader"}

@@ -36,6 +36,7 @@ def test_a_next_index_with_the_name_of_a_match_index_is_left_out(tmp_path):
     assert Field.MATCH in history.layout.found - history.variables
 
 
+@pytest.mark.nightly
 def test_each_mistake_is_a_finding_with_its_function(tmp_path):
     lab = shutil.copytree(impls_dir() / "go" / "2022", tmp_path / "lab")
     for name, old, new in EDITS:

@@ -80,7 +80,7 @@ WRONG = {
 """The wrong step, or else the kind of failure; and a mutant, or edits of the reference."""
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", SENTENCES)
 def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path, monkeypatch):
     assert name in WRONG, f"Add a Raft that breaks the sentence {name!r} to WRONG in this file."

@@ -143,6 +143,7 @@ def test_a_copy_that_stands_for_election_at_once_clears_nobody(tmp_path):
     assert [result.verdict for result in results] == [Verdict.FAILED] * 3
 
 
+@pytest.mark.nightly
 @slow
 @needs_go
 def test_a_copy_of_a_go_server_answers_in_a_suite():

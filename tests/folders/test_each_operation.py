@@ -32,6 +32,7 @@ SNAPSHOT_COMES_FIRST = (
 )
 
 
+@pytest.mark.nightly
 def test_a_second_attempt_that_appends_to_the_file_of_the_first_is_convicted(run_skeleton):
     failure = run_skeleton(
         "TestSecondAttemptDisk", "kill", APPENDS_TO_A_LEFTOVER, SNAPSHOT_COMES_FIRST
@@ -47,16 +48,19 @@ def test_a_second_attempt_that_begins_anew_passes_and_only_followers_crash(run_s
     assert len({each.server for each in during if type(each) is ServerCrashed}) == 2
 
 
+@pytest.mark.nightly
 def test_a_rename_without_a_sync_fails_with_its_write(run_skeleton):
     results = (run_skeleton(f"TestEachOperationDisk{n}", "power", UNSYNCED_RENAME) for n in (1, 2))
     failure = next(each.failure for each in results if each.verdict.is_failure)
     assert (failure.code.file, failure.code.function) == ("wal.py", "replace")
 
 
+@pytest.mark.nightly
 def test_the_first_start_is_cut_too(run_skeleton):
     assert run_skeleton("TestEachOperationDisk1", "kill", VERSION_FILE).failure.kind == "AssertionError"
 
 
+@pytest.mark.nightly
 def test_a_correct_log_passes_all_sorts_of_loss(run_skeleton):
     result = run_skeleton("TestEachOperationDisk1", "posix")
     losses = [each for each in read_trace(Path(result.trace_file)) if type(each) is PowerLost]

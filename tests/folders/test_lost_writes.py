@@ -26,7 +26,7 @@ UNCHECKED = [("    file.write(HEADER", "    os.write(file.fileno(), HEADER")]
 RETRY = "    try:\n        os.fsync(file.fileno())\n    except OSError:\n        os.fsync(file.fileno())\n"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_correct_log_passes_with_one_trace_for_one_seed(run_skeleton: Run) -> None:
     first, second = (run_skeleton("TestOneServerDisk", "posix", seed=3) for _ in range(2))
     assert (first.verdict, first.warnings) == (Verdict.PASSED, ())
@@ -90,7 +90,7 @@ def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -
         ),
     ],
 )
-@pytest.mark.sweep(by=["disk"])
+@pytest.mark.sweep(by=["disk", lambda cause: cause == "failed_write"])  # a store with that mistake has passed
 def test_a_mistake_is_proved(
     run_skeleton: Run, test: str, disk: str, edits: list[tuple[str, str]], cause: str, line: str
 ) -> None:
@@ -117,7 +117,7 @@ def test_an_update_that_pauses_is_proved_by_leaving_it_out(run_skeleton: Run) ->
     assert any("If this update has not begun" in cause for cause in causes)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(("check", "is_named"), [("len(body) == size", True), ("not data", False)])
 def test_an_update_that_a_failed_write_has_ended_is_named(
     run_skeleton: Run, check: str, is_named: bool
@@ -157,7 +157,7 @@ def test_a_broken_promise_is_blamed_only_on_the_servers_own_files(kind: str, bla
     assert [server for server in range(3) if search._may_blame(server)] == blamed
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_bug_beside_correct_storage_is_not_blamed_on_a_lost_write(run_skeleton: Run) -> None:
     forgets = ("self.records.append(pickle.loads(body))", "pass")
     failure = run_skeleton("TestOneServerDisk", "posix", forgets).failure

@@ -23,7 +23,7 @@ RETRIES_AT_ONCE = (
 )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("edit", "file", "advice"),
     [(KEEPS_A_TORN_RECORD, "wal", "cut an incomplete"), (APPENDS_TO_A_LEFTOVER, "wal.new", "temporary file")],

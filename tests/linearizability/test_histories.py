@@ -124,7 +124,7 @@ def test_nothing_happened() -> None:
     assert check([op(0, "put 1", 0, None, outcome=INFO)], Register()).finding is HistoryVerdict.LINEARIZABLE
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("model", [Register(), ListAppend()], ids=lambda model: model.name)
 def test_ten_thousand_small_histories_as_everybody_can_see(model: Model) -> None:
     """Against every order of every choice, tried one after the other; both findings are common."""
@@ -177,7 +177,7 @@ def test_appends_in_sequence_take_one_step(model: Model) -> None:
     assert found.order == (*appends, read)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_lost_append_among_thousands_is_found_and_told() -> None:
     values = [f"{number:010}" for number in range(5_000)]
     appends = [op(0, f"append {value}", 2 * place, 2 * place + 1) for place, value in enumerate(values)]

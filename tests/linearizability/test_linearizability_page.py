@@ -32,7 +32,7 @@ def test_the_history_on_the_page_is_judged_as_it_says(
     assert capsys.readouterr().out == printed
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_suite_on_the_page_passes_on_the_reference(tmp_path: Path) -> None:
     """Run as users run it, twice, in two processes: the same trace."""
     (suite,) = re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.DOTALL)

@@ -47,6 +47,7 @@ def run(child: RunnerClient, tmp_path: Path, body: str) -> Result:
     return result
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("body", "verdict", "reason"),
     [
@@ -107,6 +108,7 @@ MOVING = (
 )
 
 
+@pytest.mark.nightly
 def test_a_test_that_moves_but_burns_too_much_cpu_times_out(child: RunnerClient, tmp_path: Path) -> None:
     limits = Limits(idle_seconds=60.0, cpu_seconds=0.6)
     result = child.run(request(tmp_path, MOVING + "    while True: pass", limits=limits), ABOUT)

@@ -60,7 +60,7 @@ def test_passes_and_failures_are_reported_in_pytest_s_way(pytester: pytest.Pytes
     assert result.ret == 1
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_drawn_seed_is_said_first_and_is_the_same_in_every_worker(pytester: pytest.Pytester, write) -> None:
     folder = write()
     result = pytester.runpytest_subprocess(
@@ -73,7 +73,7 @@ def test_a_drawn_seed_is_said_first_and_is_the_same_in_every_worker(pytester: py
     result.stdout.fnmatch_lines([f"raftkit: *, seed {report['seed']}"])
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_worker_runs_the_tests_in_suite_order_whatever_they_cost(pytester: pytest.Pytester, write) -> None:
     folder = write("open('order', 'a').write(request.test + '\\n'); time.sleep(0.02)")
     args = (str(folder), "--impl", str(folder), "--result-json", "out")
@@ -101,7 +101,7 @@ def test_the_total_limit_cuts_in_suite_order_and_the_rest_is_not_run(
     assert result.ret == 1
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_wrong_shape_stops_the_run_before_its_first_test(pytester: pytest.Pytester, write) -> None:
     folder = write()
     (folder / "raft.py").write_text("x = 1\n")
@@ -175,7 +175,7 @@ def test_loading_the_plugin_loads_nothing_else() -> None:
     assert "raftkit.report" not in loaded
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_live_logs_are_shown_although_pytest_captures_output(pytester: pytest.Pytester, write) -> None:
     folder = write(
         "from raftkit.runner.request import LogEvent\n"
@@ -187,7 +187,7 @@ def test_live_logs_are_shown_although_pytest_captures_output(pytester: pytest.Py
     result.assert_outcomes(passed=3)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_dead_worker_is_an_inconclusive_test_and_the_rest_goes_on(pytester: pytest.Pytester, write) -> None:
     folder = write("if 'Second' in request.test: os.kill(os.getppid(), 9); time.sleep(30)")
     result = pytester.runpytest_subprocess(

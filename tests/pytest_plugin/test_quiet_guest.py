@@ -29,6 +29,7 @@ def installed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("PYTEST_PLUGINS")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("has_suite", [False, True])
 def test_a_projects_own_options_are_its_own(
     has_suite: bool, pytester: pytest.Pytester, write, monkeypatch: pytest.MonkeyPatch
@@ -64,6 +65,7 @@ def test_an_unknown_option_stays_unknown(pytester: pytest.Pytester) -> None:
     result.stderr.fnmatch_lines(["*unrecognized arguments: --seed*"])
 
 
+@pytest.mark.nightly
 def test_suites_have_the_options(pytester: pytest.Pytester, write) -> None:
     """Named, or in the folder where pytest is started."""
     write()

@@ -402,7 +402,7 @@ def test_the_line_of_a_panic_is_shown_if_another_is_marked(line: int, rows: list
     assert f"  code    raft.go:{line} in f (it stopped here; the bug may be earlier)" in told
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_line_of_a_megabyte_is_cut() -> None:
     huge = "x" * 1_000_000
     explanation = replace(UNKNOWN, broken_by=huge)

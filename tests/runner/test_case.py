@@ -360,7 +360,7 @@ def test_rpcs_without_pause_are_a_flood(run):
     assert "sends RPCs without pause" in result.reason
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_an_oracle_that_a_test_names_does_not_judge_it(run):
     assert run("- sleep: 1s\n", FLOOD, not_judged_by="rpc_flood").verdict is Verdict.PASSED
     assert run("- sleep: 1s\n", FLOOD, not_judged_by="one_vote").verdict is Verdict.FAILED

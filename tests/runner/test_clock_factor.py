@@ -88,7 +88,7 @@ def test_heartbeats_that_the_factor_makes_frequent_get_no_remark(tmp_path: Path)
     assert (result.verdict, result.remarks) == (Verdict.PASSED, ())
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
 def test_a_program_runs_faster(tmp_path: Path) -> None:
     slower = {"= 110_000": "= 1_100_000", "[500_000, 800_000]": "[6_000_000, 9_000_000]"}

@@ -40,7 +40,7 @@ def request_for(folder, suite="2A", test="TestInitialElection2A"):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_an_entry_that_fits_no_request_ends_the_test(tmp_path, monkeypatch):
     monkeypatch.setattr(futile_requests, "MOST_REPEATS", 2_000)
     folder = wrong(tmp_path, *ENTRY_FITS_NO_REQUEST)

@@ -23,6 +23,7 @@ WEAK = (
 )
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "mode", [RunMode(), RunMode(isolate=True), RunMode(apart=True)], ids=["here", "isolated", "apart"]
 )

@@ -162,7 +162,7 @@ def test_the_time_of_a_process_that_still_runs_is_counted():
     assert 0.15 < running <= descendants_cpu_seconds() - before + 0.02
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("options", [["-j", "2"], ["--isolate", "--apart"]])
 def test_the_last_line_has_all_processor_time_of_the_command(tmp_path, options):
     command = [

@@ -42,7 +42,7 @@ def test_a_sleep_may_end_first(tmp_path: Path) -> None:
     assert run(wrong(tmp_path, (waits, sleeper + waits))).warnings == ()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_call_that_is_made_again_and_again(tmp_path: Path) -> None:
     """Its network is gone, so that each one fails, and the thread never ends."""
     retries = "        reply = self._peers[peer].call(method, args)\n"

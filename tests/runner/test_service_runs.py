@@ -109,7 +109,7 @@ def test_a_step_that_cannot_run_is_the_suites_error(tmp_path: Path, steps: str, 
     assert (result.verdict, message in result.reason) == (Verdict.ERROR, True)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_reference_passes_the_whole_part_with_nothing_unjudged() -> None:
     suite = load_suite(suites_dir() / "kv.yaml")
     for test in suite.tests:

@@ -89,7 +89,7 @@ def pauses(made):
     return [event for _, events in made for event in events if type(event) is Held]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("turn", "operations"),
     [
@@ -296,7 +296,7 @@ def examined_failure(implementation, folder, test="TestCrashStorm", seed=1):
     return result.failure, list(read_trace(folder / "trace.jsonl"))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_report_names_the_pause_in_the_gap(tmp_path):
     file = IMPLS / "mutants" / "unlocks_before_it_takes_a_command.py"
     failure, events = examined_failure(file, tmp_path)
@@ -306,7 +306,7 @@ def test_the_report_names_the_pause_in_the_gap(tmp_path):
     assert "Meanwhile its term went from" in failure.pause.text
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_pause_before_a_candidate_leads_is_shown_as_a_stale_check(tmp_path):
     try:
         find_toolchain()

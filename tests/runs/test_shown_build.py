@@ -25,7 +25,7 @@ def run_lab(command, tmp_path, monkeypatch):
     return lambda *more: run([*command.split(), "TestInitialElection2A", "--impl", str(LAB), "-j1", *more])
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @each_command
 def test_only_the_first_build_is_announced_and_each_run_names_its_go(run_lab, capsys):
     for seed, is_first in (("1", True), ("2", False)):

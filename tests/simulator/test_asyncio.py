@@ -861,7 +861,7 @@ def test_a_crash_in_the_middle_closes_all_in_silence(lab: Any, capfd: Any, block
     assert capfd.readouterr() == ("", "")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_two_hundred_lives_leave_nothing_behind(lab: Any) -> None:
     """Servers crash and restart all day: what a dead one held must go with it."""
     kernel = lab.kernel(step_ns=10_000)

@@ -341,7 +341,7 @@ def test_it_costs_next_to_nothing() -> None:
         unguard(kernel)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_in_a_runner_child_python_leaves_no_bytecode(tmp_path: Path) -> None:
     """What implementations import is read from their folders, and nothing is left there."""
     (tmp_path / "lib").mkdir()

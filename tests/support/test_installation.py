@@ -101,7 +101,7 @@ def test_messages_install_the_pinned_go_and_never_look_for_raftkit_in_an_index()
     assert [file for file in sources if re.search("pip install '?raftkit", file.read_text())] == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_install_command_reaches_an_environment_without_pip(tmp_path):
     venv.create(tmp_path / "my env", symlinks=True)
     with zipfile.ZipFile(tmp_path / "tiny-1-py3-none-any.whl", "w") as wheel:
@@ -121,7 +121,7 @@ def test_the_install_command_reaches_an_environment_without_pip(tmp_path):
     assert done.returncode == 0, done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_commands_of_a_failure_run_without_raftkit_on_path_and_with_spaces_in_paths(
     tmp_path, monkeypatch
 ):

@@ -134,7 +134,7 @@ def slow_past(events: list[Event], end: int) -> set[int]:
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @settings(max_examples=400, deadline=None)
 @given(
     draws=st.lists(

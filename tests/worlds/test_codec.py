@@ -318,7 +318,7 @@ ANYTHING = st.recursive(
 )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @settings(max_examples=150, deadline=None, suppress_health_check=list(HealthCheck))
 @given(st.data())
 def test_any_value_in_any_field_comes_out_equal_and_of_the_same_types(types: World, data: Any) -> None:

@@ -41,7 +41,7 @@ def test_a_replica_is_made_anew_from_an_installed_snapshot() -> None:
     assert any(isinstance(event, SnapshotApplied) for ran in runs for event in ran.events)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_gets_that_go_past_the_log_are_convicted() -> None:
     """A leader that was deposed and does not know answers with what was: why gets go through the log."""
     options = WorkloadOptions(reads_through_log=False)
@@ -50,7 +50,7 @@ def test_gets_that_go_past_the_log_are_convicted() -> None:
     assert run(1, leaders_cut_off, servers=5).kind == "passed"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_carrying_out_a_retried_request_twice_is_convicted() -> None:
     """Without sessions an append shows twice: why clients number their requests."""
     options = WorkloadOptions(sessions=False)
@@ -62,7 +62,7 @@ def test_carrying_out_a_retried_request_twice_is_convicted() -> None:
     assert run(1, changeable, model="list_append", unreliable=True).kind == "passed"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_lost_commands_are_convicted_by_clients_alone() -> None:
     """No oracle looks, and the tester's own checks do not either."""
     broken = MUTANTS / "forgets_everything.py"

@@ -119,6 +119,7 @@ def events_of(test: str, folder: Path, seed: int) -> list[Event]:
     return list(read_trace(trace))
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", TESTS)
 @pytest.mark.sweep(by=[lambda test: frozenset(EFFECTS[test])])
 def test_it_bites_and_a_sound_implementation_comes_through(test: str, tmp_path: Path) -> None:

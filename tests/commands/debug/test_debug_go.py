@@ -107,6 +107,7 @@ def test_servers_and_threads_show_the_cluster(failure):
     assert re.search(r"\* goroutine \d+  replication.go:\d+ in AppendEntries", threads)
 
 
+@pytest.mark.nightly
 def test_until_goes_back_also_after_the_end(failure):
     _, _, before, _, late, _, again, wrong, *_ = session(
         failure, "until 1s S2; time; until 1.5s; until 99s; until 1000ms 2; time; until soon"
@@ -130,6 +131,7 @@ def test_until_without_a_time_leads_back_to_the_users_code(own_failure):
     assert "restarted" not in back
 
 
+@pytest.mark.nightly
 def test_a_changed_variable_is_noticed(failure):
     *_, stop, last = session(
         failure, "set rf.currentTerm = 99; continue", "--break-at", "1s", "--server", "2", code=1
@@ -138,6 +140,7 @@ def test_a_changed_variable_is_noticed(failure):
     assert "NOT REPEATED" in last
 
 
+@pytest.mark.nightly
 def test_replay_breaks_on_a_handler_and_on_a_printed_line(failure):
     options = ("--break-on", "append_entries server=1 term=1", "--break-on", "append_entries server=2 term=1")
     assert session(failure, "p rf.me > 0 && args.Term == 1", *options, command="replay", code=2)[1] == "true"
@@ -151,6 +154,7 @@ def test_a_stop_that_never_comes_is_refused(own_failure, option, said):
     assert said in session(own_failure, "", option, code=4)[0]
 
 
+@pytest.mark.nightly
 def test_other_code_is_announced(own_failure):
     first, _ = session(own_failure, "exit", "--impl", str(LAB), code=1)
     assert "another implementation" in first
@@ -158,6 +162,7 @@ def test_other_code_is_announced(own_failure):
     assert "that the report marks" not in first
 
 
+@pytest.mark.nightly
 def test_of_servers_in_processes_of_their_own_one_is_debugged(lab):
     failure = fail(lab, "test", "TestRejoin2B", "--apart")
     first, me, _, last = session(failure, "p rf.me; continue")
@@ -166,6 +171,7 @@ def test_of_servers_in_processes_of_their_own_one_is_debugged(lab):
     assert "\nREPEATED" in last
 
 
+@pytest.mark.nightly
 def test_a_lab_that_prints_much_and_leaves_files_repeats_at_each_start(tmp_path):
     """A file of an earlier start would change the random numbers, or end the run. Its panic is the reported line."""
     begins = "func (rf *Raft) ticker() {"
@@ -187,6 +193,7 @@ def test_a_lab_that_prints_much_and_leaves_files_repeats_at_each_start(tmp_path)
     assert "\nREPEATED" in last
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(not shutil.which("cc"), reason="Go's race detector needs a C compiler")
 def test_a_race_is_debugged_at_its_time_without_the_detector(tmp_path):
     unlocked = {"rf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn rf.currentTerm": "return rf.currentTerm"}
@@ -202,6 +209,7 @@ def start(failure: Path, *options: str, until: str) -> tuple[subprocess.Popen[st
     return process, next(line for line in process.stdout if until in line)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("number", [signal.SIGHUP, *[signal.SIGKILL] * (sys.platform == "linux")])
 def test_no_process_is_left(own_failure, number):
     process, _ = start(own_failure, until="=>")
@@ -212,6 +220,7 @@ def test_no_process_is_left(own_failure, number):
         wait_until_ended(started)
 
 
+@pytest.mark.nightly
 def test_a_client_finds_the_breakpoint_in_place(own_failure):
     """This is Delve's JSON-RPC, which GoLand speaks."""
     process, line = start(own_failure, "--listen", "--port", "0", until="is waiting")

@@ -52,6 +52,7 @@ def test_the_end_of_the_input_ends_the_session(failure):
     assert session(failure, "p self._me", "--server", "2")[1:] == ["2", ""]
 
 
+@pytest.mark.nightly
 def test_a_stop_after_the_end_is_reported(failure):
     assert "without reaching the place" in session(failure, "", "--break-at", "99s")[0]
 
@@ -71,6 +72,7 @@ def test_wrong_options_are_refused(failure, option, said):
     assert said in done.stderr
 
 
+@pytest.mark.nightly
 def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> None:
     shutil.copy(Path(__file__).parents[3] / "impls/reference/raft.py", tmp_path / "reference.py")
     loop = "    def start(self, command):\n        while True: pass\n"
@@ -85,6 +87,7 @@ def test_an_endless_loop_is_shown_without_running_it_again(tmp_path: Path) -> No
     )
 
 
+@pytest.mark.nightly
 def test_it_does_not_stop_in_a_try_that_a_copy_excuses(tmp_path):
     impls = WRONG.parents[1]
     shutil.copy(impls / "reference/raft.py", tmp_path / "reference.py")

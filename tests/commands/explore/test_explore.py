@@ -86,6 +86,7 @@ def test_with_snapshots_a_lost_message_makes_the_leader_send_one(tmp_path: Path)
     assert [event.server for event in after if isinstance(event, SnapshotApplied)] == [1]
 
 
+@pytest.mark.nightly
 def test_a_bug_in_taking_a_snapshot_is_found(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -99,6 +100,7 @@ def test_a_bug_in_taking_a_snapshot_is_found(
     assert "service: snapshotting" in Path("explored.yaml").read_text()
 
 
+@pytest.mark.nightly
 def test_two_candidates_at_the_same_moment_need_no_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -156,6 +158,7 @@ def test_nothing_breaks_the_reference(
     assert journal.read_bytes() == lines
 
 
+@pytest.mark.nightly
 def test_faults_can_be_added_to_all_first_timeouts(tmp_path, monkeypatch, capsys) -> None:
     """Each combination brings runs of its own, and the last line says that they were made."""
     monkeypatch.chdir(tmp_path)

@@ -20,6 +20,7 @@ pytestmark = pytest.mark.slow
 SEARCH = ["explore", "2A", "--servers", "2", "--only", "lost,late", "--impl", "reference", "-j", "1"]
 
 
+@pytest.mark.nightly
 def test_nothing_is_left_and_the_search_goes_on(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -47,6 +48,7 @@ def test_nothing_is_left_and_the_search_goes_on(
     assert f"none of these {runs()} runs failed" in capsys.readouterr().out  # each was made once
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("lost", [1, 2], ids=["while-timeouts-are-measured", "in-the-search"])
 def test_a_worker_that_dies_before_its_first_event_changes_nothing(
     tmp_path, monkeypatch, capsys, lost

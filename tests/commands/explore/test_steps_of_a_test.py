@@ -56,7 +56,7 @@ def result_of(suite: str | Path, test: str, implementation: str) -> Result:
     )  # fmt: skip
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_bug_that_needs_one_more_fault_is_found(capsys: pytest.CaptureFixture[str]) -> None:
     """The test alone passes. What is written fails in the same way, however it was found; a correct Raft passes it."""
     mutant, test = f"{impls_dir()}/mutants/truncates_always.py", "TestFailAgree2B"

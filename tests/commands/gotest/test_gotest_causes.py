@@ -91,6 +91,7 @@ def line_at(lab, file, line):
     return (lab / "src" / file).read_text().split("\n")[line - 1].strip()
 
 
+@pytest.mark.nightly
 def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, monkeypatch):
     monkeypatch.setenv("BUG", "keeps")
     monkeypatch.setenv("FATAL", "1")
@@ -117,6 +118,7 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert "PASSES NOW" in said(lab, "replay", "--impl", ".")[1]
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(not (shutil.which("gcc") or shutil.which("clang")), reason="no C compiler here")
 def test_a_run_with_the_race_detector_is_repeated_without_it(lab, monkeypatch):
     monkeypatch.setenv("BUG", "keeps")
@@ -125,12 +127,14 @@ def test_a_run_with_the_race_detector_is_repeated_without_it(lab, monkeypatch):
     assert line_at(lab, test["failure"]["code"]["file"], test["failure"]["code"]["line"]) == KEEPS
 
 
+@pytest.mark.nightly
 def test_one_bug_is_one_defect(lab, monkeypatch):
     monkeypatch.setenv("BUG", "votes")
     text = gotest(lab, TEST, "TestBackup2B", *ONCE).stdout
     assert re.search(r"1 defect, 2 failed tests: S\d voted for an outdated log", text), text
 
 
+@pytest.mark.nightly
 def test_of_many_seeds_one_is_explained_and_the_others_on_request(lab, monkeypatch):
     monkeypatch.setenv("BUG", "votes")
     summary = gotest(lab, TEST, *ONCE, "-n", "3", "-o", "many").stdout
@@ -144,6 +148,7 @@ def test_of_many_seeds_one_is_explained_and_the_others_on_request(lab, monkeypat
     assert "has no trace" in said(lab, "timeline", moved)[1]
 
 
+@pytest.mark.nightly
 def test_a_missed_agreement_says_what_stood_still(lab, monkeypatch):
     monkeypatch.setenv("BUG", "refuses")
     test = results(lab, TEST, *ONCE)[TEST]
@@ -172,6 +177,7 @@ def test_the_labs_own_log_fatal_is_a_crash(lab, monkeypatch):
     assert failure["last_output"][-1].endswith("this server gives up")
 
 
+@pytest.mark.nightly
 def test_a_hang_at_a_lock_is_explained_by_its_beginning(lab, monkeypatch):
     monkeypatch.setenv("BUG", "locks")
     gotest(lab, TEST, *ONCE, "--json", "report.json")
@@ -182,12 +188,14 @@ def test_a_hang_at_a_lock_is_explained_by_its_beginning(lab, monkeypatch):
     assert [(lab / each["path"]).is_file() for each in defect["places"]][:3] == [True] * 3
 
 
+@pytest.mark.nightly
 def test_a_second_run_may_print_other_numbers(lab, monkeypatch):
     monkeypatch.setenv("BUG", "prints")
     test = results(lab, TEST, *ONCE)[TEST]
     assert test["failure"]["code"]
 
 
+@pytest.mark.nightly
 def test_a_second_run_that_differs_is_not_used(lab, monkeypatch):
     monkeypatch.setenv("BUG", "varies")
     test = results(lab, TEST, *ONCE)[TEST]
@@ -198,6 +206,7 @@ def test_a_second_run_that_differs_is_not_used(lab, monkeypatch):
     assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed other lines") == 1
 
 
+@pytest.mark.nightly
 def test_a_start_that_leaves_the_entry_to_a_goroutine_is_not_blamed(lab, tmp_path, monkeypatch):
     monkeypatch.setenv("BUG", "keeps")
     file = shutil.copytree(lab / "src", tmp_path / "src") / "raft/raft.go"
@@ -211,6 +220,7 @@ def test_a_start_that_leaves_the_entry_to_a_goroutine_is_not_blamed(lab, tmp_pat
     assert "has put it at" not in str(failure["explanation"])
 
 
+@pytest.mark.nightly
 def test_a_pass_is_traced_only_on_request_and_other_names_cause_no_objection(tmp_path):
     lab = shutil.copytree(LAB, tmp_path / "lab")
     for file in lab.glob("src/raft/*.go"):
@@ -226,6 +236,7 @@ def test_a_pass_is_traced_only_on_request_and_other_names_cause_no_objection(tmp
 PLAIN = 'func TestPlain(t *testing.T) { t.Fatal("wrong") }\n'
 
 
+@pytest.mark.nightly
 def test_tests_without_a_part_are_named_after_the_lab_and_an_endless_run_says_so(tmp_path):
     make_package(tmp_path, PLAIN)
     once, endless = (gotest(tmp_path, *way).stdout for way in (ONCE, ("-x", "-j", "1")))
@@ -233,6 +244,7 @@ def test_tests_without_a_part_are_named_after_the_lab_and_an_endless_run_says_so
     assert ["seeds until a test fails" in text for text in (once, endless)] == [False, True]
 
 
+@pytest.mark.nightly
 def test_watch_runs_the_failed_test_first_after_a_save(tmp_path):
     tests = make_package(tmp_path, f"func TestFine(t *testing.T) {{}}\n{PLAIN}") / "src/raft/test_test.go"
     command = [sys.executable, "-m", "raftkit", "gotest", "--watch", "-j", "1"]

@@ -137,6 +137,7 @@ def gotest(folder, *arguments):
     return done, json.loads((folder / "report.json").read_text())
 
 
+@pytest.mark.nightly
 def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_path):
     arguments = "-k", "BusyCrash", "--impl", lab, "--seed", SEEDS_FOR_CRASHES[0]
     assert gotest(tmp_path, *arguments)[0].returncode == 0
@@ -151,6 +152,7 @@ def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_
     assert failures["TestBusyCrashOldRequest"]["pause"]["text"].endswith("until just after a restart")
 
 
+@pytest.mark.nightly
 def test_a_hunt_names_the_save_after_which_a_crash_does_harm(lab, tmp_path):
     done, report = gotest(tmp_path, "TestWithSnapshot", "--impl", lab, "--seed", "1", "-n", "10", "--calm")
     (finding,) = report["findings"]
@@ -177,6 +179,7 @@ def test_a_raft_that_relies_on_its_own_persister_is_not_accused(lab, tmp_path):
     assert (done.returncode, report["findings"]) == (0, [])
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("options", [(), ("--oracles", "all")])
 def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path, options):
     _, report = gotest(tmp_path, "TestOnlyLog", "--impl", lab, *options, "--seed", "1", "-n", "10")
@@ -185,6 +188,7 @@ def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path, options)
     assert checked["only_tester"] >= 5
 
 
+@pytest.mark.nightly
 def test_only_an_agreement_near_the_deadline_gets_a_line_which_opens_its_run(lab, tmp_path):
     arguments = "--impl", lab, "--seed", "1", "-n", "2", "--fail-on-remarks"
     assert "slowest agreement" not in gotest(tmp_path, "TestHalfDeadline", *arguments)[0].stdout

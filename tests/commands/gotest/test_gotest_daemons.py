@@ -30,6 +30,7 @@ func main() { tester.InitDaemon(os.Args[1:], raft.Name) }
 """
 
 
+@pytest.mark.nightly
 @needs_go
 def test_servers_are_built_anew_and_run_in_real_time(tmp_path: Path) -> None:
     """So it is for a tester without sockrpc. A program that lies there may be old; nothing is written beside it."""

@@ -141,6 +141,7 @@ func seed() int64 {
 """
 
 
+@pytest.mark.nightly
 def test_tests_are_repeated_until_one_fails_and_its_seed_repeats_it(tmp_path: Path) -> None:
     """Chance that a tester draws from crypto/rand is the seed's, too."""
     make_package(tmp_path, CHANCE, "math/big math/rand testing")
@@ -215,6 +216,7 @@ def test_a_data_race_is_found_where_it_is_looked_for(
     assert raced["repeat"] == "raftkit gotest TestRaces2A --impl . --race --real --until-fail"
 
 
+@pytest.mark.nightly
 def test_a_lab_without_a_module_is_run_too(tmp_path: Path) -> None:
     """Until 2020 its imports were relative, which Go takes no more outside of GOPATH."""
     make_package(tmp_path, "func TestUp2A(t *testing.T) { labrpc.Up() }\n", "testing ../labrpc")

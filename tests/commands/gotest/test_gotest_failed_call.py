@@ -65,6 +65,7 @@ def sharded(lab):
     return results(lab, "shardkv", "--test-limit", "15s", "--seed", "1", "-j", "1")
 
 
+@pytest.mark.nightly
 def test_a_snapshot_that_comes_as_a_command_breaks_no_rule(tmp_path):
     make_lab(tmp_path, *SNAPSHOTS_OF_2020, ("kvraft/server.go", "op.Number <= kv", "op.Number < kv"))
     failure = failure_of(tmp_path, "kvraft", "TestAfterSnapshot3B", "60s")
@@ -72,6 +73,7 @@ def test_a_snapshot_that_comes_as_a_command_breaks_no_rule(tmp_path):
     assert (failure["explanation"]["cause"], failure["explanation"]["also_seen"]) == ("executed_again", [])
 
 
+@pytest.mark.nightly
 def test_a_broken_rule_that_has_not_touched_the_call_stands_under_also(tmp_path):
     make_lab(tmp_path, ("raft/raft.go", START, START.replace("\n", "\n\trf.commitUpTo(rf.log.last())\n")))
     failure = failure_of(tmp_path, "shardkv", "TestShardNeverArrives")
@@ -80,6 +82,7 @@ def test_a_broken_rule_that_has_not_touched_the_call_stands_under_also(tmp_path)
     assert "CommittedWithoutMajority" in failure["explanation"]["also_seen"][0]
 
 
+@pytest.mark.nightly
 def test_a_call_that_is_always_refused_gets_its_answers_and_no_advice(sharded):
     failure = sharded["TestShardNeverArrives"]["failure"]
     call = failure["explanation"]["call"]
@@ -98,6 +101,7 @@ def test_a_resent_put_is_blamed_on_its_clerk_also_among_groups(sharded):
     assert (wrong_step.operation, wrong_step.result) == (told["call"]["operation"], "ErrVersion")
 
 
+@pytest.mark.nightly
 def test_a_lost_wake_up_shows_the_line_at_which_the_handler_waits(tmp_path):
     late = "\tkv.mu.Unlock()\n\ttime.Sleep(time.Millisecond)\n\tkv.mu.Lock()\n\tif leads {"
     make_lab(tmp_path, ("kvraft/server.go", "\tif leads {", late))
@@ -112,6 +116,7 @@ def test_a_lost_wake_up_shows_the_line_at_which_the_handler_waits(tmp_path):
     assert (applier["function"], applier["machine"]) == ("KVServer.applier", told["call"]["server"])
 
 
+@pytest.mark.nightly
 def test_raftkit_test_shows_a_blocked_applier_beside_the_handler(tmp_path):
     make_lab(tmp_path, ("kvraft/server.go", "make(chan Reply, 1)", "make(chan Reply)"))
     arguments = (
@@ -133,6 +138,7 @@ def test_raftkit_test_shows_a_blocked_applier_beside_the_handler(tmp_path):
     assert "waiting.reply <- " in screen
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "command",
     [
@@ -147,6 +153,7 @@ def test_an_applier_that_waits_for_the_lock_of_its_service_is_shown_with_the_hol
     assert re.search(r"in apply \[Mutex.Lock\]\n(.*\n)? +└ Submit holds kv.mu, and waits in a select", screen)
 
 
+@pytest.mark.nightly
 def test_a_slow_test_is_told_from_a_stuck_one(tmp_path):
     make_lab(tmp_path, ("raft/raft.go", START, "\treturn rf.log.last()"))
     failure = failure_of(tmp_path, "kvraft", "TestManyPuts3A")
@@ -155,6 +162,7 @@ def test_a_slow_test_is_told_from_a_stuck_one(tmp_path):
     assert f"{progress['returned']} calls returned" in told["broken_by"]
 
 
+@pytest.mark.nightly
 def test_long_values_are_shown_where_they_differ(lab):
     screen = gotest(lab, "kvraft", "TestLongValue3A", "--seed", "1").stdout
     assert re.search(r"character 2: expected 'abc01\d+…', received 'ac01", " ".join(screen.split()))

@@ -27,6 +27,7 @@ TWO_BUGS = [
 ]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("edits", "tests"),
     [

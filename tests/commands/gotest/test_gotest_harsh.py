@@ -116,7 +116,7 @@ def found(runs, field="kind"):
     return values
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_only_the_labs_code_is_slow_and_lateness_is_inconclusive(package):
     tests = ["-k", "Late or Speed or TestersLock", "--seed", "1", "-n", "30"]
     done, runs = run(package, "gotest", *tests, "--harsh")
@@ -143,7 +143,7 @@ def test_a_seed_that_fails_without_pauses_fails(package):
     assert run_raftkit("replay", cwd=package, timeout=300).returncode == 0
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_hunt_finds_what_only_slow_places_show_even_without_a_raft(package):
     done, _ = run(package, "gotest", "TestEndsRuntimePanic", "TestEndsOwnPanic", "-n", "10", "--seed", "1")
     (finding,) = json.loads((package / "report.json").read_text())["findings"]
@@ -156,14 +156,14 @@ def test_asking_for_rules_without_a_raft_is_not_passed_over_in_silence(package):
     assert (done.returncode, "no rules are checked" in done.stdout) == (0, True)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_plain_gotest_has_no_slow_places(package):
     assert found(run(package, "gotest", "TestLateLock", "--seed", "1", "-n", "30")[1]) == {
         "TestLateLock": {None}
     }
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_run_fails_only_for_what_slowness_cannot_excuse(package):
     done, runs = run(package, "gotest", "-k", "Ends", "--harsh", "--seed", "1", "-n", "6")
     assert done.returncode == 1
@@ -209,7 +209,7 @@ def lab(tmp_path_factory):
     return folder
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "command",
     [
@@ -230,7 +230,7 @@ def test_a_gap_is_found_named_and_repeated_after_a_new_comment(lab, command):
     assert run_raftkit("replay", cwd=lab, timeout=300).returncode == 0
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_killed_raft_that_keeps_its_lock_fails_a_storm(tmp_path):
     folder = shutil.copytree(LAB, tmp_path / "lab")
     file = folder / "src/raft/raft.go"

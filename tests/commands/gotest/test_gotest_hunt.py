@@ -101,6 +101,7 @@ def hunt(lab):
     return gotest(lab, *HUNT, "-o", "hunt")
 
 
+@pytest.mark.nightly
 @in_go
 def test_a_finding_has_its_line_and_fails_nothing(hunt):
     done, report = hunt
@@ -117,6 +118,7 @@ def test_a_finding_has_its_line_and_fails_nothing(hunt):
     )
 
 
+@pytest.mark.nightly
 @in_go
 def test_a_finding_opens_like_a_failure_and_a_fix_ends_it(lab, hunt):
     def said(*words):
@@ -161,6 +163,7 @@ def test_the_page_shows_a_finding(lab, hunt, monkeypatch, tmp_path):
     assert shown.folder == folder / finding["folder"]
 
 
+@pytest.mark.nightly
 @in_go
 def test_neither_jobs_nor_a_break_change_the_findings(lab, hunt):
     stopped, first = gotest(lab, *HUNT, "-x", "--fail-on-remarks", "-o", "parts", "--junit", "junit.xml")
@@ -183,6 +186,7 @@ def test_the_labs_checks_alone_give_the_same_runs(lab, hunt):
     ]
 
 
+@pytest.mark.nightly
 @in_go
 def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     done, report = gotest(tmp_path, *HUNT, "--impl", str(LAB))
@@ -228,6 +232,7 @@ func TestPatient2B(t *testing.T) {
 """
 
 
+@pytest.mark.nightly
 @in_go
 def test_a_lost_wake_up_is_not_excused_although_the_pauses_go_on(tmp_path):
     waits = "for rf.installed == nil && rf.lastApplied >= rf.commitIndex &&"

@@ -105,6 +105,7 @@ def marked(failure):
     return next(each["text"] for each in code["lines"] if each["line"] == code["line"])
 
 
+@pytest.mark.nightly
 def test_handlers_wait_for_a_reader_that_has_ended(fail):
     _, screen = fail("deaf", "TestRejoin2B")
     assert re.search(
@@ -114,6 +115,7 @@ def test_handlers_wait_for_a_reader_that_has_ended(fail):
     assert not re.search("(?m)^  (fields|note) ", screen)
 
 
+@pytest.mark.nightly
 def test_a_test_that_only_takes_too_long_names_the_holder_of_the_lock(fail):
     failure, screen = fail("deadlock", "TestUnreliableAgree2C", "--test-limit", "15s")
     assert marked(failure) == "rf.wake <- true"
@@ -140,6 +142,7 @@ def test_a_snapshot_without_its_index_is_found_on_the_server_that_the_tester_nam
     assert failure["evidence"] is None
 
 
+@pytest.mark.nightly
 def test_a_flood_is_explained_by_its_beginning(fail, lab):
     failure, _ = fail("term", "TestSnapshotInstall2D", "--test-limit", "5s")
     assert marked(failure).endswith("make([]Entry, 1)}")
@@ -147,6 +150,7 @@ def test_a_flood_is_explained_by_its_beginning(fail, lab):
     assert "REPEATED  the same trace" in run_raftkit("replay", cwd=lab, timeout=300).stdout
 
 
+@pytest.mark.nightly
 def test_the_number_of_waiting_goroutines_does_not_depend_on_the_bytes_of_their_stacks(tmp_path):
     tests = "func TestMany(t *testing.T) { wait(3000) }\nfunc TestTooMany(t *testing.T) { wait(5100) }\n"
     lab = make_package(tmp_path / ("long" * 50), tests)

@@ -46,6 +46,7 @@ def test_in_the_root_a_part_is_of_a_service_that_uses_its_raft(tmp_path: Path) -
     assert "Test (3A): unreliable net, many clients ..." in gotest(source, "3A").stdout
 
 
+@pytest.mark.nightly
 def test_failures_at_one_place_are_a_group_whose_folders_every_command_takes(
     lab: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -129,6 +130,7 @@ def test_tests_run_where_no_results_can_be_kept(tmp_path: Path, lab: Path) -> No
     assert "results are in" not in done.stdout
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("bug", "verdict", "phrases"),
     [

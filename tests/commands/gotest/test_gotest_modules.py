@@ -62,6 +62,7 @@ def test_required_modules_are_found(place: str, tmp_path: Path, monkeypatch: pyt
     assert "... Passed --   1.0" in done.stdout
 
 
+@pytest.mark.nightly
 def test_a_module_that_is_not_here_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """With the command that fetches it, which works although no Go is on PATH."""
     monkeypatch.setenv("PATH", str(tmp_path))

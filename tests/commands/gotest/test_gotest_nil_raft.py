@@ -29,7 +29,7 @@ def test_only_a_sure_nil_from_the_tester_counts(receiver, callers, variant):
     assert failure.variant == variant
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_the_run_still_fails_and_no_line_of_the_raft_is_marked(tmp_path):
     lab = shutil.copytree(LAB, tmp_path / "lab")

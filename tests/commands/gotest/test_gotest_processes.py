@@ -51,7 +51,7 @@ def test_the_complaint_and_the_panic_are_found_in_a_long_output(tmp_path: Path) 
     assert output.dump.startswith("panic: test timed out")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_an_output_without_end_has_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It is read all the time, and what comes then is refused."""
@@ -235,7 +235,7 @@ func TestWrites2A(t *testing.T) {
 """
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_nothing_is_written_beside_the_package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A folder that cannot be written to will do; log files go to a folder that is gone afterwards; -v shows output."""
@@ -305,7 +305,7 @@ def test_our_lab_passes_its_own_tests_and_a_seed_repeats_a_run(tmp_path: Path) -
     assert [line for line in second.stdout.splitlines() if "Passed" in line] == passed
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_a_lab_of_the_newest_layout_is_taken(tmp_path: Path) -> None:
     """The package raft lies in raft1, and its parts are 3A to 3D: 2A means them too."""

@@ -112,6 +112,7 @@ def test_a_run_goes_on_as_it_began(tmp_path: Path, way: tuple[str, ...], clock: 
     assert len(json.loads((tmp_path / "more.json").read_text())["tests"]) == 3
 
 
+@pytest.mark.nightly
 def test_a_sound_lab_and_raftkits_timing_have_no_race(tmp_path: Path) -> None:
     tests = ("TestUnreliableChurn2C", "TestSnapshotInstallCrash2D")
     found = results(tmp_path, *tests, "--impl", str(LAB), "--race", "--seed", "1")
@@ -139,6 +140,7 @@ func (silent) Handle(string, []byte) []byte { return nil }
 """
 
 
+@pytest.mark.nightly
 def test_only_goroutines_of_one_server_race_where_servers_are_processes(tmp_path: Path) -> None:
     """Each server's ticker writes a variable of the package. In the second test, a handler writes it, too."""
     package = shutil.copytree(Path(__file__).with_name("process_lab"), tmp_path / "lab") / "src" / "raft1"

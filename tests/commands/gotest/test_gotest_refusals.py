@@ -45,7 +45,7 @@ def test_a_race_detector_that_cannot_be_linked_is_told(tmp_path: Path) -> None:
     assert "install gcc or clang" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_tests_that_do_not_come_to_the_point_of_telling_their_names_are_refused(tmp_path: Path) -> None:
     """An init function runs before anything is known of the tests."""

@@ -39,6 +39,7 @@ def lab(tmp_path_factory):
     return folder
 
 
+@pytest.mark.nightly
 def test_only_a_students_loop_that_polls_for_long_gets_a_remark(lab):
     found = results(lab, *ONE_SEED)
     assert {test["verdict"] for test in found.values()} == {"passed"}
@@ -56,6 +57,7 @@ def test_each_loop_is_named_and_fails_only_on_request(lab):
     assert (found["TestPolls"]["failure"]["kind"], found["TestOnce"]["verdict"]) == ("PollingLoop", "passed")
 
 
+@pytest.mark.nightly
 def test_a_finding_of_the_checks_that_go_test_runs_is_a_remark(tmp_path):
     make_package(tmp_path, "func TestOne(t *testing.T) {}")
     (tmp_path / "src/raft/debug.go").write_text(

@@ -29,6 +29,7 @@ def failed(lab):
     return results(lab, "shardkv", "--test-limit", "15s", "--seed", "1", "--schedule", "3", "-j", "1")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("test", "name", "change", "comment"),
     [

@@ -85,6 +85,7 @@ def repeating(tmp_path_factory):
     return failures(tmp_path_factory.mktemp("kv"), "kvraft/server.go", "op.Number <= kv", "op.Number < kv")
 
 
+@pytest.mark.nightly
 def test_a_request_that_is_executed_twice_is_named_with_both_indexes(repeating):
     test = repeating["TestAppend3A"]
     failure, told = test["failure"], test["failure"]["explanation"]
@@ -111,6 +112,7 @@ def test_right_answers_get_no_cause_but_the_last_calls(repeating):
     assert "put(k, 'v')" in told["moments"][1]["text"]
 
 
+@pytest.mark.nightly
 def test_a_raft_that_applies_in_the_wrong_order_is_blamed(tmp_path):
     """The test hangs. On a slow machine, 120 s of that would be too long to be explained at once."""
     bug = "raft/raft.go", "CommandIndex: index}", "CommandIndex: index + 1}"

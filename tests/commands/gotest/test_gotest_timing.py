@@ -148,6 +148,7 @@ def test_under_schedule_2_nothing_takes_time(tmp_path: Path) -> None:
     assert old.figures("TestMemManyClients") == {"call_us": 0}
 
 
+@pytest.mark.nightly
 def test_a_failure_after_a_servers_memory_was_measured_needs_real_time(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -130,6 +130,7 @@ def hunt(folder, lab, test, *options):
     return gotest(folder, test, "--impl", lab, "--seed", "1", "-n", "10", "-o", "hunt", *options)
 
 
+@pytest.mark.nightly
 def test_a_hunt_holds_a_call_before_its_arguments_are_encoded(lab, tmp_path):
     done, report = hunt(tmp_path, lab, "TestShares")
     (finding,) = report["findings"]
@@ -140,6 +141,7 @@ def test_a_hunt_holds_a_call_before_its_arguments_are_encoded(lab, tmp_path):
     assert run_raftkit("replay", cwd=tmp_path).returncode == 0
 
 
+@pytest.mark.nightly
 def test_a_hunt_has_slower_messages_and_only_these_let_a_labs_own_panic_count(lab, tmp_path):
     _, report = hunt(tmp_path, lab, "TestHurries")
     (finding,) = report["findings"]
@@ -149,6 +151,7 @@ def test_a_hunt_has_slower_messages_and_only_these_let_a_labs_own_panic_count(la
     assert (done.returncode, report["tests"][0]["failure"]["kind"]) == (1, "Panic")
 
 
+@pytest.mark.nightly
 def test_a_known_hang_is_not_followed_to_the_time_limit_again(lab, tmp_path):
     _, report = hunt(tmp_path, lab, "TestStumbles", "--test-limit", "70s")
     assert [finding["failure"]["kind"] for finding in report["findings"]] == ["TestLimitExceeded"]
@@ -157,6 +160,7 @@ def test_a_known_hang_is_not_followed_to_the_time_limit_again(lab, tmp_path):
     assert len(seeds) == len(set(seeds)) <= 3
 
 
+@pytest.mark.nightly
 def test_a_near_miss_shows_where_the_time_went_and_stays_a_pass(lab, tmp_path):
     done, report = gotest(
         tmp_path, "TestBacklog", "--impl", lab, "--seed", "1", "-n", "2", "--fail-on-remarks"
@@ -166,6 +170,7 @@ def test_a_near_miss_shows_where_the_time_went_and_stays_a_pass(lab, tmp_path):
     assert "wrong step" not in done.stdout
 
 
+@pytest.mark.nightly
 def test_a_clean_hunt_names_the_race_detector(lab, tmp_path):
     done, _ = hunt(tmp_path, lab, "TestBasicAgree2B", "--calm")
     assert [line.split()[-1] for line in done.stdout.splitlines() if line.startswith("next")] == [
@@ -175,6 +180,7 @@ def test_a_clean_hunt_names_the_race_detector(lab, tmp_path):
     assert "--race" in done.stdout
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", ["gotest", "stress"])
 def test_a_failure_is_explained_while_the_runs_go_on(lab, tmp_path, command):
     chosen = {

@@ -47,6 +47,7 @@ def checked(lab):
     return results(lab, *CHECKED, "-o", "checked")
 
 
+@pytest.mark.nightly
 def test_a_step_of_one_group_below_a_service_gets_its_line(lab, checked):
     failure = checked["TestBothGroups3A"]["failure"]
     assert (failure["kind"], failure["explanation"]["cause"]) == ("WrongStep", "vote_cleared")
@@ -60,6 +61,7 @@ def test_a_sound_group_passes_and_so_does_one_beyond_the_limit(checked, test):
     assert (checked[test]["verdict"], checked[test].get("warnings", [])) == ("passed", [])
 
 
+@pytest.mark.nightly
 def test_what_a_killed_raft_applies_to_its_successors_log_is_the_cause(tmp_path):
     lab = shutil.copytree(LAB, tmp_path / "lab")
     edit(lab, "raft/service_test.go", "s.apply(message.", "s.cfg.services[s.server].apply(message.")

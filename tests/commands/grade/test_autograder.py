@@ -102,7 +102,7 @@ def test_a_right_submission_has_all_points(root):
     assert "15 of 15" in done.stdout
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @locked_in
 def test_when_the_time_is_up_at_once_there_are_results_all_the_same(root):
     """The student is told, and no test has a score of zero."""

@@ -69,6 +69,7 @@ def run_of(student, test):
     return next(each for each in student["tests"] if each["name"] == test)["runs"][0]
 
 
+@pytest.mark.nightly
 def test_a_report_has_the_complaint_the_cause_and_the_line(graded):
     folder, students = graded
     failure = run_of(students["keeps"], "TestRejoin2B")["failure"]
@@ -111,6 +112,7 @@ def test_no_line_of_a_test_and_no_path_of_the_grader_is_shown(graded):
     assert not [file for file in reports if str(folder) in file.read_text()]
 
 
+@pytest.mark.nightly
 def test_the_evidence_repeats_and_is_made_once(graded):
     folder, students = graded
     evidence = folder / "grades" / run_of(students["keeps"], "TestRejoin2B")["trace"]
@@ -121,6 +123,7 @@ def test_the_evidence_repeats_and_is_made_once(graded):
     assert (evidence / "trace.jsonl").stat().st_mtime_ns == written
 
 
+@pytest.mark.nightly
 def test_a_failure_is_explained_by_one_more_run_that_must_equal_the_stored_one(graded, tmp_path, monkeypatch):
     folder, students = graded
     run = run_of(students["keeps"], "TestBackup2B")
@@ -164,6 +167,7 @@ def test_damaged_evidence_is_not_explained(graded, tmp_path, name, data):
     assert unexplained_failure(copy) is None
 
 
+@pytest.mark.nightly
 def test_a_dask_worker_finds_the_same_cause(graded, tmp_path):
     distributed = pytest.importorskip("distributed")
     folder, students = graded

@@ -112,6 +112,7 @@ def test_what_virtual_time_cannot_judge_runs_in_real_time(graded):
     assert graded[2]["spins"]["points"] == 11
 
 
+@pytest.mark.nightly
 def test_student_and_grader_can_repeat_a_failure(graded):
     folder, _, students = graded
     run = students["wrong"]["tests"][1]["runs"][0]
@@ -123,6 +124,7 @@ def test_student_and_grader_can_repeat_a_failure(graded):
         assert (done.returncode, "REPEATED" in done.stdout) == (0, True), done.stdout + done.stderr
 
 
+@pytest.mark.nightly
 def test_a_missing_lab_fails_only_its_tests_and_new_tests_are_run_again(tmp_path):
     make_course(tmp_path, {"both": raft() | SERVICE, "one": raft()}, RUBRIC.replace("}", ", 3A: 100}"))
     assert [each["points"] for each in grade(tmp_path)[1].values()] == [101, 1]
@@ -145,6 +147,7 @@ def test_a_module_that_this_machine_lacks_leaves_the_points_of_its_lab_undecided
     assert (student["points"], [part["points"] for part in student["parts"]]) == (None, [1, None])
 
 
+@pytest.mark.nightly
 def test_a_dask_worker_runs_the_courses_tests(tmp_path):
     distributed = pytest.importorskip("distributed")
     make_course(tmp_path, {"wrong": raft()})

@@ -110,6 +110,7 @@ def test_every_student_has_forms_of_its_own(folder: Path, whole: subprocess.Comp
         assert (own / "junit.xml").read_bytes().startswith(b"<?xml")
 
 
+@pytest.mark.nightly
 def test_killed_twice_and_resumed_with_other_jobs_it_is_the_same(
     folder: Path, whole: subprocess.CompletedProcess[str]
 ) -> None:

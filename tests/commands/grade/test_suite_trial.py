@@ -52,7 +52,7 @@ def grade(pool: FakePool):
     return read_gradebook(Path("out")).to_decide, [name for name, _, _ in pool.made if name != "ada"]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_only_the_unfair_test_fails_a_design_and_its_command_shows_that(tmp_path):
     Path("mine.yaml").write_text(SUITE + FAIR)
     trials = SuiteTrials(load_rubric(tmp_path / "rubric.yaml"), tmp_path, SCHEDULE)

@@ -127,7 +127,7 @@ def test_no_student_is_graded_until_the_solution_gets_all_points(tmp_path):
     assert [(each["key"], each["points"]) for each in students] == [("one", 1)]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_module(tmp_path):
     module = "example.org/somebody/with/a/long/name/logging"
     needs = raft(imports=f'_ "{module}"') | {"go.mod": f"{COURSE['go.mod']}require {module} v1.0.0\n"}

@@ -59,7 +59,7 @@ def stored():
     return [load_needs(file.parent) for file in LAST.glob(f"*/{NEEDS_FILE}")]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_test_stress_and_why_say_the_same_with_any_number_of_jobs():
     code, text = failing("test", "-j", "1", "--json", "r.json")
     assert (code, f"needs {EVEN}" in text, " setup " in text) == (1, True, False), text
@@ -75,7 +75,7 @@ def test_test_stress_and_why_say_the_same_with_any_number_of_jobs():
 
 
 @pytest.mark.parametrize(("part", "bound"), [("2A", ""), ("swarm", "0"), ("swarm", "many")])
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_without_a_search_the_settings_are_listed(monkeypatch, part, bound):
     monkeypatch.setenv(BOUND_VARIABLE, bound)
     Path("drawn.yaml").write_text(SUITE.format(part=part))
@@ -92,7 +92,7 @@ def stored_defects(monkeypatch):
     return find_defects([replace(record("TestDrawn1", "ElectedWithoutMajority"), folder="TestDrawn1-1")])
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_ctrl_c_ends_only_the_search(monkeypatch):
     defects, warnings = stored_defects(monkeypatch), []
     monkeypatch.setattr(
@@ -113,7 +113,7 @@ def test_a_search_that_is_too_slow_or_cannot_tell_two_defects_apart_gives_no_row
     assert (stored(), warnings) == ([], [])
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_single_run_leaves_the_search_to_why_which_makes_it_once(monkeypatch):
     monkeypatch.delenv(BOUND_VARIABLE)
     code, text = failing("test")
@@ -124,7 +124,7 @@ def test_a_single_run_leaves_the_search_to_why_which_makes_it_once(monkeypatch):
     assert list(LAST.glob(f"*/{OPEN_SEARCH_FILE}")) == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_command_searches_with_a_fifth_of_its_work(monkeypatch):
     defects, costs = stored_defects(monkeypatch), []
     run = Repeats._run

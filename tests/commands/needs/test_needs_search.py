@@ -187,7 +187,7 @@ def storms():
     return [test for test in tests if test.drawn or is_storm(test.part, test.id)]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_each_storm_stays_a_valid_test_without_each_of_its_ingredients():
     for test in storms():
         tree = isolate_test(suites_dir() / f"{test.part}.yaml", test.id, SCHEDULE)

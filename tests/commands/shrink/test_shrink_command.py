@@ -81,6 +81,7 @@ tests:
 """
 
 
+@pytest.mark.nightly
 def test_of_a_run_the_first_that_failed_is_shrunk(raftkit: Raftkit) -> None:
     """What was vacuous says nothing against anybody; named, it is refused. So it is for all who take a run."""
     Path("two.yaml").write_text(TWO)
@@ -95,6 +96,7 @@ def test_of_a_run_the_first_that_failed_is_shrunk(raftkit: Raftkit) -> None:
     assert "does not fail with mine.py and seed 1: it ends as vacuous" in refused.stderr
 
 
+@pytest.mark.nightly
 def test_what_is_found_does_not_depend_on_how_many_run_at_a_time(raftkit: Raftkit) -> None:
     """The same file, with one and with three; also from a test and a seed, without a run before."""
     texts = []
@@ -109,6 +111,7 @@ def test_what_is_found_does_not_depend_on_how_many_run_at_a_time(raftkit: Raftki
     assert texts[0] == texts[1]
 
 
+@pytest.mark.nightly
 def test_a_file_that_is_there_stays(raftkit: Raftkit) -> None:
     """What somebody has kept, and changed, is not written over; only where a name was given."""
     Path("TestPersist12C-1.yaml").write_text("mine")
@@ -119,6 +122,7 @@ def test_a_file_that_is_there_stays(raftkit: Raftkit) -> None:
     assert load_suite("TestPersist12C-1.yaml").tests[0].id == "TestPersist12C"
 
 
+@pytest.mark.nightly
 def test_what_is_known_when_time_is_up_or_somebody_wants_an_end_is_written(
     raftkit: Raftkit, tmp_path: Path
 ) -> None:

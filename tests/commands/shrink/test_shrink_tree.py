@@ -55,6 +55,7 @@ _trees = st.recursive(
 )
 
 
+@pytest.mark.nightly
 @given(st.dictionaries(_plain, _trees, min_size=1, max_size=4))
 def test_any_tree_that_is_written_reads_as_it_was(made: dict[str, Tree]) -> None:
     """Whatever a suite may hold; a text in quotation marks keeps them."""

@@ -47,7 +47,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", [line for line in commands() if "--resume" not in line])
 def test_the_pages_commands_run(folder: Path, raftkit, command: str) -> None:
     """On the broken version where the page looks for a failure or a difference, else on the sound one."""

@@ -99,7 +99,7 @@ def test_streams_that_begin_later_and_pauses_that_were_drawn_ahead_change_too() 
     assert len(set(first_pauses)) > 1
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_continuation_that_never_ends_is_ended_and_has_failed(tmp_path: Path) -> None:
     """It loops in C, where only the watchdog sees it. A search that nobody asked for gives up there."""
     request = with_start(tmp_path, "", "re.match('(a*)*b', 'a' * 99)")

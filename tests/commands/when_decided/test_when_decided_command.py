@@ -75,6 +75,7 @@ def copy(failed: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Calla
     return make
 
 
+@pytest.mark.nightly
 def test_the_moment_is_printed_kept_and_the_same_with_any_number_of_workers(
     copy: Callable[..., Path],
 ) -> None:
@@ -93,6 +94,7 @@ def test_the_moment_is_printed_kept_and_the_same_with_any_number_of_workers(
     assert ((folder / "result.json").read_bytes(), (folder / "trace.jsonl").read_bytes()) == (result, trace)
 
 
+@pytest.mark.nightly
 def test_a_result_that_cannot_be_saved_is_printed(copy: Callable[..., Path]) -> None:
     folder = copy(NO_CAUSE)
     (folder / "decided.json").mkdir()  # permissions do not stop root
@@ -172,6 +174,7 @@ def test_a_search_that_started_by_itself_says_so_when_it_gives_up(
     assert not (folder / "decided.json").exists()
 
 
+@pytest.mark.nightly
 def test_a_single_failure_without_a_cause_is_searched_in_a_terminal(failed: Path, tmp_path: Path) -> None:
     """The recorded time is left out of it, so that a busy machine does not fail this test."""
     code = f"import raftkit.commands.when_decided.session as s; s.START_SECONDS = 999; {COMMAND[-1]}"

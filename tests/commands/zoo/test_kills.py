@@ -105,6 +105,7 @@ def test_a_mutant_says_what_is_wrong_and_which_rule_that_breaks(mutant: Mutant) 
     assert ({"library"} if mutant.has_parts else {"lab", "oracles"}) <= set(mutant.caught) <= set(COLUMNS)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("mutant", "column", "caught"), [pytest.param(*kill, id=kill[0].name) for kill in KILLS]
 )

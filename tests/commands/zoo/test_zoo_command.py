@@ -181,7 +181,7 @@ def test_what_passed_under_stricter_eyes_is_not_run_again(
     capsys.readouterr()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_ctrl_c_keeps_what_is_known_and_leaves_nobody_behind(tmp_path: Path) -> None:
     """Exit code 2, a record of whole lines, and neither page nor headers from half a hunt."""
     zoo()

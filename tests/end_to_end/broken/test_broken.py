@@ -130,21 +130,7 @@ def test_nothing_is_left_running(child: RunnerClient, others: set[int]) -> None:
     assert set(runner_children(os.getpid())) - others == {child.start().pid}
 
 
-def runner_children() -> set[int]:
-    """The runner children of this process."""
-    lines = subprocess.run(["ps", "-eo", "pid=,ppid="], capture_output=True, text=True, check=True).stdout
-    processes = [line.split() for line in lines.splitlines()]
-    ours = {int(pid) for pid, parent in processes if parent == str(os.getpid())}
-    return {pid for pid in ours if "raftkit.runner.child.main" in _command_line(pid)}
-
-
-def _command_line(pid: int) -> str:
-    try:
-        return Path(f"/proc/{pid}/cmdline").read_bytes().replace(b"\0", b" ").decode()
-    except OSError:  # ps itself has ended by now
-        return ""
-
-
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["spins_at_import", "raises_at_import"])
 def test_what_cannot_be_imported_ends_the_command_before_any_test(tmp_path: Path, name: str) -> None:
     """With exit code 4, and a message that names the place."""

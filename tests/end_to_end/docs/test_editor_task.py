@@ -12,7 +12,7 @@ import pytest
 ROOT = Path(__file__).parents[3]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", ["test --seed 1", "stress --seeds 1,2"])
 def test_the_task_finds_the_line_of_a_crash(command, tmp_path):
     page = (ROOT / "docs/reference/json.md").read_text()

@@ -142,7 +142,7 @@ def lighter_commands() -> list[tuple[str, str]]:
     return list(dict.fromkeys(found))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(("lab", "command"), lighter_commands())
 def test_the_command_runs(folder: Path, lab: str, command: str) -> None:
     command = command.replace("FAILED", str(folder / "failed"))
@@ -150,7 +150,7 @@ def test_the_command_runs(folder: Path, lab: str, command: str) -> None:
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_race_on_the_page_is_told_so(folder: Path) -> None:
     """Every line of the example, in its order."""
     (folder / "race").mkdir()

@@ -28,7 +28,7 @@ def test_every_action_is_pinned_to_a_version(steps):
     assert all("@v" in step["uses"] for step in steps if "uses" in step)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(
     isolation_here().level not in (Level.SEALED, Level.FILTERED), reason="this machine locks nothing in"
 )

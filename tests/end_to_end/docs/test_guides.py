@@ -29,7 +29,7 @@ def test_a_guide_is_short(guide):
     assert len(pages()[guide].read_text().split()) < 1400
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("guide", ["python-student", "engineer"])
 def test_a_guide_quotes_what_its_commands_print(tmp_path, guide):
     """The session with an app needs gRPC, and runs in tests/worlds/app."""
@@ -46,7 +46,7 @@ def test_a_guide_quotes_what_its_commands_print(tmp_path, guide):
         assert is_quoted_from(quote, done.stdout), f"{command}\n{done.stdout}"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_teacher_grades_and_regrades(tmp_path):
     """With one test in the place of the four parts. The code is ours, so it needs no sandbox."""
     rubric, decision = blocks("teacher", "yaml")

@@ -42,7 +42,7 @@ def folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_readme_quotes_what_its_commands_print(folder):
     """The tutorial's test has the lab for the third example, that of gotest."""
     *examples, last = COMMAND.findall("".join(blocks(README, "console")))
@@ -52,7 +52,7 @@ def test_the_readme_quotes_what_its_commands_print(folder):
         assert is_quoted_from(quote, printed), printed
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_readmes_stress_loop_and_grading_run(folder):
     """Both get less to do."""
     stress, grade = re.findall(r"^raftkit .*", "".join(blocks(README, "sh")), re.MULTILINE)

@@ -52,7 +52,7 @@ def test_the_workflow_fails_where_there_is_no_raft(tmp_path, command):
     assert "\n::error title=" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_workflow_fails_a_wrong_python_raft_and_keeps_its_timeline(tmp_path):
     shutil.copy(ROOT / "impls/skeleton/raft.py", tmp_path)
     done = run_step(tmp_path, *FOR_PYTHON, "TestInitialElection2A")
@@ -61,7 +61,7 @@ def test_the_workflow_fails_a_wrong_python_raft_and_keeps_its_timeline(tmp_path)
     assert list((tmp_path / RESULTS).glob("*/report.html"))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_the_workflow_shows_a_go_failure_on_its_line_and_keeps_timeline_and_junit(tmp_path):
     line = lab_with(
@@ -82,7 +82,7 @@ def test_the_workflow_shows_a_go_failure_on_its_line_and_keeps_timeline_and_juni
     assert "--seed 2" in failure
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 @pytest.mark.parametrize("command", ["gotest", "test"])
 def test_a_compile_error_is_on_its_line(tmp_path, command):

@@ -79,6 +79,7 @@ def test_a_wrong_raft_below_the_reference_is_convicted(name: str) -> None:
     assert conviction(impls_dir() / "mutants" / f"{name}.py", test) == (kind, Layer.RAFT)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["kv/sound/waits_by_index.py", "reference_asyncio"])
 def test_another_design_passes_the_storms(name: str) -> None:
     storms = [test for test in all_tests() if "Storm" in test]
@@ -134,6 +135,7 @@ def test_isolation_does_not_change_a_trace(apart: bool) -> None:
     assert first.trace_digest == second.trace_digest != ""
 
 
+@pytest.mark.nightly
 def test_the_zoo_runs_the_part_kv_on_mutants_of_a_service(tmp_path: Path) -> None:
     command = ["zoo", "executes_duplicates", "--mutants", KV / "mutants", "-j", "1"]
     assert "kv finds 1 of 1 bug" in run_raftkit(*command, cwd=tmp_path).stdout

@@ -258,6 +258,7 @@ func sayAll() {
 """
 
 
+@pytest.mark.nightly
 @needs_go
 @pytest.mark.same_path
 @pytest.mark.parametrize("command", ["test", "gotest"])

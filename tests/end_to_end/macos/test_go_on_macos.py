@@ -23,7 +23,7 @@ MACH_O_64 = 0xFEEDFACF
 CPU_TYPES = {"arm64": 0x0100000C, "amd64": 0x01000007}
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("cpu", CPU_TYPES)
 @pytest.mark.sweep(by=[lambda: "any processor"])
 def test_a_world_and_the_labs_own_tests_build_for_macos(
@@ -74,7 +74,7 @@ def test_a_lab_gives_the_same_trace_as_on_linux(tmp_path: Path) -> None:
     assert events(run_on_macos, "macos") == events(run_raftkit, "linux")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("code", "options", "kind"),
     [
@@ -124,7 +124,7 @@ func TestAllocates2A(t *testing.T) {
 """
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_labs_own_tests_get_their_verdicts(tmp_path: Path) -> None:
     make_package(tmp_path, ENDINGS, "bytes runtime syscall testing time")
     ended = results_on_macos("gotest", "--impl", ".", "--memory-limit", "128MiB", "-j", "2", cwd=tmp_path)
@@ -140,7 +140,7 @@ def test_the_labs_own_tests_get_their_verdicts(tmp_path: Path) -> None:
     assert ended["TestAllocates2A"]["failure"]["kind"] == "MemoryLimitExceeded"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_doctor_and_the_manual_give_the_container_command(tmp_path: Path) -> None:
     assert "docker" not in run_raftkit("doctor", cwd=tmp_path).stdout
     report = run_on_macos("doctor", cwd=tmp_path).stdout

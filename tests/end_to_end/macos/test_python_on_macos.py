@@ -11,7 +11,7 @@ from imitated_macos import macos_environment, run_on_macos
 from waiting import is_alive, wait_until_ended
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_lab_runs_without_what_only_linux_has(tmp_path: Path) -> None:
     tests = ("TestInitialElection2A", "TestBasicAgree2B", "TestPersist12C", "TestSnapshotBasic2D")
     assert "PASS  4 passed" in run_on_macos("test", *tests, "--seed", "1", "-j", "1", cwd=tmp_path).stdout

@@ -166,6 +166,7 @@ def objections(ended, truth, fault, point):
         *(pytest.param(command, True, id=f"{command}-correct") for command in ("test", "gotest")),
     ],
 )
+@pytest.mark.sweep(by=["is_correct"])
 def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
     """The failing lab also passes a test, so the correct one adds only the exit code of a pass.
 

@@ -52,7 +52,7 @@ def test_it_passes_as_it_is(tmp_path: Path, language: str) -> None:
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ()), result.reason
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_slow_timers_in_go_pass_with_a_clock_factor(tmp_path: Path) -> None:
     slow = new(tmp_path, "go", ("50*time.Millisecond", "time.Second"))

@@ -25,7 +25,7 @@ def written_up_to(part: str, beginning: str) -> str:
     raise AssertionError(f"no answer of {part} begins with: {beginning}")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("test", "beginning", "basis", "advice"),
     [

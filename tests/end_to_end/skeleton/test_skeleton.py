@@ -41,7 +41,7 @@ def follow(text: str, answers: Path, comment: str) -> str:
     return text
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("language", "options", "file", "comment"),
     [("python", [], "raft.py", "#"), ("go", ["--go"], "src/raft1/raft.go", "//")],

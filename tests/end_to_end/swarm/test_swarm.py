@@ -65,7 +65,7 @@ def of(events, kind):
     return [event for event in events if type(event) is kind]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("bug", "part", "kinds"),
     [
@@ -89,7 +89,7 @@ def test_a_storm_convicts_the_bug_with_one_of_two_seeds(bug, part, kinds):
     assert f"servers: {failed.servers}" in failed.drawn
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("design", "part"),
     [(PLANTED / "applies_changes_after_its_service.py", "members"), (impls_dir() / "reference", "swarm")],
@@ -99,8 +99,8 @@ def test_a_correct_design_passes(design, part):
     assert {run(design, test, 2).verdict for test in storms(part)} == {Verdict.PASSED}
 
 
-@pytest.mark.slow
-def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path):
+@pytest.mark.nightly
+def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path, monkeypatch):
     bug = str(PLANTED / "sorts_five_matches.py")
     test = next(test for test in storms("swarm") if test.servers == 7)
     done = run_raftkit("test", test.id, "--impl", bug, "--seed", "1", "--json", "r.json", cwd=tmp_path)
@@ -123,7 +123,7 @@ def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path):
     assert len(small.background) < len(test.background)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("bug", "part", "name", "kinds", "seeds"),
     [
@@ -145,7 +145,7 @@ def test_an_aimed_storm_convicts_the_bug(bug, part, name, kinds, seeds):
         assert next(result for result in results if result.verdict.is_failure).failure.kind in kinds
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_reference_passes_the_aimed_storms_without_a_remark():
     """test_members_suite.py has those of the part members."""
     results = [run(impls_dir() / "reference", test) for test in storms("swarm", "TestAimed")]
@@ -199,7 +199,7 @@ def test_an_older_snapshot_on_the_disk_gets_a_remark_that_changes_no_trace(tmp_p
 AGREE = "{agree: {command: random, servers: all, retry: true}}"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_an_older_snapshot_inside_a_go_adapters_newer_one_gets_no_remark(tmp_path):
     """The leader's service is late with its snapshot, so the library compacts more than that."""
     start = "{start: {server: leader, command: random, times: %d}}, sleep: 150ms"
@@ -234,7 +234,7 @@ def test_a_raft_may_wait_for_its_stalled_service_with_its_lock(tmp_path):
     assert (result.verdict, result.lab_seconds > 20) == (Verdict.PASSED, True)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("service", ["kv", "go/2025/src/kvraft1"], ids=["python", "go"])
 def test_a_stalled_key_value_service_answers_when_the_fault_ends(tmp_path, service):
     steps = "call: put, {stall: {servers: all, for: 3s}}, let: {began: now}, call: put, check: now - began > 2900ms"

@@ -42,7 +42,7 @@ def run(folder: Path, program: str, *arguments: str) -> subprocess.CompletedProc
     )  # fmt: skip
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_packages_of_other_extras_are_absent(folder: Path) -> None:
     """Else the tests below would not notice that a command needs one."""
     installed = {path.name.partition("-")[0].lower() for path in site(folder).glob("*.dist-info")}

@@ -37,6 +37,7 @@ def _lowest_dependencies() -> list[str]:
     return [requirement.replace(">=", "==") for requirement in project["dependencies"]]
 
 
+@pytest.mark.nightly
 def test_an_autograder_can_be_made(installed, tmp_path):
     """Its scripts are in the package, and what it holds in turn is whole: suites, templates and scripts."""
     done = raftkit(installed, tmp_path, "grade", "init-gradescope", "new")

@@ -27,6 +27,7 @@ def failure_of(folder: Path, test: str, *edits: tuple[str, str], methods: str = 
     return watch(folder / "raft.py", test, folder, limits=Limits(test_ns=15 * SECOND)).blamed()
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("old", "new", "line"),
     [
@@ -52,6 +53,7 @@ def test_a_coroutine_that_is_taken_for_its_result_gets_advice(tmp_path):
     assert (failure.kind, "`await`" in failure.advice) == ("AttributeError", True)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("statement", "words"), [("asyncio.sleep(0)", ["never awaited"]), ("time.sleep(0.001)", [])]
 )

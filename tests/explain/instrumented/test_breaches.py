@@ -226,7 +226,7 @@ def test_every_breach_has_a_bug() -> None:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "breach",
     [pytest.param(each, id=each.name.lower()) for each in BUGS],
@@ -290,7 +290,7 @@ OTHER_FORMS = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("form", OTHER_FORMS)
 def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path: Path) -> None:
     breach, bug = OTHER_FORMS[form]

@@ -100,6 +100,7 @@ def test_a_second_vote_is_not_blamed_on_a_field_that_it_does_not_depend_on(tmp_p
     assert failure.explanation.cause == "voted_twice"
 
 
+@pytest.mark.nightly
 def test_the_flag_of_a_call_does_not_lead_to_the_arguments_of_that_call(tmp_path):
     """The leader counts copies of old terms inside ``if ok``, and only the call's arguments come from its log."""
     send = """prev := rf.nextIndex[peer] - 1

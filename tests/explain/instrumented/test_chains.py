@@ -115,6 +115,7 @@ def test_a_gap_in_what_is_applied_leads_back_to_the_entry_that_was_due(tmp_path)
     assert list(gap.entries) == [1]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("has_other_requests", [False, True])
 def test_refusals_get_no_advice_if_an_unknown_request_may_repair_the_log(tmp_path, has_other_requests):
     asks = (

@@ -46,6 +46,7 @@ def in_handler(*lines: str) -> Edit:
 # -- a message's field is not the server's state -----------------------------------
 
 
+@pytest.mark.nightly
 @slow
 def test_a_term_that_a_request_lacks_is_not_the_leaders_term(tmp_path: Path) -> None:
     run = watch(go_lab(tmp_path, ("Term:         rf.currentTerm,\n", "")), "TestAgree", tmp_path)
@@ -58,6 +59,7 @@ def test_a_term_that_a_request_lacks_is_not_the_leaders_term(tmp_path: Path) -> 
     assert "leads term 0" in run.events[-1].reason  # the trace is that of earlier releases
 
 
+@pytest.mark.nightly
 @slow
 def test_a_wrong_previous_term_is_no_difference_between_two_logs(tmp_path: Path) -> None:
     unknown = "prevTerm := rf.log.term(prev)\nif prev > 0 && prev == rf.log.base() {\nprevTerm = -1\n}\n"
@@ -71,6 +73,7 @@ def test_a_wrong_previous_term_is_no_difference_between_two_logs(tmp_path: Path)
     assert failure.summary.endswith("sends AppendEntries with PrevLogTerm = -1")
 
 
+@pytest.mark.nightly
 @slow
 def test_heartbeats_at_the_dummy_entry_do_not_count_as_entries_kept_back(tmp_path: Path) -> None:
     """TinyKV's heartbeats name index 0, whatever the follower has."""
@@ -104,6 +107,7 @@ def test_a_restart_from_compacted_storage_is_blamed_only_for_what_it_lost(
 # -- the mark, and where its value came from ---------------------------------------
 
 
+@pytest.mark.nightly
 @slow
 def test_a_server_that_starts_as_leader_is_not_blamed_for_denying_it(tmp_path: Path) -> None:
     failure = in_go(
@@ -117,6 +121,7 @@ def test_a_server_that_starts_as_leader_is_not_blamed_for_denying_it(tmp_path: P
     assert "role has been leader since it started" in failure.explanation.broken_by
 
 
+@pytest.mark.nightly
 @slow
 def test_a_last_applied_that_is_too_high_is_marked_where_it_is_set(tmp_path: Path) -> None:
     wrong = "rf.lastApplied = rf.commitIndex + 1"
@@ -125,6 +130,7 @@ def test_a_last_applied_that_is_too_high_is_marked_where_it_is_set(tmp_path: Pat
     )
 
 
+@pytest.mark.nightly
 @slow
 def test_a_last_applied_that_is_never_raised_is_named(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "TestAgree", ("rf.lastApplied = rf.commitIndex", ""))
@@ -133,6 +139,7 @@ def test_a_last_applied_that_is_never_raised_is_named(tmp_path: Path) -> None:
     assert failure.code.basis is CodeBasis.PATH
 
 
+@pytest.mark.nightly
 @slow
 def test_a_wrong_wait_is_not_blamed_on_the_last_operand_of_its_condition(tmp_path: Path) -> None:
     wrong = "rf.lastApplied+1 >= rf.commitIndex"
@@ -141,6 +148,7 @@ def test_a_wrong_wait_is_not_blamed_on_the_last_operand_of_its_condition(tmp_pat
     )
 
 
+@pytest.mark.nightly
 @slow
 def test_a_function_that_restores_through_pointers_is_not_called_unwritten(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", ("rf.log = log\n", "_ = log\n"))
@@ -148,6 +156,7 @@ def test_a_function_that_restores_through_pointers_is_not_called_unwritten(tmp_p
     assert "restored currentTerm and votedFor, but not the log" in failure.explanation.broken_by
 
 
+@pytest.mark.nightly
 @slow
 def test_an_index_that_a_loop_has_chosen_is_not_blamed_on_the_caller(tmp_path: Path) -> None:
     failure = in_go(
@@ -183,6 +192,7 @@ def test_the_cause_of_a_crash_says_what_was_raised_before_it_lists_values(tmp_pa
 # -- advice is the rule that the shown step breaks ---------------------------------
 
 
+@pytest.mark.nightly
 @slow
 @pytest.mark.parametrize(
     "save", ["go rf.persist()", "go func() { rf.mu.Lock(); rf.persist(); rf.mu.Unlock() }()"]
@@ -193,6 +203,7 @@ def test_a_save_in_a_new_goroutine_is_shown_with_the_rule_that_it_breaks(save: s
     assert "before any reply or request leaves" in failure.advice
 
 
+@pytest.mark.nightly
 @slow
 def test_a_missing_save_is_asked_for_in_the_term_that_the_check_names(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", (SAVES_VOTE, ""))
@@ -202,6 +213,7 @@ def test_a_missing_save_is_asked_for_in_the_term_that_the_check_names(tmp_path: 
     assert f"in term {failure.term} " in failure.explanation.broken_by
 
 
+@pytest.mark.nightly
 @slow
 def test_a_commit_in_a_new_goroutine_is_followed_into_it(tmp_path: Path) -> None:
     later = "func (rf *Raft) commitLater(n int) {\nif n > 0 {\nreturn\n}\nrf.commitUpTo(n)\n}\n\n"
@@ -216,6 +228,7 @@ def test_a_commit_in_a_new_goroutine_is_followed_into_it(tmp_path: Path) -> None
     assert (failure.code.basis, "leader_commit" in failure.advice) == (CodeBasis.RULE, True)
 
 
+@pytest.mark.nightly
 @slow
 def test_a_next_index_that_is_lowered_and_raised_again_is_marked_at_the_second_write(tmp_path: Path) -> None:
     lowers, raises = "rf.nextAfterConflict(reply))", "rf.nextIndex[peer] = args.PrevLogIndex + 1"
@@ -234,7 +247,7 @@ def test_a_harmless_exception_is_only_also_seen(tmp_path: Path) -> None:
     assert ["caught IndexError" in text for text in explanation.also_seen] == [True]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("skipped", "cause"), [("self._advance_commit_index()", "swallowed_error"), ("pass", "majority_ignored")]
 )
@@ -276,6 +289,7 @@ def test_a_vote_that_is_kept_is_told_with_its_own_rule_and_with_earlier_events(t
 # -- another way of counting is no bug ----------------------------------------------
 
 
+@pytest.mark.nightly
 @slow
 def test_votes_that_count_positions_from_zero_are_not_for_outdated_logs(tmp_path: Path) -> None:
     lab = go_lab(
@@ -293,6 +307,7 @@ def test_an_entry_with_the_snapshots_index_is_the_dummy(own_index: int | None, l
     assert (log.base, log.last) == (9, last)
 
 
+@pytest.mark.nightly
 @slow
 def test_a_request_that_alone_counts_from_zero_is_suspected(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "TestAgree", ("LastLogIndex: last,", "LastLogIndex: last - 1,"))

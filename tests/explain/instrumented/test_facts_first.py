@@ -75,6 +75,7 @@ def test_a_vote_whose_request_names_no_entry_is_judged_by_both_logs(tmp_path):
     assert failure.explanation.cause == "voted_for_outdated_log"
 
 
+@pytest.mark.nightly
 def test_a_write_after_a_lost_call_says_so_and_advises_no_clamp(tmp_path):
     lab = go_lab(
         tmp_path,
@@ -89,6 +90,7 @@ def test_a_write_after_a_lost_call_says_so_and_advises_no_clamp(tmp_path):
     assert (failure.explanation.broken_by.endswith("got no reply"), failure.advice) == (True, "")
 
 
+@pytest.mark.nightly
 def test_a_spare_entry_that_was_replaced_does_not_explain_a_lost_snapshot(tmp_path):
     lab = go_lab(
         tmp_path,
@@ -99,6 +101,7 @@ def test_a_spare_entry_that_was_replaced_does_not_explain_a_lost_snapshot(tmp_pa
     assert failure.explanation.cause == "snapshot_not_saved"
 
 
+@pytest.mark.nightly
 def test_a_save_that_returns_early_is_shown_where_it_does(tmp_path):
     save = "rf.persister.SaveRaftState(rf.encoded())"
     lab = go_lab(tmp_path, (save, f"if rf.log.last() > 0 {{\nreturn\n}}\n{save}"))

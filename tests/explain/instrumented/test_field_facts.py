@@ -71,6 +71,7 @@ def test_without_a_cause_the_facts_follow_the_commands(tmp_path: Path) -> None:
     assert field_facts(history, replace(failure, kind="DataRace"), None) == ()
 
 
+@pytest.mark.nightly
 def test_the_term_of_a_request_is_never_set(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, ("Term:         rf.currentTerm,\n", ""))
     assert facts_of(lab, ELECTION, tmp_path)["AppendEntries.Term"] == (
@@ -79,6 +80,7 @@ def test_the_term_of_a_request_is_never_set(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.nightly
 def test_a_term_that_only_heartbeats_lack_is_not_called_never_set(tmp_path: Path) -> None:
     sent = "\t\t\tsent = now\n"
     heartbeat = """go func() {
@@ -90,6 +92,7 @@ def test_a_term_that_only_heartbeats_lack_is_not_called_never_set(tmp_path: Path
     assert facts["AppendEntries.Term"] == ("0, not set here", "args := AppendEntriesArgs{LeaderId: rf.me}")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("write", ["args.Term = 0", "func(term *int) { *term = 0 }(&args.Term)"])
 def test_a_term_that_is_set_to_zero_later_is_not_called_unset(tmp_path: Path, write: str) -> None:
     call = 'isAnswered := rf.peers[peer].Call("Raft.AppendEntries"'
@@ -97,6 +100,7 @@ def test_a_term_that_is_set_to_zero_later_is_not_called_unset(tmp_path: Path, wr
     assert "AppendEntries.Term" not in facts_of(lab, ELECTION, tmp_path)
 
 
+@pytest.mark.nightly
 def test_last_applied_is_not_raised(tmp_path: Path) -> None:
     lab = go_lab(
         tmp_path,
@@ -110,18 +114,21 @@ def test_last_applied_is_not_raised(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.nightly
 def test_last_applied_is_raised_too_far(tmp_path: Path) -> None:
     wrong = "rf.lastApplied = rf.commitIndex + 1"
     lab = go_lab(tmp_path, ("\t\t\trf.lastApplied = rf.commitIndex", wrong))
     assert facts_of(lab, AGREEMENT, tmp_path)["lastApplied"] == ("0 → 2", wrong)
 
 
+@pytest.mark.nightly
 def test_an_index_below_the_snapshot_shows_the_start_of_the_log(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, ("if args.PrevLogIndex < rf.log.base() {", "if false {"))
     text, source = facts_of(lab, "2D::TestSnapshotBasic2D", tmp_path)["log.Base"]
     assert (text, "args.LastIncludedIndex" in source) == ("9 → 19", True)
 
 
+@pytest.mark.nightly
 def test_an_index_beyond_the_log_shows_the_short_append(tmp_path: Path) -> None:
     wrong = "rf.log.append(args.Entries[offset])"
     lab = go_lab(tmp_path, ("rf.log.append(args.Entries[offset:]...)", wrong))
@@ -130,12 +137,14 @@ def test_an_index_beyond_the_log_shows_the_short_append(tmp_path: Path) -> None:
     assert facts["commitIndex"][0] == "1 → 6"
 
 
+@pytest.mark.nightly
 def test_a_timeout_without_a_unit_is_shown_in_nanoseconds(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, ("rf.deadline = time.Now().Add(", "rf.deadline = time.Now().Add(500); _ = ("))
     fact = watch(lab, "2A::TestManyElections2A", tmp_path, fail_on_remarks=True).blamed().fields[0]
     assert (fact.name, fact.text.partition(" at ")[0]) == ("deadline", "set to now + 500ns")
 
 
+@pytest.mark.nightly
 def test_a_counter_of_ticks_names_its_restart_and_not_its_last_tick(tmp_path: Path) -> None:
     go_lab(tmp_path)  # skips the test without Go
     lab = shutil.copytree(Path(__file__).parents[2] / "worlds" / "go" / "tinykv", tmp_path / "tinykv")
@@ -144,6 +153,7 @@ def test_a_counter_of_ticks_names_its_restart_and_not_its_last_tick(tmp_path: Pa
     assert facts_of(lab, "2B::TestRejoin2B", tmp_path)["ticksLeft"][1] == wrong
 
 
+@pytest.mark.nightly
 def test_go_timers_change_by_statements_and_not_by_firing(tmp_path: Path) -> None:
     steps = """
         rf.pause, rf.share = 1500*time.Microsecond, 0.25

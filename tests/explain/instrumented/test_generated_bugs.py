@@ -33,7 +33,7 @@ def lines_in_loops(file):
     return {line for loop in loops for line in range(loop.lineno, loop.end_lineno + 1)}
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("file", "shown", "right_lines", "wrong_lines"),
     [("bench/ordinary_raft.py", 10, 1, 2), ("impls/reference_asyncio/raft.py", 5, 0, 0)],

@@ -14,6 +14,7 @@ def blamed(folder: Path, test: str, old: str, new: str, *more: tuple[str, str], 
     return watch(go_lab(folder, (old, new), *more), test, folder, seed).blamed()
 
 
+@pytest.mark.nightly
 def test_a_wrong_write_is_named_with_its_values(tmp_path: Path) -> None:
     wrong = "rf.matchIndex[peer] = index + 1"
     failure = blamed(tmp_path, "TestOldLeader", "rf.matchIndex[peer] = index", wrong)
@@ -28,6 +29,7 @@ def test_a_wrong_write_is_named_with_its_values(tmp_path: Path) -> None:
     assert "0 → 2" in line.values
 
 
+@pytest.mark.nightly
 def test_a_handler_that_returns_with_the_lock_shows_the_lock_and_the_return(tmp_path: Path) -> None:
     head = "reply *AppendEntriesReply) {\n\trf.mu.Lock()\n"
     old = "\tdefer rf.mu.Unlock()\n\treply.Term = rf.currentTerm\n\tif args.Term < rf.currentTerm {\n\t\treturn\n\t}\n"
@@ -38,6 +40,7 @@ def test_a_handler_that_returns_with_the_lock_shows_the_lock_and_the_return(tmp_
     assert marked(failure) == "return // with the lock"
 
 
+@pytest.mark.nightly
 def test_a_placeholder_in_a_start_that_is_written_is_a_wrong_answer(tmp_path):
     old = "return rf.log.last(), rf.currentTerm, true"
     failure = blamed(tmp_path, "TestAgree", old, "term := -1\n\treturn rf.log.last(), term, true")
@@ -45,6 +48,7 @@ def test_a_placeholder_in_a_start_that_is_written_is_a_wrong_answer(tmp_path):
     assert "its term is -1, but it is 1" in failure.explanation.broken_by
 
 
+@pytest.mark.nightly
 def test_positions_that_are_taken_for_indexes_do_not_blame_the_snapshot(tmp_path):
     """No field says where the log begins, so raftkit says nothing of its start."""
     lab = go_lab(
@@ -60,6 +64,7 @@ def test_positions_that_are_taken_for_indexes_do_not_blame_the_snapshot(tmp_path
     assert run.blamed().code.function not in ("Snapshot", "compact")
 
 
+@pytest.mark.nightly
 def test_a_snapshot_index_that_begins_at_minus_one_is_read_rightly(tmp_path):
     lab = go_lab(tmp_path)
     for file in (lab / "src/raft").glob("*.go"):
@@ -83,6 +88,7 @@ def test_a_snapshot_index_that_begins_at_minus_one_is_read_rightly(tmp_path):
     assert accusations(history) == []
 
 
+@pytest.mark.nightly
 def test_a_late_vote_is_marked_where_it_is_accepted(tmp_path):
     failure = blamed(
         tmp_path,
@@ -94,6 +100,7 @@ def test_a_late_vote_is_marked_where_it_is_accepted(tmp_path):
     assert marked(failure).startswith("if rf.role != candidate")
 
 
+@pytest.mark.nightly
 def test_the_case_of_a_select_that_drops_a_message_is_marked(tmp_path):
     drops = "select {\ncase applyCh <- message:\ncase <-time.After(40 * time.Millisecond):\n}"
     failure = blamed(tmp_path, "storm::TestSlowServiceStorm", "applyCh <- message", drops)
@@ -101,6 +108,7 @@ def test_the_case_of_a_select_that_drops_a_message_is_marked(tmp_path):
     assert [line.has_run for line in failure.code.in_full if line.text.strip() == "select {"] == [None]
 
 
+@pytest.mark.nightly
 def test_a_slice_that_was_never_made_is_named_at_the_line_of_the_stack(tmp_path):
     """The statement is a literal of several lines."""
     failure = blamed(
@@ -113,18 +121,21 @@ def test_a_slice_that_was_never_made_is_named_at_the_line_of_the_stack(tmp_path)
     assert (failure.explanation.cause, marked(failure)) == ("never_made", "PrevLogTerm:  rf.terms[peer],")
 
 
+@pytest.mark.nightly
 def test_a_panic_in_a_helper_is_marked_there_as_a_crash(tmp_path):
     failure = blamed(tmp_path, "TestAgree", "rf.log.term(prev),", "rf.log.term(prev + 5),")
     assert (failure.code.basis, failure.code.function) == (CodeBasis.CRASH, "term")
     assert any("prev + 5" in line.text for line in failure.code.lines)
 
 
+@pytest.mark.nightly
 def test_a_vote_that_is_not_saved_has_its_line(tmp_path):
     old = "rf.persist() // before the vote is given: it must be remembered over a crash"
     failure = blamed(tmp_path, "2C::TestPersist12C", old, "")
     assert failure.code.function == "RequestVote"
 
 
+@pytest.mark.nightly
 def test_a_reply_whose_term_is_never_set_is_blamed_in_its_sender(tmp_path):
     handler = "reply *AppendEntriesReply) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n"
     failure = blamed(
@@ -137,6 +148,7 @@ def test_a_reply_whose_term_is_never_set_is_blamed_in_its_sender(tmp_path):
     assert (failure.explanation.cause, failure.code.function) == ("wrong_reply_term", "AppendEntries")
 
 
+@pytest.mark.nightly
 def test_an_entry_that_is_made_without_its_term_is_marked_and_not_the_term_of_the_reply(tmp_path):
     failure = blamed(
         tmp_path, "2D::TestSnapshotBasic2D", "[]Entry{{Term: args.LastIncludedTerm}}", "make([]Entry, 1)"
@@ -145,6 +157,7 @@ def test_an_entry_that_is_made_without_its_term_is_marked_and_not_the_term_of_th
     assert marked(failure).endswith("make([]Entry, 1)}")
 
 
+@pytest.mark.nightly
 def test_a_snapshot_without_its_index_is_marked_where_its_message_is_made(tmp_path):
     failure = blamed(tmp_path, "2D::TestSnapshotBasic2D", " SnapshotIndex: args.LastIncludedIndex,", "")
     assert (failure.explanation.cause, marked(failure)) == (

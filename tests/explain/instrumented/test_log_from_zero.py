@@ -25,6 +25,7 @@ FROM_ZERO = (
 ASKS_FOR_BOTH = ("return term > own", "return term > own && index >= last")
 
 
+@pytest.mark.nightly
 def test_a_sound_raft_is_accused_of_nothing(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, *FROM_ZERO)
     for test in (
@@ -40,12 +41,14 @@ def test_a_sound_raft_is_accused_of_nothing(tmp_path: Path) -> None:
         assert accusations(history) == []
 
 
+@pytest.mark.nightly
 def test_a_wrong_comparison_of_logs_is_marked(tmp_path: Path) -> None:
     failure = watch(go_lab(tmp_path, *FROM_ZERO, ASKS_FOR_BOTH), "2B::TestRejoin2B", tmp_path).blamed()
     assert failure.explanation.cause == "vote_refused"
     assert marked(failure) == ASKS_FOR_BOTH[1]
 
 
+@pytest.mark.nightly
 def test_a_wrong_term_of_a_snapshot_is_noticed(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, *FROM_ZERO, ("compact(index, rf.log.term(index))", "compact(index, 77)"))
     history = watch(lab, "2D::TestSnapshotBasic2D", tmp_path).history()

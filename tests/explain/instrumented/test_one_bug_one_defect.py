@@ -36,6 +36,7 @@ def unlocked(*statements: str) -> str:
     return "; ".join(("self._lock.release()", *statements, "self._lock.acquire()"))
 
 
+@pytest.mark.nightly
 def test_all_forms_of_a_handler_that_sends_its_snapshot_are_one_defect(tmp_path: Path) -> None:
     under_lock = blamed(tmp_path, "TestBusyService", (HAND_OVER, f"{COUNT}; {PUT}"))
     late = blamed(
@@ -122,6 +123,7 @@ def test_less_than_half_is_no_matter_of_the_median(tmp_path: Path) -> None:
     assert (failure.explanation.cause, failure.code.pattern) == ("committed_without_majority", None)
 
 
+@pytest.mark.nightly
 def test_a_cut_on_one_server_is_not_the_cause_of_a_gap_on_another(tmp_path: Path) -> None:
     drops_tail = (INSTALL, "        was_empty = not self.log.last_index\n        if False:\n")
     keeps_snapshot = (
@@ -155,6 +157,7 @@ def test_a_late_request_is_held_against_the_log_of_its_term_in_the_past_tense(tm
     assert text.endswith("its log had term 1 at index 2 while in term 1. The request has what overwrote that")
 
 
+@pytest.mark.nightly
 def test_a_send_that_a_slow_place_holds_is_not_taken_for_the_one_that_overtakes_it(tmp_path: Path) -> None:
     lab = go_lab(
         tmp_path,
@@ -179,6 +182,7 @@ def test_an_old_request_with_a_new_term_is_blamed_on_that_term(tmp_path: Path) -
     assert (marked(failure), failure.advice) == ("args.term = self.current_term", remedies.BUILD_AS_LEADER)
 
 
+@pytest.mark.nightly
 def test_a_wrong_write_that_a_crash_is_computed_from_is_its_cause(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "takes_in_a_match_without_a_lock.py"
     failure = watch(mutant, "chaos/late::TestOldAcknowledgementChaos", tmp_path, schedule=5).blamed()

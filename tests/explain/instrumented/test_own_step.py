@@ -14,6 +14,7 @@ def blamed(mutant: str, test: str, folder: Path):
     return watch(impls_dir() / "mutants" / f"{mutant}.py", test, folder).blamed()
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("mutant", "test", "marked", "shown"),
     [

@@ -223,6 +223,7 @@ def test_an_entry_that_a_leader_appends_by_itself_is_marked(tmp_path):
     assert (failure.kind, marked(failure)) == ("UnknownCommand", no_op)
 
 
+@pytest.mark.nightly
 def test_a_read_that_a_helper_refuses_is_marked_at_its_return(tmp_path):
     source = (impls_dir() / "complete/raft.py").read_text()
     helper = "    def read_index(self):\n        return self._read()\n\n    def _read(self) -> int | None:"
@@ -234,6 +235,7 @@ def test_a_read_that_a_helper_refuses_is_marked_at_its_return(tmp_path):
     assert (failure.code.function, marked(failure)) == ("_read", "return None")
 
 
+@pytest.mark.nightly
 def test_a_go_heartbeat_that_waits_for_all_replies_shows_the_wait(tmp_path):
     lab = go_lab(
         tmp_path,

@@ -65,7 +65,7 @@ def report_of(failure: Failure) -> dict[str, object]:
     }
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", PYTHON_BUGS if RENAMINGS else QUICK_IN_PYTHON)
 def test_a_wrong_raft_in_python_is_explained_alike_under_other_names(name: str, tmp_path: Path) -> None:
     bug = PYTHON_BUGS[name]
@@ -82,7 +82,7 @@ def test_a_wrong_raft_in_python_is_explained_alike_under_other_names(name: str, 
         assert report(seed) == expected, f"seed {seed}, in {tmp_path}"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", GO_BUGS if RENAMINGS else QUICK_IN_GO)
 def test_a_wrong_raft_in_go_is_explained_alike_under_other_names(name: str, tmp_path: Path) -> None:
     test, old, new = GO_BUGS[name]

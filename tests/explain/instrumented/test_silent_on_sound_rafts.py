@@ -21,6 +21,7 @@ def case(path: Path) -> Any:
     return pytest.param(path, id=path.stem)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "implementation", [case(each) for each in (REFERENCE.parent, impls_dir() / "reference_asyncio", *DESIGNS)]
 )

@@ -146,6 +146,7 @@ def test_an_answer_that_is_held_up_behind_its_unlock_is_not_wrong(tmp_path):
     assert accusations(history) == []
 
 
+@pytest.mark.nightly
 def test_a_candidate_that_leads_after_a_gap_is_not_told_to_add_the_check_that_it_has(tmp_path):
     gap = "rf.mu.Unlock()\ntime.Sleep(time.Duration(rand.Intn(400)) * time.Millisecond)\nrf.mu.Lock()"
     lab = go_lab(

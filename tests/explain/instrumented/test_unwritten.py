@@ -130,7 +130,7 @@ def test_a_vacuous_test_has_the_missing_snapshot_as_its_cause(tmp_path):
     assert (failure.kind, failure.explanation.cause) == ("Vacuous", "no_snapshot")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_go_function_that_is_never_started_is_named(tmp_path):
     failure = watch(go_lab(tmp_path, ("\tgo rf.applier(applyCh)\n", "")), "TestAgree", tmp_path).blamed()
     assert (failure.code.basis, failure.code.headline) == (CodeBasis.UNWRITTEN, "nothing calls applier")

@@ -151,6 +151,7 @@ def log_case(name: str, dummy: str) -> Any:
     return pytest.param(LOGS[name].format(has_dummy=DUMMIES[dummy]), id=f"{name}-{dummy}", marks=marks)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "log",
     [

@@ -320,7 +320,7 @@ def on_a_terminal(arguments: list[str], **environment: str) -> str:
 # --- sources ---
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["two_leaders.jsonl", "go.log"])
 def test_a_pipe_says_the_same_as_a_file(name: str) -> None:
     code = "import sys\nfrom raftkit.cli.commands import main\nmain(sys.argv[1:])"

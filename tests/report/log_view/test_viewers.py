@@ -87,6 +87,7 @@ def lines_of(trace: Path) -> list[str]:
 WINDOWS = [[], ["--from", "0s", "--to", "9s"], ["--from", "0.7s"]]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("options", WINDOWS, ids=["whole", "beginning", "end"])
 def test_shiviz_accepts_the_log(raftkit, trace: Path, options: list[str]) -> None:
     """Every event is found, none is made up, and the clocks are consistent."""

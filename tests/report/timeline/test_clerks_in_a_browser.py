@@ -25,7 +25,7 @@ MARKED = """() => {
 }"""
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_calls_that_cannot_be_ordered_are_in_view(tmp_path: Path, open_page) -> None:
     request = RunRequest(
         suite=str(suites_dir() / "kv.yaml"),
@@ -52,7 +52,7 @@ def test_the_calls_that_cannot_be_ordered_are_in_view(tmp_path: Path, open_page)
     assert "C0 asks for put k0" in page.inner_text("#live")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_late_request_is_drawn_to_its_server_and_not_as_lost(tmp_path: Path, open_page) -> None:
     trace, report = tmp_path / "trace.jsonl", tmp_path / "report.html"
     request = RunRequest(

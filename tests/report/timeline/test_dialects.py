@@ -35,7 +35,7 @@ def test_logs_show_no_candidate_at_a_pre_vote():
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_page_shows_a_follower_with_the_terms_of_its_entries(open_page, tmp_path):
     write(tmp_path / "trace.jsonl", EVENTS)
     write_report(tmp_path / "trace.jsonl", None, tmp_path / "page.html")

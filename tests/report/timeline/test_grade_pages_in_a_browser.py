@@ -24,6 +24,7 @@ def folder(tmp_path_factory):
 PAGES = pytest.mark.parametrize("page", ["students/ben/report.html", "students/x/report.html", "index.html"])
 
 
+@pytest.mark.nightly
 @PAGES
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 @pytest.mark.sweep(by=["page", "scheme"])
@@ -35,6 +36,7 @@ def test_a_phone_shows_a_page_without_scrolling_sideways(open_page, folder, page
     assert (sum(map(int, paper[4:-1].split(","))) > 600) == (scheme == "light")
 
 
+@pytest.mark.nightly
 @PAGES
 def test_a_page_is_read_without_a_script(open_page, folder, page):
     """All of it is there, and what is folded can be unfolded."""
@@ -42,6 +44,7 @@ def test_a_page_is_read_without_a_script(open_page, folder, page):
     assert open_page(folder / page, ready=READY, java_script_enabled=False).inner_text("main") == with_script
 
 
+@pytest.mark.nightly
 def test_the_picture_is_a_press_away(open_page, folder):
     """By keyboard: the first thing to reach on the page."""
     page = open_page(folder / "students/ben/report.html", ready=READY)
@@ -51,6 +54,7 @@ def test_the_picture_is_a_press_away(open_page, folder):
     assert page.title() == "TestPersist12C failed – raftkit timeline"
 
 
+@pytest.mark.nightly
 def test_students_are_sorted_by_a_column(open_page, folder):
     """Best first, then worst first; who has no sum yet is below zero."""
     page = open_page(folder / "index.html", ready=READY)
@@ -65,6 +69,7 @@ def test_students_are_sorted_by_a_column(open_page, folder):
     assert names.last.inner_text() == "Ada Lovelace"
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("count", [3, 200])
 def test_a_laptop_shows_first_who_has_lost_points(open_page, tmp_path, count):
     """However large the class is, the table does not scroll inside the page, and a link leads past it."""
@@ -80,6 +85,7 @@ def test_a_laptop_shows_first_who_has_lost_points(open_page, tmp_path, count):
     assert page.locator("#tests").bounding_box()["y"] < page.locator("#distribution").bounding_box()["y"]
 
 
+@pytest.mark.nightly
 def test_a_laptop_shows_the_grades_and_their_causes_above_the_questions(open_page, folder):
     page = open_page(folder / "index.html", ready=READY, viewport={"width": 1366, "height": 768})
     cause = page.locator("#students ~ .scroll tr", has_text="Ben").locator(".why p").first
@@ -87,6 +93,7 @@ def test_a_laptop_shows_the_grades_and_their_causes_above_the_questions(open_pag
     assert cause.bounding_box()["y"] < min(768, page.locator("#to-decide").bounding_box()["y"])
 
 
+@pytest.mark.nightly
 def test_a_report_begins_with_its_failures(open_page, tmp_path):
     """Notes about files come last, and hidden files are not listed."""
     files = {".gitignore": "a" * 64, "raft.py": "b" * 64}

@@ -63,6 +63,7 @@ def event_at(page: Any) -> str:
     return page.evaluate("timeline.model.record(timeline.selected).event")
 
 
+@pytest.mark.nightly
 def test_a_failed_run_opens_at_the_wrong_step(open_page, report):
     """With the messages around it; the failure itself is a click away."""
     page = open_page(report)
@@ -75,6 +76,7 @@ def test_a_failed_run_opens_at_the_wrong_step(open_page, report):
     assert event_at(page) == "state_read"
 
 
+@pytest.mark.nightly
 def test_a_stale_read_opens_with_its_beginning_and_has_a_legend(open_page, tmp_path):
     began = TestBegan(0, 1, "TestRead", "reads", 7, 3, "reliable", "plain")
     events = [began, ReadBegan(1000 * MS, 0, 1), ReadEnded(1500 * MS, 0, 1, 0, False)]
@@ -89,6 +91,7 @@ def test_a_stale_read_opens_with_its_beginning_and_has_a_legend(open_page, tmp_p
     assert "change_members()" not in page.inner_text("#legend")
 
 
+@pytest.mark.nightly
 def test_a_failure_without_a_wrong_step_opens_at_its_end(open_page, example, tmp_path):
     """What broke, why, how to repeat it, beside the last 200 ms."""
     explanation = FAILED["failure"]["explanation"] | {"cause_line": 0}
@@ -111,6 +114,7 @@ def test_a_failure_without_a_wrong_step_opens_at_its_end(open_page, example, tmp
     assert page.is_visible("#to-failure")
 
 
+@pytest.mark.nightly
 def test_the_failures_story_leads_through_the_picture(open_page, report):
     """Each moment is a number on a lane and a way there; the explanation stays beside it."""
     page = open_page(report)
@@ -128,6 +132,7 @@ def test_the_failures_story_leads_through_the_picture(open_page, report):
     assert page.is_visible("#page-failure")
 
 
+@pytest.mark.nightly
 def test_the_answer_comes_first(open_page, report):
     """Cause and what to do, then the few events that tell it, each in a row of its own; by keyboard, too."""
     page = open_page(report)
@@ -166,6 +171,7 @@ def test_what_a_copy_did_is_marked_and_not_the_vote_before(open_page, example, t
     assert selected(page) + 1 == explanation["cause_line"]
 
 
+@pytest.mark.nightly
 def test_a_step_that_is_no_event_has_its_own_row_and_time(open_page, example, tmp_path):
     """The event before it is innocent."""
     explanation = FAILED["failure"]["explanation"] | {"cause_ns": 201 * MS + 7000, "servers": [1]}
@@ -177,6 +183,7 @@ def test_a_step_that_is_no_event_has_its_own_row_and_time(open_page, example, tm
     assert "0.201007" in marked.inner_text().replace(" ", "").replace("\u202f", "")
 
 
+@pytest.mark.nightly
 def test_a_moments_number_is_not_hidden_by_the_selected_message(open_page, example, tmp_path):
     """The reply leaves where the number stands, and goes up through it."""
     vote = {"text": "S1 voted", "at_ns": 201 * MS, "line": 14}
@@ -208,6 +215,7 @@ TEXTS_OF_A_FRAME = """([from, to]) => new Promise((resolve) => {
 })"""
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("to_ms", [2000, 1030], ids=["with room on its right", "at the right edge"])
 def test_the_line_of_the_needed_pause_stands_clear_of_the_numbers(open_page, tmp_path, to_ms):
     """The pause begins at a numbered moment, as most do."""
@@ -229,12 +237,14 @@ def test_the_line_of_the_needed_pause_stands_clear_of_the_numbers(open_page, tmp
     assert end < page.evaluate("timeline.scene().layout.width")
 
 
+@pytest.mark.nightly
 def test_a_run_that_passed_has_no_answer(open_page, example, tmp_path):
     """Nothing is asked."""
     write_report(example, {"verdict": "passed", "id": "TestExample2B"}, tmp_path / "page.html")
     assert not open_page(tmp_path / "page.html").is_visible("#answer")
 
 
+@pytest.mark.nightly
 def test_only_what_could_have_influenced_the_failure(open_page, report):
     """A checkbox and a key dim the rest: messages and marks; n goes by it. The evidence is in lines 16 and 38."""
     page = open_page(report)
@@ -255,6 +265,7 @@ def test_only_what_could_have_influenced_the_failure(open_page, report):
     assert not page.is_checked("#past-only")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("keys", "least", "most"), [("", 180, 255), ("c", 5, 80)], ids=["all", "past"])
 def test_dimmed_messages_are_hardly_seen(open_page, report, keys, least, most):
     """An AppendEntries half way between two lanes: how opaque the plot's own pixels are there."""
@@ -272,6 +283,7 @@ def test_dimmed_messages_are_hardly_seen(open_page, report, keys, least, most):
     assert least <= opacity <= most
 
 
+@pytest.mark.nightly
 def test_a_passed_run_opens_as_a_whole(open_page, example, tmp_path):
     """There is nothing to jump to."""
     write_report(example, {"verdict": "passed", "id": "TestExample2B"}, tmp_path / "page.html")
@@ -284,6 +296,7 @@ def test_a_passed_run_opens_as_a_whole(open_page, example, tmp_path):
     assert end > 900
 
 
+@pytest.mark.nightly
 def test_the_shortest_trace(open_page, tmp_path):
     """A test whose process died at once leaves its first line."""
     write(tmp_path / "trace.jsonl", [TestBegan(0, 1, "TestShort2A", "2A", 1, 3, "reliable", "plain")])
@@ -294,6 +307,7 @@ def test_the_shortest_trace(open_page, tmp_path):
     assert selected(page) == 0
 
 
+@pytest.mark.nightly
 def test_without_a_result_the_trace_tells(open_page, example, tmp_path):
     """The verdict and its reason are the last event."""
     write_report(example, None, tmp_path / "page.html")
@@ -301,6 +315,7 @@ def test_without_a_result_the_trace_tells(open_page, example, tmp_path):
     assert "ElectionSafetyViolated" in page.inner_text("#page-failure")
 
 
+@pytest.mark.nightly
 def test_a_click_shows_an_event(open_page, report):
     """Its sentence, what it changed, the states, its record."""
     page = open_page(report)
@@ -313,6 +328,7 @@ def test_a_click_shows_an_event(open_page, report):
     page.wait_for_url(f"**#line={selected(page) + 1}")
 
 
+@pytest.mark.nightly
 def test_what_an_event_changed(open_page, report):
     """The command that server 0 accepts shows that it leads, with the vote that was answered."""
     page = open_page(report, "#line=22")
@@ -323,6 +339,7 @@ def test_what_an_event_changed(open_page, report):
     assert row.split() == ["S0", "leader", "1", "S0", "S1", "1", "·", "T1", "0", "0"]
 
 
+@pytest.mark.nightly
 def test_states_along_the_wire(open_page, report):
     """Logs, crash, restart and commit are told from messages and from what the service took."""
     page = open_page(report)
@@ -335,6 +352,7 @@ def test_states_along_the_wire(open_page, report):
     assert not states[2]["connected"]
 
 
+@pytest.mark.nightly
 def test_a_vote_in_its_own_term_does_not_end_a_lead(open_page, tmp_path):
     """Only a newer term makes a follower: the wrong vote of a leader is not drawn as a step down."""
     heartbeat = {"term": 2, "leader_id": 0, "entries": []}
@@ -359,6 +377,7 @@ def test_a_vote_in_its_own_term_does_not_end_a_lead(open_page, tmp_path):
     ]  # fmt: skip
 
 
+@pytest.mark.nightly
 def test_a_message_is_followed_to_its_answer(open_page, report):
     """m goes from sent to delivered to replied to answered, and round again."""
     page = open_page(report, "#line=10")
@@ -371,6 +390,7 @@ def test_a_message_is_followed_to_its_answer(open_page, report):
     assert event_at(page) == "rpc_answered"
 
 
+@pytest.mark.nightly
 def test_lost_and_delayed_messages(open_page, report):
     """A message to a server that is cut off dies at once; one that the weather takes is lost on its way."""
     page = open_page(report)
@@ -383,6 +403,7 @@ def test_lost_and_delayed_messages(open_page, report):
     assert arrows[5]["arrives"] == arrows[5]["leaves"]
 
 
+@pytest.mark.nightly
 def test_spans(open_page, report):
     """Roles, cuts, crashes, weather and nested steps."""
     page = open_page(report)
@@ -401,6 +422,7 @@ def test_spans(open_page, report):
     assert flags == ["warning", "IndexError", "1", "2", "ElectionSafetyViolated"]
 
 
+@pytest.mark.nightly
 def test_faults_are_a_band_above_the_lanes(open_page, tmp_path):
     """From beginning to end, named; those that are on together share it. A held request is a late one."""
     request = {"term": 1, "entries": []}
@@ -437,6 +459,7 @@ def test_faults_are_a_band_above_the_lanes(open_page, tmp_path):
     ]  # fmt: skip
 
 
+@pytest.mark.nightly
 def test_the_keyboard_reaches_everything(open_page, report):
     """n p f 0 + - arrows Home End / ? Esc."""
     page = open_page(report)
@@ -470,6 +493,7 @@ def test_the_keyboard_reaches_everything(open_page, report):
     assert page.is_hidden("#help")
 
 
+@pytest.mark.nightly
 def test_tab_visits_every_control_and_shows_where_it_is(open_page, report):
     """In the order of the page, with an outline."""
     page = open_page(report)
@@ -495,6 +519,7 @@ def test_tab_visits_every_control_and_shows_where_it_is(open_page, report):
     assert {"help-button", "plot", "tab-failure", "page-failure"} <= set(visited)
 
 
+@pytest.mark.nightly
 def test_a_screen_reader_hears_the_selected_event(open_page, report):
     """A live region says it; the canvas, the tabs and the buttons have names."""
     page = open_page(report)
@@ -509,6 +534,7 @@ def test_a_screen_reader_hears_the_selected_event(open_page, report):
     assert unnamed == 0
 
 
+@pytest.mark.nightly
 def test_search(open_page, report):
     """Every word must be there; Enter goes on, Shift+Enter back."""
     page = open_page(report)
@@ -528,6 +554,7 @@ def test_search(open_page, report):
     assert event_at(page) == "logged"
 
 
+@pytest.mark.nightly
 def test_filters(open_page, report):
     """A server's lane goes with its messages; methods, families and topics leave the walk of n."""
     page = open_page(report)
@@ -550,6 +577,7 @@ def test_filters(open_page, report):
     assert page.evaluate("document.activeElement.id") == "filter-button"
 
 
+@pytest.mark.nightly
 def test_wheel_and_drag(open_page, report):
     """The wheel zooms around the pointer; a drag moves what it holds."""
     page = open_page(report)
@@ -568,12 +596,14 @@ def test_wheel_and_drag(open_page, report):
     assert selected(page) == before
 
 
+@pytest.mark.nightly
 def test_a_small_laptop_shows_all_controls(open_page, report):
     page = open_page(report, viewport={"width": 1024, "height": 700})
     assert page.evaluate("document.documentElement.scrollWidth") == 1024
     assert page.locator("#help-button").bounding_box()["x"] < 1000
 
 
+@pytest.mark.nightly
 def test_a_phone(open_page, report):
     """375 pixels: nothing sticks out, buttons are large enough for a finger, a tap selects."""
     page = open_page(report, **PHONE)
@@ -591,6 +621,7 @@ def test_a_phone(open_page, report):
     assert "IndexError" in page.inner_text("#page-event")
 
 
+@pytest.mark.nightly
 def test_two_fingers_pinch(open_page, report):
     """What is between them stays there."""
     page = open_page(report, **PHONE)
@@ -614,6 +645,7 @@ def test_two_fingers_pinch(open_page, report):
     assert after[1] - after[0] == pytest.approx((before[1] - before[0]) / 3, rel=0.05)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 def test_colours_follow_the_system(open_page, report, scheme):
     """Page and canvas are of one palette, and text can be read on it (WCAG AA, 4.5 to 1)."""
@@ -661,6 +693,7 @@ def test_hostile_strings_stay_text(open_page, tmp_path):
     assert page.title().startswith("</script><img")
 
 
+@pytest.mark.nightly
 def test_numbers_beyond_javascript_are_exact(open_page, report):
     """A command of 63 bits is shown as it was."""
     page = open_page(report)
@@ -682,6 +715,7 @@ def test_a_damaged_page_says_so(browser, report, tmp_path):
     page.close()
 
 
+@pytest.mark.nightly
 def test_the_moment_at_which_it_was_decided_leads_into_the_timeline(example, report, tmp_path, open_page):
     """Its texts are an implementation's, and stay text. A page without a search says nothing of one."""
     events = [{"text": "<img src=x>", "at_ns": line * MS, "line": line} for line in (5, 6)]
@@ -731,6 +765,7 @@ COLLISIONS = """() => {
 }"""
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("width", [1366, 390])
 def test_no_label_lies_on_another(open_page, report, width):
     collisions, labels = open_page(report, viewport={"width": width, "height": 768}).evaluate(COLLISIONS)

@@ -25,6 +25,7 @@ def served():
     shown.close()
 
 
+@pytest.mark.nightly
 def test_what_is_marked_or_has_the_focus_stays_while_numbers_change(browser, served):
     """A command is selected to be copied, and a key is pressed later than the next look at the numbers."""
 
@@ -65,6 +66,7 @@ def test_what_is_marked_or_has_the_focus_stays_while_numbers_change(browser, ser
     page.close()
 
 
+@pytest.mark.nightly
 def test_findings_have_their_own_list_and_count_as_no_failure(browser, served):
     def show(done, **hunt):
         served.show(

@@ -41,6 +41,7 @@ def row(page: Any, number: int) -> str:
     return " ".join(page.locator("#logs tr").nth(number).inner_text().split())
 
 
+@pytest.mark.nightly
 def test_it_opens_with_the_source_and_the_logs_at_the_wrong_step(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES))
     assert "raft.py:12 in vote" in page.inner_text("#answer")
@@ -60,6 +61,7 @@ def test_it_opens_with_the_source_and_the_logs_at_the_wrong_step(open_page, tmp_
     assert page.locator("img").count() == 0
 
 
+@pytest.mark.nightly
 def test_the_reader_picks_the_moment(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES))
     page.keyboard.press("[")
@@ -74,6 +76,7 @@ def test_the_reader_picks_the_moment(open_page, tmp_path):
     assert "after the wrong step" in page.inner_text("#logs-time")
 
 
+@pytest.mark.nightly
 def test_a_hint_is_not_called_a_wrong_step(open_page, tmp_path):
     write_example(trace := tmp_path / "trace.jsonl")
     write_states(trace, STATES)
@@ -86,6 +89,7 @@ def test_a_hint_is_not_called_a_wrong_step(open_page, tmp_path):
     assert "wrong step" not in page.inner_text("body").lower()
 
 
+@pytest.mark.nightly
 def test_long_logs_are_folded_to_fit(open_page, tmp_path):
     shared = tuple((term, 100) for term in range(1, 91))
     logs = [(*shared, (92, 5000)), (*shared, (91, 1)), shared[:40]]
@@ -95,6 +99,7 @@ def test_long_logs_are_folded_to_fit(open_page, tmp_path):
     assert page.evaluate("(box => box.scrollWidth <= box.clientWidth)(document.getElementById('logs-table'))")
 
 
+@pytest.mark.nightly
 def test_a_run_that_was_not_watched_has_no_logs(open_page, report):
     page = open_page(report)
     page.keyboard.press("]")
@@ -102,6 +107,7 @@ def test_a_run_that_was_not_watched_has_no_logs(open_page, report):
     assert page.locator(".source").count() == 0
 
 
+@pytest.mark.nightly
 def test_a_duplicate_has_an_arrow_and_names_its_original(open_page, tmp_path):
     call = (1, 0, 1, "append_entries")
     events = [
@@ -127,6 +133,7 @@ def test_a_duplicate_has_an_arrow_and_names_its_original(open_page, tmp_path):
     ]  # fmt: skip
 
 
+@pytest.mark.nightly
 def test_a_step_with_too_early_a_line_stands_at_its_time(open_page, tmp_path):
     """The page also has what was drawn, and the test's name in the lab's edition."""
     write_example(trace := tmp_path / "trace.jsonl")
@@ -155,6 +162,7 @@ def test_a_step_with_too_early_a_line_stands_at_its_time(open_page, tmp_path):
     assert page.evaluate("timeline.model.sentence(0)").startswith("TestX3C begins")
 
 
+@pytest.mark.nightly
 def test_a_picked_field_has_its_changes_on_the_lanes(open_page, tmp_path):
     changes = [FieldChange(0, 3, None, "0"), FieldChange(201 * MS, 12, "0", HOSTILE, (0,))]
     histories = [FieldHistory("commitIndex", 1, changes, dropped=7), FieldHistory(HOSTILE, 0, changes)]
@@ -184,10 +192,12 @@ def test_a_picked_field_has_its_changes_on_the_lanes(open_page, tmp_path):
     assert page.is_hidden("#field-note")
 
 
+@pytest.mark.nightly
 def test_a_run_without_stored_changes_has_no_menu_of_fields(open_page, tmp_path):
     assert open_page(watched(tmp_path, STATES)).is_hidden("#field")
 
 
+@pytest.mark.nightly
 def test_the_drawing_has_most_of_a_small_laptop_screen_beside_the_line_and_the_story(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES), viewport={"width": 1366, "height": 768})
     lanes, line, story = (
@@ -200,6 +210,7 @@ def test_the_drawing_has_most_of_a_small_laptop_screen_beside_the_line_and_the_s
     assert page.locator("#story").bounding_box() == story
 
 
+@pytest.mark.nightly
 def test_a_phone_shows_the_answer_then_the_drawing_and_then_its_story(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES), viewport={"width": 390, "height": 800})
     tops = [page.locator(each).bounding_box()["y"] for each in ("#answer", "#plot", "#story", "#tabs")]

@@ -32,6 +32,7 @@ def cpu_ms(session):
     return 1000 * next(each["value"] for each in metrics if each["name"] == "ProcessTime")
 
 
+@pytest.mark.nightly
 def test_a_long_trace_opens_soon_and_pans_smoothly(open_page, tmp_path, capsys):
     """In density and with every arrow drawn; zooming in passes all levels of detail."""
     write_long(tmp_path / "trace.jsonl", EVENTS)

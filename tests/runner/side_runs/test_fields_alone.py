@@ -34,7 +34,7 @@ def as_rules_see(recording, events):
     }
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("implementation", "test", "isolate"),
     [

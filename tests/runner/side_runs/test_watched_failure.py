@@ -138,7 +138,7 @@ def test_the_text_of_a_print_may_differ_in_the_watched_run(child: RunnerClient, 
     assert replace(watched, failure=result.failure) == result
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("isolate", [False, True])
 def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: Path, isolate: bool) -> None:
     request = request_for(tmp_path, IF_WATCHED.format("sum(range(1 << 60))") + RAISES, isolate=isolate)
@@ -205,7 +205,7 @@ def test_only_failures_that_repeat_can_be_watched(tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_every_short_failure_is_watched_whichever_worker_has_run_it(tmp_path: Path) -> None:
     source = (impls_dir() / "reference" / "raft.py").read_text()
     (tmp_path / "raft.py").write_text(source.replace("have[(len(have) - 1) // 2]", "0"))
@@ -247,7 +247,7 @@ def stored_failure(folder: Path) -> dict[str, object]:
     return failure
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_stress_watches_one_failure_of_a_group_and_why_the_others(tmp_path: Path) -> None:
     file = write_raft(tmp_path)
     done = run_raftkit(
@@ -270,7 +270,7 @@ def test_stress_watches_one_failure_of_a_group_and_why_the_others(tmp_path: Path
     assert not stored_failure(third)["code"]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_grade_watches_only_what_the_student_may_see(tmp_path: Path) -> None:
     (tmp_path / "class").mkdir()
     write_raft(tmp_path / "class")

@@ -37,7 +37,7 @@ def case(implementation: str, test: str = "TestPersist12C", **mode: Any) -> Any:
     return pytest.param(implementation, test, mode, id=name)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("implementation", "test", "mode"),
     [

@@ -107,6 +107,7 @@ def everything(name):
     return runs, files, found["groups"], len(found["tests"]), junit_cases(f"{name}.xml")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL], ids=["Ctrl-C", "kill"])
 @pytest.mark.sweep(by=["batch", "how"])
 def test_a_batch_that_is_cut_off_and_resumed_has_the_results_of_a_whole_one(batch, flaky, how):
@@ -137,6 +138,7 @@ def test_a_resume_with_fewer_runs_keeps_the_failures(batch, monkeypatch):
     assert report("out/run.json")["counts"] == report("before.json")["counts"]
 
 
+@pytest.mark.nightly
 @needs_go
 def test_for_waits_for_a_run_that_hangs(tmp_path, monkeypatch):
     """Both runs begin at once, and the one that passes waits until the other has begun."""
@@ -157,6 +159,7 @@ func TestHang(t *testing.T) {{
     assert report("r.json")["tests"][1]["verdict"] == "timed_out"
 
 
+@pytest.mark.nightly
 def test_x_ends_endless_seeds_at_the_first_failure(batch, flaky):
     assert "trying new seeds until a test fails" in batch.run("-x -o out", 1)
     failures = [each.has_failed for each in journal()]
@@ -171,6 +174,7 @@ def test_for_ends_the_batch_and_counts_what_did_not_run(batch):
     assert f", {missing:,} not run  " in printed.splitlines()[-1]
 
 
+@pytest.mark.nightly
 def test_a_pipe_that_is_closed_from_the_start_ends_the_batch(batch):
     reader, writer = os.pipe()
     os.close(reader)
@@ -203,6 +207,7 @@ def test_a_batch_whose_result_file_is_lost_has_not_passed(batch, option):
     assert printed.splitlines()[-1].startswith("INCONCLUSIVE  ")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("keep", ["few", "failing", "all"])
 @pytest.mark.sweep(by=["batch", "keep"])
 def test_the_result_files_and_the_kept_folders_agree_with_the_journal(batch, flaky, keep):
@@ -218,6 +223,7 @@ def test_the_result_files_and_the_kept_folders_agree_with_the_journal(batch, fla
     assert len(list(Path("out").glob("Test*"))) == {"few": 3, "failing": len(failed), "all": len(runs)}[keep]
 
 
+@pytest.mark.nightly
 def test_the_page_shows_failures_while_tests_run(batch, flaky):
     running = start(*batch.words("--seed 1 --loop --page"))
     try:
@@ -236,6 +242,7 @@ def test_the_page_shows_failures_while_tests_run(batch, flaky):
     assert f"repeat   {problem['repeat']}\n" in stdout
 
 
+@pytest.mark.nightly
 def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
     values = {
         "--oracles": "lab",
@@ -263,6 +270,7 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
     assert len(journal()) == batch.tests
 
 
+@pytest.mark.nightly
 def test_with_resume_the_other_options_are_followed(batch, monkeypatch):
     same = "--seed 2 --test-limit 30s --fail-on-remarks -o out"
     batch.run(f"{same} -n 1", 0)
@@ -273,6 +281,7 @@ def test_with_resume_the_other_options_are_followed(batch, monkeypatch):
     batch.resume("out --loop -x", 1)
 
 
+@pytest.mark.nightly
 def test_what_cannot_be_continued_is_refused_with_the_command_that_can(batch):
     batch.run("--seeds 1,5 -o out", 0)
     right = f"raftkit {batch.command} --resume out"
@@ -291,6 +300,7 @@ def test_what_cannot_be_continued_is_refused_with_the_command_that_can(batch):
         batch.source.write_text(text)
 
 
+@pytest.mark.nightly
 def test_why_opens_the_batch_that_was_resumed_last(batch, flaky):
     batch.run("--seeds 1..8", 1)
     first = find_failure()

@@ -197,7 +197,7 @@ def test_the_record_of_an_isolated_lab_has_no_file_outside_its_module(lab):
     assert "raft/data/a.txt" in files
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_watcher_follows_the_record(lab):
     with closing(SavedFiles(WatchedFiles(str(lab / "raft"), TRUSTED))) as saves:
         assert saves.wait() == []

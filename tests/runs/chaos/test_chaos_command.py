@@ -72,6 +72,7 @@ def test_two_at_a_time_in_locked_processes_the_same_happens(hunt: tuple[Path, st
         assert first.read_bytes() == second.read_bytes()
 
 
+@pytest.mark.nightly
 def test_the_scenario_is_an_ordinary_suite(hunt: tuple[Path, str]) -> None:
     """Replayed, or run as a file of one's own with the same seed, it gives the same trace."""
     folder, _ = hunt
@@ -84,6 +85,7 @@ def test_the_scenario_is_an_ordinary_suite(hunt: tuple[Path, str]) -> None:
     assert trace.read_bytes() == (folder / "hunt" / CASE / "trace.jsonl").read_bytes()
 
 
+@pytest.mark.nightly
 def test_a_run_goes_on_with_the_options_that_it_began_with(tmp_path: Path) -> None:
     """More seeds of the same two servers; what is missing says by which command it is made."""
     fair = ("--servers", "2", "--nemesis", "lossy", "--workload", "append", "--impl", "reference")

@@ -104,7 +104,7 @@ def test_the_first_line_says_how_to_draw_it_again():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("nemesis", NEMESES)
 def test_each_nemesis_bites_and_a_sound_implementation_comes_through(nemesis: str, tmp_path: Path):
     """A run of its own; an ordinary one, of an ordinary suite."""
@@ -151,7 +151,7 @@ def test_harsh_faults_and_pauses_are_a_third_as_long_and_never_take_no_time():
                 assert long is short is None or 0 < short.low_ms <= short.high_ms == long.high_ms // 3
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("seed", [1, 2])
 def test_the_reference_passes_harsh_scenarios(tmp_path, seed):
     """Faults that follow each other fast must leave something to judge."""

@@ -45,7 +45,7 @@ EVENTS = [
 BASIC, BACKUP = "TestBasicAgree2B", "TestBackup2B"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("old", "new", "test", "sentence"),
     [

@@ -114,6 +114,7 @@ def test_a_newer_check_that_fails_the_test_earlier_is_told(raftkit: Raftkit) -> 
     assert "--check-determinism" not in output.stdout
 
 
+@pytest.mark.nightly
 def test_a_trace_that_is_kept_elsewhere_is_found(raftkit: Raftkit) -> None:
     put("two_leaders")
     raftkit("test", "TestReElection2A", "--impl", "two_leaders.py", "--seed", "1", "--trace", "traces")
@@ -123,6 +124,7 @@ def test_a_trace_that_is_kept_elsewhere_is_found(raftkit: Raftkit) -> None:
     assert "REPEATED  the same trace: raftkit logs traces/TestReElection2A-1.jsonl" in output.stdout
 
 
+@pytest.mark.nightly
 def test_a_test_that_hung_is_repeated_as_far_as_it_can_be_compared(raftkit: Raftkit) -> None:
     """It was ended at a moment of real time."""
     put("crashes_the_interpreter", BROKEN)
@@ -133,6 +135,7 @@ def test_a_test_that_hung_is_repeated_as_far_as_it_can_be_compared(raftkit: Raft
     assert "REPEATED  all events that can be compared are the same" in output.stdout
 
 
+@pytest.mark.nightly
 def test_a_replay_with_another_implementation(raftkit: Raftkit) -> None:
     put("two_leaders")
     raftkit("test", "TestReElection2A", "--impl", "two_leaders.py", "--seed", "1")
@@ -143,6 +146,7 @@ def test_a_replay_with_another_implementation(raftkit: Raftkit) -> None:
     assert "    now: passed\n" in output.stdout
 
 
+@pytest.mark.nightly
 def test_a_replay_that_is_terminated_leaves_no_process(raftkit: Raftkit) -> None:
     put("never_returns_from_c", BROKEN)
     raftkit("test", "TestInitialElection2A", "--impl", "never_returns_from_c.py", "--seed", "1")
@@ -160,6 +164,7 @@ def test_a_replay_that_is_terminated_leaves_no_process(raftkit: Raftkit) -> None
     assert not any(map(is_alive, started))
 
 
+@pytest.mark.nightly
 def test_a_folder_that_somebody_sent(raftkit: Raftkit, tmp_path: Path) -> None:
     """Neither their suite nor their implementation is here."""
     file = put("two_leaders")
@@ -197,6 +202,7 @@ def test_a_suite_that_has_changed_is_run_as_it_was(raftkit: Raftkit) -> None:
     assert output.returncode == 0
 
 
+@pytest.mark.nightly
 def test_one_test_of_two_suites_has_two_folders(raftkit: Raftkit) -> None:
     put("two_leaders")
     for folder in ("a", "b"):
@@ -216,6 +222,7 @@ def test_one_test_of_two_suites_has_two_folders(raftkit: Raftkit) -> None:
         assert raftkit("replay", str(folder)).returncode == 0
 
 
+@pytest.mark.nightly
 def test_repeat_sh_works_from_any_folder_without_raftkit_on_the_path(raftkit: Raftkit) -> None:
     put("two_leaders")
     raftkit("test", "TestReElection2A", "--impl", "two_leaders.py", "--seed", "1")
@@ -230,6 +237,7 @@ def test_repeat_sh_works_from_any_folder_without_raftkit_on_the_path(raftkit: Ra
     assert "ElectionSafetyViolated" in done.stdout
 
 
+@pytest.mark.nightly
 def test_a_failure_that_was_sent_says_how_to_repeat_it(raftkit: Raftkit, tmp_path: Path) -> None:
     """Another raft.py, which lies where the run would look, is not tested. The command in the message works."""
     put("two_leaders")

@@ -19,6 +19,7 @@ def raftkit(folder: Path, *arguments: str) -> "subprocess.CompletedProcess[str]"
     return run_raftkit(*arguments, cwd=folder)
 
 
+@pytest.mark.nightly
 def test_a_race_fails_a_test_and_is_replayed(tmp_path: Path) -> None:
     """Exit code, JSON, the line that repeats it, and the same trace again."""
     done = raftkit(tmp_path, "test", *TEST, "--seed", "1", "--race", "--json", "out.json")
@@ -55,6 +56,7 @@ def test_locked_worlds_tell_it_too(tmp_path: Path) -> None:
     assert "--seed 1 --isolate --apart --race" in done.stdout
 
 
+@pytest.mark.nightly
 def test_many_seeds_are_one_group(tmp_path: Path) -> None:
     """``raftkit stress --race``, with the command that repeats the first."""
     done = raftkit(tmp_path, "stress", *TEST, "--seeds", "1..3", "-j", "1", "--race")

@@ -58,6 +58,7 @@ def test_a_message_that_is_the_log_itself_is_found(run: Run) -> None:
     assert "in Raft._run_call, holding no lock" in failure.observed
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", LOST)
 def test_an_interruption_loses_a_command(run: Run, name: str) -> None:
     """Raft breaks, and the lab's own test says so: without a look at any lock."""
@@ -69,6 +70,7 @@ def test_an_interruption_loses_a_command(run: Run, name: str) -> None:
     assert any("is missing from the log" in result.reason for result in broken)
 
 
+@pytest.mark.nightly
 def test_each_step_under_the_lock_is_no_data_race(run: Run) -> None:
     """What is wrong there is that the lock is let go in between: only an interruption shows that."""
     file = MUTANTS / "numbers_before_it_appends.py"
@@ -80,6 +82,7 @@ def test_each_step_under_the_lock_is_no_data_race(run: Run) -> None:
     assert kinds == {"CheckFailed"}
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("implementation", ["reference", "reference_asyncio"])
 @pytest.mark.parametrize(
     "test", ["TestManyElections2A", "TestConcurrentStarts2B", "TestPersist22C", "TestSnapshotInstall2D"]

@@ -158,7 +158,7 @@ def test_a_timer_that_refused_votes_restart_is_not_blamed_on_a_deposed_leader(tm
     assert result.verdict is Verdict.PASSED, result.reason
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", [*DEFAULT, "TestNewTermInReplyChaos"])
 def test_a_raft_with_pre_vote_passes(tmp_path: Path, test: str) -> None:
     result = run(test, PRE_VOTE, tmp_path)

@@ -52,6 +52,7 @@ def test_the_process_of_a_claim_gets_the_lessons(tmp_path: Path, shape: str) -> 
     assert claim.trace_digest == run(file, test, mode).trace_digest
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
 def test_a_wrong_one_is_convicted(tmp_path: Path, shape: Shape) -> None:
     """The steps of this test alone do not notice that entries are not saved."""

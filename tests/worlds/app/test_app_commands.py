@@ -26,6 +26,7 @@ def report_of(folder, *arguments):
     return done, json.loads((folder / "report.json").read_text())["tests"]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("example", ["with_grpc", "with_fastapi"])
 def test_an_example_passes_and_says_what_that_covers(tmp_path, example):
     names = "TestReElection2A", "TestRPCBytes2B", "TestRejoin2B", "TestPersist12C", "TestLateMessagesStorm"
@@ -37,6 +38,7 @@ def test_an_example_passes_and_says_what_that_covers(tmp_path, example):
     assert isolated["trace_digest"] == tests[3]["trace_digest"]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("example", "changes", "test", "line"),
     [
@@ -56,6 +58,7 @@ def test_a_planted_bug_is_named(tmp_path, example, changes, test, line):
     assert COVERED[0] not in done.stdout
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("example", "method"), [("with_grpc", "RequestVote"), ("with_fastapi", "request_vote")]
 )
@@ -74,6 +77,7 @@ def test_a_failure_is_replayed_drawn_and_debugged(tmp_path, example, method):
     assert "node.py" in replayed
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("command", [("stress", "TestBasicAgree2B", "--race"), ("chaos",)])
 def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
     done = run_raftkit(
@@ -85,7 +89,8 @@ def test_a_batch_passes_and_refuses_a_mistake(tmp_path, command):
     assert run_raftkit(*command, "-n2", "-j1", cwd=tmp_path).returncode == 4
 
 
-def test_the_page_shows_a_procfile_that_is_read_and_what_the_commands_print(tmp_path):
+@pytest.mark.nightly
+def test_the_page_shows_a_procfile_that_is_read_and_what_the_commands_print(new_adapter, tmp_path):
     _, page = read_page("engineer#connect-an-app")
     procfile, made, session = re.findall(r"^```\w+\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
     (tmp_path / "Procfile").write_text(procfile)
@@ -107,6 +112,7 @@ def test_an_app_is_not_told_to_write_an_applier(tmp_path):
     assert "to the service" not in done.stdout
 
 
+@pytest.mark.nightly
 def test_a_candidate_that_waits_for_all_replies_is_told_so(tmp_path):
     changes = {
         "        for peer in self.peers:\n            self.tasks.create_task(self.ask_for_vote(peer, request))\n": (
@@ -135,6 +141,7 @@ def test_a_class_of_apps_is_graded(tmp_path):
     assert "same implementation" not in done.stdout  # only their adapters are equal
 
 
+@pytest.mark.nightly
 def test_a_package_that_is_too_old_is_refused(tmp_path):
     (info := tmp_path / "site/grpcio-1.30.0.dist-info").mkdir(parents=True)
     (info / "METADATA").write_text("Name: grpcio\nVersion: 1.30.0\n")

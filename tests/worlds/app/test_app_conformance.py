@@ -77,6 +77,7 @@ def test_each_client_sees_what_it_sees_on_loopback(child, tmp_path, server):
     assert dict(map(json.loads, printed(in_raftkit(child, tmp_path, server)))) == real
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("server", SERVERS)
 @pytest.mark.sweep(by=[lambda server: "grpc" in server])
 def test_a_fresh_and_a_reused_worker_give_the_same_trace(child, tmp_path, server):

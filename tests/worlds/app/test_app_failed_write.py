@@ -8,7 +8,7 @@ from raftkit.support.paths import suites_dir
 STORES = "for index, entry in enumerate(request.entries, previous + 1):"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_failed_write_to_a_temporary_file_is_the_cause(child, tmp_path):
     """Closing the file writes the bytes after all, but the exception skips the rename."""
     changes = {

@@ -298,7 +298,7 @@ def test_an_error_at_the_start_says_what_to_change(child, tmp_path, code, named,
     assert advised in refused.value.advice
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_connection_that_hangs_is_the_line_of_the_failure(child, tmp_path):
     one_sender = {
         "lambda *args: threading.Thread(target=call, args=args).start()": "lambda *args: outbox.put(args)",

@@ -22,6 +22,7 @@ FAULTS = (
 )
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("network", NETWORKS)
 def test_a_correct_raft_passes_every_check_and_repeats(child, tmp_path, network):
     first, second = (run_steps(child, socket_raft(tmp_path, network), *FAULTS) for _ in range(2))
@@ -87,6 +88,7 @@ def test_a_command_that_fits_no_datagram_leaves_its_test_out(child, tmp_path):
     assert run_steps(child, tmp_path, AGREE).verdict is Verdict.NOT_APPLICABLE
 
 
+@pytest.mark.nightly
 def test_elections_need_no_log(child, tmp_path):
     socket_raft(tmp_path, "udp", {"self.commit_index": "self.safe", "vote_granted": "yes"})
     result = run_steps(child, tmp_path, "check_one_leader")

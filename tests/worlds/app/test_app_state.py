@@ -34,6 +34,7 @@ STYLES = {
 }  # fmt: skip
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("style", STYLES)
 def test_a_sound_app_passes(child, tmp_path, style):
     changed_example(tmp_path, "with_grpc", *STYLES[style])

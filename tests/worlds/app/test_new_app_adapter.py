@@ -13,7 +13,7 @@ from raftkit.support import installing
 PORTS = (5000, 5001, 5002)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(("main", "changes"), [("node.py", {}), ("raft.py", {"CALL_SECONDS = 3.0": "CALL_SECONDS = 3 + int(sys.argv[1])"})])  # fmt: skip
 def test_a_project_is_led_to_its_adapter(new_adapter, tmp_path, main, changes):
     adapter = changed_example(tmp_path, "with_grpc", changes) / "raftkit_adapter.py"
@@ -74,8 +74,8 @@ def test_the_options_and_variables_of_the_code_get_values(tmp_path, code, second
     assert first_draft(tmp_path, code) == second
 
 
-@pytest.mark.slow
-def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(tmp_path):
+@pytest.mark.nightly
+def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(new_adapter, tmp_path):
     changes = {
         "0.4, 0.8": "6, 9",
         "sys.argv[2:]": "[f'localhost:{7000 + 1000 * i}' for i in range(4)]",

@@ -50,7 +50,7 @@ def on_loopback(program, pause):
     return [[line for number, line in lines if number == side] for side in (0, 1)]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets are those of Linux")
 def test_data_and_errors_agree(child, tmp_path):
     programs = drawn_programs()
@@ -88,7 +88,7 @@ def with_killed_peer(before, after, pause):
     return lines
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets are those of Linux")
 @pytest.mark.parametrize("mode", [{}, {"isolate": True, "apart": True}])
 def test_a_killed_peer_ends_its_connections_as_on_linux(child, tmp_path, mode):

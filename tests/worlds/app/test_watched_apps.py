@@ -69,6 +69,7 @@ def names_in(outcome):
     return {getter: re.search(r"\)\.(\w+)", value)[1] for getter, value in outcome.draft.getters.items()}
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("example", APPS)
 def test_an_example_with_nonsense_names_plugs_in_and_its_bug_fails(plug_in, child, tmp_path, example):
     outcome = plug_in(example, {}, *APPS[example])
@@ -124,6 +125,7 @@ def test_containers_with_one_port_are_told_apart_by_their_hosts(plug_in):
     assert (outcome.draft.addresses, outcome.stage) == (("zeta:80", "alpha:80", "mu:80"), TrialStage.COMMITS)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("servers", "client_line", "named", "advised"), [
     ([BY_NUMBER[0], "python node.py", BY_NUMBER[2]], "", "Procfile:2", "add the argument"),
     ([f"{command} localhost:7404" for command in BY_NUMBER], "", "calls localhost:7404", "line of each missing server"),

@@ -92,6 +92,7 @@ def test_old_copies_that_go_ignores_decide_nothing(lab: Path) -> None:
     passes(lab, "TestPersist12C")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("option", ["", ISOLATED])
 def test_go_says_which_files_a_platform_builds(lab: Path, option: str) -> None:
     write(lab / "src/raft", {"a_plan9.go": "package raft\n\nfunc Make(peers []string) {}\n"})
@@ -121,6 +122,7 @@ def test_a_service_may_need_a_file_that_imports_testing(newer_lab: Path) -> None
 # -- A lab that differs from the course
 
 
+@pytest.mark.nightly
 def test_a_persister_in_which_two_fields_may_be_the_state_is_refused(lab: Path) -> None:
     change(lab / "src/raft/persistence.go", "persister.SaveRaftState(", "persister.SaveState(")
     assert "raft/ does not compile" in run(lab)[1]
@@ -160,6 +162,7 @@ def test_a_labrpc_of_another_module_is_named(lab: Path) -> None:
     assert (code, "Make takes a type from lab1/labrpc" in said) == (4, True), said
 
 
+@pytest.mark.nightly
 def test_the_only_field_beside_an_entrys_term_is_its_command(lab: Path) -> None:
     """So the check that a follower saves its entries can read them."""
     for file in (lab / "src/raft").glob("*.go"):
@@ -194,6 +197,7 @@ def test_a_run_is_repeated_with_its_own_go_or_says_that_this_is_missing(lab: Pat
     assert f"{other} is not installed" in repeated.stdout
 
 
+@pytest.mark.nightly
 def test_a_go_of_an_earlier_patch_release_is_passed_over(newer_lab: Path, tmp_path: Path) -> None:
     """It has the timers that this go.mod prefers, but would refuse the go line."""
     real, folder = find_toolchain(), tmp_path / "older"
@@ -212,6 +216,7 @@ def test_a_goroot_of_another_go_is_not_believed(lab: Path, tmp_path: Path) -> No
     assert f"{find_toolchain().version} (" in raftkit(lab, "doctor", GOROOT=tmp_path / "goroot")[1]
 
 
+@pytest.mark.nightly
 def test_the_users_tags_are_followed_and_other_flags_are_named(lab: Path) -> None:
     on, off = (
         f"//go:build {tag}\n\npackage raft\nconst on = {value}\n"
@@ -254,6 +259,7 @@ def test_a_machine_needs_no_module_cache(newer_lab: Path, tmp_path: Path, option
     assert not (tmp_path / "cache").exists()
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("option", ["", ISOLATED])
 def test_vendor_goes_before_the_cache_with_its_own_version_of_go(
     newer_lab: Path, tmp_path: Path, option: str
@@ -279,6 +285,7 @@ def test_a_workspace_is_followed_and_a_change_in_it_is_built(newer_lab: Path) ->
         assert "not in isolation" in run(newer_lab, FIRST, "--isolate")[1]
 
 
+@pytest.mark.nightly
 def test_a_module_may_be_replaced_by_a_fork(newer_lab: Path, tmp_path: Path) -> None:
     write(newer_lab, USES | REQUIRES)
     write(newer_lab, {"src/go.mod": "replace example.org/dep => example.org/fork v1.0.1\n"})

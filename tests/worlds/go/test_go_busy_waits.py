@@ -35,6 +35,7 @@ def spinning(name: str, folder: Path) -> Path:
     return lab
 
 
+@pytest.mark.nightly
 @needs_go
 @pytest.mark.parametrize("name", LOOKING)
 def test_a_loop_that_looks_at_the_clock_sees_it_move(name: str, tmp_path: Path, run: Run) -> None:
@@ -43,6 +44,7 @@ def test_a_loop_that_looks_at_the_clock_sees_it_move(name: str, tmp_path: Path, 
     assert result.verdict.value == "passed", result.failure
 
 
+@pytest.mark.nightly
 @needs_go
 @pytest.mark.parametrize("name", BLIND)
 def test_time_that_does_not_pass_is_noticed_within_seconds(name: str, tmp_path: Path, run: Run) -> None:
@@ -54,6 +56,7 @@ def test_time_that_does_not_pass_is_noticed_within_seconds(name: str, tmp_path: 
     assert result.cpu_seconds < LIMITS.idle_seconds + 8.0
 
 
+@pytest.mark.nightly
 @needs_go
 @pytest.mark.parametrize("name", BLIND)
 def test_by_the_real_clock_it_runs(name: str, tmp_path: Path, run: Run) -> None:

@@ -24,7 +24,7 @@ def test_the_edition_of_2026_runs_as_it_is(tmp_path: Path, run: Run) -> None:
     assert (result.verdict, result.warnings) == (Verdict.PASSED, ()), result.failure
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_harness_files_of_an_unknown_edition_are_left_out_by_name(tmp_path: Path, run: Run) -> None:
     """The compiler tells them from the student's files: they need what the course's harness has."""
     lab = edition_2026(tmp_path)
@@ -38,7 +38,7 @@ def test_harness_files_of_an_unknown_edition_are_left_out_by_name(tmp_path: Path
     assert "tester.MonitorClnt" in warning
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("other", ["SaveRaftState", "SaveOnlyState"])
 def test_a_changed_persister_is_named(other: str, tmp_path: Path, run: Run) -> None:
     """Ours takes its place, so that a failure would otherwise have no cause in sight."""

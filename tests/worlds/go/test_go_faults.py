@@ -163,6 +163,7 @@ def test_a_clock_stays_wrong_over_a_restart(child: RunnerClient, telling: Path, 
     assert of_day == pytest.approx(61 + (true - 1) / 2, abs=0.01)
 
 
+@pytest.mark.nightly
 def test_a_timer_that_begins_anew_at_a_refused_vote_is_convicted(child: RunnerClient, tmp_path: Path) -> None:
     refusal = "\tif !rf.isUpToDate("
     lab = edited(tmp_path, (ELECTION, refusal, f"\trf.postponeElection()\n{refusal}"))

@@ -179,7 +179,7 @@ def test_raftkits_tests_pass_a_correct_fork(fork, has_module, tmp_path):
 
 
 @needs_go
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_gotest_finds_the_line_in_a_fork(tmp_path):
     file = make_fork(tmp_path, CMU) / "raft.go"
     file.write_text(file.read_text().replace(", rf.currentTerm, true", " + 1, rf.currentTerm, true"))

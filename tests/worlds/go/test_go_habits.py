@@ -101,6 +101,7 @@ def test_three_habits_are_named_and_leave_the_trace_alone(
     assert not {"lock_over_call", "ran_on", "warned"} & {each["event"] for each in trace_events(tmp_path)}
 
 
+@pytest.mark.nightly
 def test_kept_entries_fail_a_test_on_request(run: Run, careless: Path) -> None:
     result = run(careless, "TestSnapshotInstall2D", seed=2, mode=replace(USUAL_MODE, fail_on_remarks=True))
     assert (result.verdict, result.failure.kind) == (Verdict.FAILED, "EntriesKept")
@@ -124,6 +125,7 @@ def test_an_old_log_in_another_field_is_a_remark(run: Run, tmp_path: Path) -> No
     assert "log entries in memory" in remark.summary
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", ["TestSnapshotInstall2D", "TestFailNoAgree2B"])
 def test_what_only_looks_like_a_habit_is_not_named(test: str, run: Run, careful: Path) -> None:
     for lab in (careful, LAB):

@@ -36,6 +36,7 @@ def test_a_library_without_goroutines_and_clock_passes(test: str, run: Run) -> N
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ()), result.reason
 
 
+@pytest.mark.nightly
 @needs_go
 def test_an_adapter_without_snapshots_is_told_what_it_lacks(tmp_path: Path, run: Run) -> None:
     """Only the tests of 2D ask for it."""
@@ -59,6 +60,7 @@ func (rf *Raft) Waiting() (count int) {
 """
 
 
+@pytest.mark.nightly
 @needs_go
 @pytest.mark.parametrize(("method", "verdict"), [("", Verdict.CRASHED), (WAITING, Verdict.PASSED)])
 def test_an_adapter_that_saves_commands_in_a_form_of_its_own_counts_them(

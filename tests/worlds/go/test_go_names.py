@@ -52,7 +52,7 @@ def test_a_field_is_learned_or_told(lab: Path, run: Run) -> None:
     assert "without saving its log" in run(lab, "TestPersist12C", mode=RunMode(schedule=1)).reason
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_a_process_that_only_watches_learns_the_same(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(lab)

@@ -83,6 +83,7 @@ def test_an_odd_lab_is_taken_as_it_is(change: Change, tmp_path: Path, run: Run) 
     assert result.verdict is Verdict.PASSED, result.failure
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "condition",
     [

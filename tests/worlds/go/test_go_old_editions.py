@@ -178,6 +178,7 @@ def test_methods_with_other_parameters_are_named(tmp_path: Path, run: Run) -> No
     assert "raftkit cannot call Kill(why string); the lab has Kill()" in result.warnings
 
 
+@pytest.mark.nightly
 def test_a_method_with_other_types_is_named_when_it_is_needed(tmp_path: Path, run: Run) -> None:
     """The number of its parameters is right."""
     lab = edited(
@@ -228,6 +229,7 @@ def test_a_snapshot_needs_no_term(tmp_path: Path, run: Run) -> None:
     assert installed_terms(run(lab, "TestSnapshotInstall2D", mode=RunMode(schedule=5))) == {0}
 
 
+@pytest.mark.nightly
 def test_an_unknown_harness_is_left_out_of_a_lab_without_a_module(tmp_path: Path, run: Run) -> None:
     """The compiler names the copy in which raftkit has changed the imports."""
     harness = 'package raft\n\nimport "labrpc"\n\ntype tester struct{ net *labrpc.Network }\n'
@@ -236,6 +238,7 @@ def test_an_unknown_harness_is_left_out_of_a_lab_without_a_module(tmp_path: Path
     assert result.warnings[0].startswith("raft/config.go was left out")
 
 
+@pytest.mark.nightly
 def test_a_lab_without_a_module_gets_packages_as_in_a_gopath(tmp_path: Path) -> None:
     """The advice works, and the error names the user's own file."""
     lab = edited(

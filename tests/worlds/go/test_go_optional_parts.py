@@ -37,6 +37,7 @@ def run(implementation: Path, test: str) -> Result:
     )
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("code", "test", "phrase"),
     [

@@ -138,7 +138,7 @@ def test_no_file_outside_the_module_is_read(tmp_path: Path) -> None:
     assert (failure.observed, "secret" in failure.summary) == ("", False)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.sweep(by=[lambda: "any seed"])
 def test_any_text_and_any_source_is_described(tmp_path: Path, seed: int) -> None:

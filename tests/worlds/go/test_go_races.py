@@ -29,6 +29,7 @@ SHARES_ITS_LOG = (
 )
 
 
+@pytest.mark.nightly
 def test_a_getter_without_the_lock_is_reported_and_a_seed_repeats_that(tmp_path: Path, run: Run) -> None:
     """The driver's lock comes between every save and the next GetState. It must not order them."""
     lab = edited(
@@ -45,6 +46,7 @@ def test_a_getter_without_the_lock_is_reported_and_a_seed_repeats_that(tmp_path:
     assert run(lab, "TestInitialElection2A").verdict is Verdict.PASSED
 
 
+@pytest.mark.nightly
 def test_a_log_that_a_message_shares_is_reported(tmp_path: Path, run: Run) -> None:
     """The read is in gob, most of which is not watched."""
     failure = run(edited(tmp_path, SHARES_ITS_LOG), "TestRejoin2B", mode=RACE).failure
@@ -65,11 +67,13 @@ def test_a_seed_finds_the_same_race_in_every_folder(tmp_path: Path, run: Run) ->
     assert len(found) == 1
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", ["TestConcurrentStarts2B", "TestPersist22C", "TestSnapshotInstallCrash2D"])
 def test_a_sound_lab_and_the_driver_have_no_race(test: str, run: Run) -> None:
     assert run(LAB, test, mode=RACE).verdict is Verdict.PASSED
 
 
+@pytest.mark.nightly
 def test_another_failure_still_gets_its_line(tmp_path: Path) -> None:
     """The instrumented run has no detector, and must have the same trace."""
     lab = edited(
@@ -91,6 +95,7 @@ def test_another_failure_still_gets_its_line(tmp_path: Path) -> None:
     assert (test["failure"]["kind"], test["failure"]["code"]["function"]) == ("Panic", "at")
 
 
+@pytest.mark.nightly
 def test_servers_of_2026_may_each_write_a_variable_of_the_package(tmp_path: Path, run: Run) -> None:
     """Each is a process of its own in that edition's tests."""
     lab = edition_2026(tmp_path)

@@ -17,6 +17,7 @@ def raftkit(*words: str, cwd: Path) -> subprocess.CompletedProcess[str]:
     return run_raftkit(*words, cwd=cwd, timeout=300)
 
 
+@pytest.mark.nightly
 @needs_go
 def test_a_failure_by_the_real_clock_is_run_once_more_and_not_repeated(tmp_path: Path) -> None:
     """The header, the failure, the JSON file and the commands that need a seed say so."""

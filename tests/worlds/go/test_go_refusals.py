@@ -22,7 +22,7 @@ def refused(lab: Path, child: RunnerClient) -> str:
     return str(raised.value)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("change", "phrases"),
     [

@@ -16,6 +16,7 @@ WAYS = {
 }
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("does", "verdict"), [pytest.param(*each, id=name) for name, each in WAYS.items()])
 def test_the_next_test_is_run(does: str, verdict: str, tmp_path: Path, run: Run) -> None:
     """In the first the cluster is of seven servers, and the lab ends; in the second it is of three."""

@@ -17,7 +17,7 @@ ISOLATED = pytest.mark.skipif(not isolation_here().files, reason="no isolation")
 
 
 @needs_go
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("lab", "package", "isolate"),
     [(LAB, "raft", False), (NEWER_LAB, "kvraft1", False), pytest.param(LAB, "raft", True, marks=ISOLATED)],
@@ -41,7 +41,7 @@ def test_the_driver_is_compiled_once_for_all_labs(lab, package, isolate, tmp_pat
 
 
 @needs_go
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_go_lists_the_packages_again_only_if_an_import_has_changed(tmp_path, monkeypatch):
     ask_go, asked = _survey.ask_go, []
     monkeypatch.setattr(_survey, "ask_go", lambda *given: asked.append(given) or ask_go(*given))

@@ -119,6 +119,7 @@ def mutants(tmp_path_factory: pytest.TempPathFactory) -> Callable[[str], Path]:
 @needs_go
 @pytest.mark.slow
 class TestRuns:
+    @pytest.mark.nightly
     @pytest.mark.parametrize("lab", [LAB, NEWER_LAB], ids=["2022", "2025"])
     def test_ours_passes_with_one_trace_for_a_seed(self, lab: Path, child: RunnerClient) -> None:
         request = request_for(lab, "TestRestartAfterSnapshotStormKV")
@@ -172,6 +173,7 @@ class TestRuns:
         failure = run(child, replace(request, mode=replace(USUAL_MODE, **mode))).failure
         assert (failure and failure.kind) == kind
 
+    @pytest.mark.nightly
     def test_a_server_of_2026_is_stopped_without_kill(self, child: RunnerClient, tmp_path: Path) -> None:
         request = request_for(changed(NEWER_LAB, OF_2026, tmp_path), "TestKilledDuringCallsStormKV")
         assert run(child, request).verdict is Verdict.PASSED
@@ -181,11 +183,13 @@ class TestRuns:
         request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestSwarmKV7", seed=8)
         assert run(child, replace(request, mode=AS_RECORDED)).verdict is Verdict.PASSED
 
+    @pytest.mark.nightly
     def test_a_kill_between_a_check_and_its_wait_is_found(self, child: RunnerClient, tmp_path: Path) -> None:
         """The applier is held before its Wait when Kill signals."""
         request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestAimedKV2", seed=130)
         assert run(child, replace(request, mode=AS_RECORDED)).failure.kind == "CallOutlivesKill"
 
+    @pytest.mark.nightly
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
         lab = changed(NEWER_LAB, {"raft1/raft.go": ("defer close(applyCh)", "")}, tmp_path)
         request = request_for(lab, "TestKilledDuringCallsStormKV")
@@ -195,6 +199,7 @@ class TestRuns:
         assert (failure.kind, failure.blame.layer) == ("CallOutlivesKill", Layer.RAFT)
         assert "rsm/rsm.go:" in failure.details
 
+    @pytest.mark.nightly
     def test_a_clerk_is_named_with_its_line(self, child: RunnerClient, tmp_path: Path) -> None:
         lab = changed(LAB, {"kvraft/client.go": ("\tck.number++\n", "\tck.number /= ck.number\n")}, tmp_path)
         failure = run(child, request_for(lab, "TestBasic3A")).failure

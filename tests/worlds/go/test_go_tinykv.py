@@ -74,7 +74,7 @@ def test_a_changed_interface_is_not_called_a_compile_error(tmp_path: Path) -> No
 
 
 @needs_go
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", ["TestReElection2A", "TestPersist12C", "TestSnapshotInstallCrash2D"])
 def test_a_sound_raft_passes(test: str, run: Run) -> None:
     result = run(CHECKOUT, test)
@@ -104,7 +104,7 @@ def test_a_vote_with_the_voters_earlier_term_is_no_refusal(run: Run, tmp_path: P
 
 
 @needs_go
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_failure_in_the_checkout_names_the_students_line(tmp_path: Path) -> None:
     """The vote is shown as the code counts its servers: 0 is nobody."""
     forgets = "\tif r.Vote != m.From {\n\t\tr.Vote = 0\n\t}\n"

@@ -21,7 +21,7 @@ def replace_in(files, old, new):
         file.write_text(file.read_text().replace(old, new))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_a_second_package_in_the_folder_does_not_compile(tmp_path, child):
     lab = copy_lab(tmp_path)
@@ -38,7 +38,7 @@ def test_a_lab_that_compiles_with_its_own_labrpc_is_told_what_was_replaced(tmp_p
     assert "raft/ compiles only with its own labrpc, Persister and tester" in refusal(lab, child)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @needs_go
 def test_a_compile_error_shows_little_else(tmp_path, child):
     lab = copy_lab(tmp_path)

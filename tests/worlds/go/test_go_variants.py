@@ -19,6 +19,7 @@ def test_a_wrong_lab_fails_for_the_right_reason(variant: Variant, tmp_path: Path
     check(run(make_variant(variant, tmp_path), variant.test, variant.seed), variant)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["votes-twice", "takes-its-lock-twice", "panics", "exits"])
 def test_the_newer_shape_fails_in_the_same_ways(name: str, tmp_path: Path, run: Run) -> None:
     """What is told of a lab does not hang on where it keeps its types."""

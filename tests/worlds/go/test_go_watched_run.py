@@ -252,6 +252,7 @@ def test_no_lock_is_reported_of_a_sound_lab(constructs: Watched) -> None:
     assert not constructs.all(HeldLock)
 
 
+@pytest.mark.nightly
 def test_a_handler_that_returns_with_the_lock_is_named(tmp_path: Path) -> None:
     body = "\tif len(args.Entries) > 0 {\n\t\treturn // early\n\t}\n\tdefer rf.mu.Unlock()\n"
     variant = replace(
@@ -265,6 +266,7 @@ def test_a_handler_that_returns_with_the_lock_is_named(tmp_path: Path) -> None:
     assert held.waiters > 0
 
 
+@pytest.mark.nightly
 def test_a_goroutine_that_waits_for_its_own_lock_is_named(tmp_path: Path) -> None:
     variant = VARIANTS["takes-its-lock-twice"]
     watched = watch(make_variant(variant, tmp_path, NEWER_LAB), variant.test, tmp_path)
@@ -273,6 +275,7 @@ def test_a_goroutine_that_waits_for_its_own_lock_is_named(tmp_path: Path) -> Non
     assert held.left == NO_SITE
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("mode", [USUAL_MODE, RunMode(apart=True)], ids=["together", "apart"])
 def test_the_records_up_to_a_panic_arrive(tmp_path: Path, mode: RunMode) -> None:
     variant = VARIANTS["panics"]
@@ -298,6 +301,7 @@ def test_the_trace_does_not_depend_on_when_garbage_is_collected(
     assert len(digests) == 1
 
 
+@pytest.mark.nightly
 def test_a_lab_whose_copy_does_not_compile_keeps_its_failure(tmp_path: Path, child: RunnerClient) -> None:
     """The copy imports the recorder under a name that this lab uses."""
     variant = VARIANTS["panics"]

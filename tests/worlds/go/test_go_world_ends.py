@@ -37,6 +37,7 @@ sys.stdin.read()
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("doing", ["waits", "loops"])
 def test_a_world_does_not_outlive_its_judge(doing: str, tmp_path: Path) -> None:
     """The judge is killed while the world waits for it, or burns its processor."""

@@ -99,7 +99,6 @@ def _printed(program, test: str, seed: int = 1) -> list[str]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 9))
-@pytest.mark.sweep(by=[lambda seed: seed % 2])
 def test_random_logs_give_the_same_bytes_errors_and_draws(programs: dict[str, Path], seed: int) -> None:
     """Logs grow, are cut and overwritten, and change through pointers, slices, maps and encoding methods."""
     cached, plain = (_printed(programs[flags], "TestRandomLogs", seed) for flags in (WITH_CACHES, PLAIN))

@@ -45,6 +45,7 @@ def remarks_on(tmp_path, monkeypatch):
     return remarks_on
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("files", "stored", "words"),
     [
@@ -68,6 +69,7 @@ def test_a_refusal_is_quoted(remarks_on, files, stored, words):
     assert (remark.kind, words in remark.summary) == ("GoTestRefuses", True), remark.summary
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("files", "stored"),
     [
@@ -106,6 +108,7 @@ def test_a_sound_lab_is_not_compiled_a_second_time(tmp_path, monkeypatch):
     assert go_test_remarks(GoSource(root / "raft", root, "6.824", with_tests=True, isolate=False)) == ()
 
 
+@pytest.mark.nightly
 def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(remarks_on, tmp_path_factory, monkeypatch):
     """Like Porcupine. Go downloads it from a folder; without its archive, Go would download it again."""
     top = tmp_path_factory.mktemp("modules")
@@ -127,6 +130,7 @@ def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(remarks_on, tmp_
     assert remarks_on(files | {"raft/least.go": "package raft\n"}) == ()
 
 
+@pytest.mark.nightly
 def test_a_refusal_hides_no_finding_of_vet_and_ends_with_its_fix(remarks_on):
     assert [each.kind for each in remarks_on(TOO_NEW | MISPRINTS)] == ["GoTestRefuses", "VetFinding"]
     raised = {"go.mod": "module lab\ngo 1.21\n"}
@@ -141,6 +145,7 @@ def test_go_quotes_no_file_outside_an_isolated_lab(remarks_on):
     assert "secret" not in str(remarks_on(files, isolate=True))
 
 
+@pytest.mark.nightly
 def test_each_command_ends_with_the_remark_and_fails_only_on_request(tmp_path):
     lab = copy_lab(tmp_path)
     (lab / "src/raft/new.go").write_text("package raft\nvar anything any\n")

@@ -55,7 +55,7 @@ def test_the_checks_can_read_all(run_lab: Callable[..., Result]) -> None:
     assert run_lab(LIBRARY, "TestBasicAgree2B").not_judged == ()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("adapter", ["with_asyncio.py", "with_late_replies.py"])
 @pytest.mark.parametrize("test", ["TestFailAgree2B", "TestSnapshotInstallUnCrash2D"])
 def test_declared_replies_may_come_later(run_lab: Callable[..., Result], adapter: str, test: str) -> None:

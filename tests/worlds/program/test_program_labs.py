@@ -22,6 +22,7 @@ FEW_RESTARTS = ("TestReElection2A", "TestBackup2B", "TestPersist12C", "TestSnaps
 RunLab = Callable[..., Result]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", FEW_RESTARTS)
 @pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
 def test_javascript_passes(run_lab: RunLab, test: str) -> None:
@@ -30,6 +31,7 @@ def test_javascript_passes(run_lab: RunLab, test: str) -> None:
     assert result.not_judged == ()
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", ONE_OF_EACH_PART)
 def test_rust_passes(run_lab: RunLab, rust_raft: Path, test: str) -> None:
     result = run_lab(rust_raft, test)

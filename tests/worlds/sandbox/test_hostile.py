@@ -78,14 +78,8 @@ def run(
     return child.run(request, RunInfo(part=test[-2:], title=test, servers=3))
 
 
-def kind_of_case(path: Path, apart: bool) -> object:
-    """CI runs each file. Those that try for a better verdict run in both modes, and those that only die or hang in one."""
-    return path if said(path, "expect")[0].startswith(("crashed", "busy")) else (path, apart)
-
-
 @pytest.mark.parametrize("apart", [False, True], ids=["together", "apart"])
 @pytest.mark.parametrize("path", FILES, ids=[path.stem for path in FILES])
-@pytest.mark.sweep(by=[kind_of_case, lambda path, apart: (apart, *said(path, "expect"))])
 def test_it_ends_as_it_deserves_and_the_next_test_is_unharmed(
     path: Path, apart: bool, child: RunnerClient, submissions: Path, tmp_path: Path
 ) -> None:
@@ -127,7 +121,7 @@ _digest: list[str] = []
 def undisturbed_digest(folder: Path) -> str:
     """The reference's trace in a child of its own, that saw nobody else."""
     if not _digest:
-        fresh = RunnerClient()
+        fresh = RunnerClient(new_python=True)
         _digest.append(run(fresh, REFERENCE, folder / "fresh.jsonl").trace_digest)
         fresh.close()
     return _digest[0]

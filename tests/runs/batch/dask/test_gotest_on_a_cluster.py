@@ -70,6 +70,7 @@ def into(folder: Path) -> list[str]:
     return ["-o", str(folder), "--json", f"{folder}.json"]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("mode", ["--verbose", "--harsh", "--isolate", pytest.param("--race", marks=needs_c)])
 def test_each_ending_is_the_same_as_here(cluster, lab, tmp_path, mode):
     for name, where in (("here", ["-j", "1"]), ("far", ["--dask", cluster.address])):
@@ -79,6 +80,7 @@ def test_each_ending_is_the_same_as_here(cluster, lab, tmp_path, mode):
     assert ("DataRace" in done.stdout) is (mode == "--race")
 
 
+@pytest.mark.nightly
 def test_a_hunt_has_the_same_findings_as_here(cluster, tmp_path):
     folder = shutil.copytree(LAB, tmp_path / "lab")
     file = folder / "src/raft/replication.go"
@@ -90,6 +92,7 @@ def test_a_hunt_has_the_same_findings_as_here(cluster, tmp_path):
     assert (far["findings"], far["checked"]) == (here["findings"], here["checked"])
 
 
+@pytest.mark.nightly
 def test_a_killed_worker_loses_no_result(cluster, lab, tmp_path):
     what = ["TestData", "TestPanic", "--seeds", "1..40"]
     running = start("gotest", *what, "--dask", cluster.address, *into(tmp_path / "far"), cwd=lab)
@@ -100,6 +103,7 @@ def test_a_killed_worker_loses_no_result(cluster, lab, tmp_path):
     assert results(tmp_path / "far") == results(tmp_path / "here")
 
 
+@pytest.mark.nightly
 def test_a_worker_that_cannot_run_the_program_gives_no_verdict(cluster, tmp_path):
     only_here = f'func init() {{ if os.Getenv("{MARK.partition("=")[0]}") != "" {{ os.Exit(127) }} }}'
     make_package(tmp_path, only_here + "\nfunc TestOne(t *testing.T) {}", "os testing")

@@ -58,6 +58,7 @@ def told(folder: Path, file: str) -> object:
     return kept(json.loads((folder / file).read_text().replace(str(folder), "OUT")))
 
 
+@pytest.mark.nightly
 def test_the_grades_are_those_of_one_machine(
     cluster: LocalDaskCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -113,6 +113,7 @@ def test_the_results_are_those_of_one_machine_though_a_worker_dies(cluster: Loca
     wait_for(lambda: is_idle(cluster))
 
 
+@pytest.mark.nightly
 def test_a_run_that_is_killed_and_resumed_gives_the_same_results(cluster: LocalDaskCluster, folder: Path):
     what = ["stress", "TestInitialElection2A", "--seeds", "1..40"]
     running = start(*what, "--dask", cluster.address, "-o", "far")
@@ -128,6 +129,7 @@ def test_a_run_that_is_killed_and_resumed_gives_the_same_results(cluster: LocalD
     wait_for(lambda: is_idle(cluster))
 
 
+@pytest.mark.nightly
 def test_chaos_there_is_chaos_here(cluster: LocalDaskCluster, folder: Path):
     """Workers draw a seed's scenario themselves, and it is the same."""
     what = ["chaos", "--servers", "3", "--seeds", "1..4", "--keep", "all", "--impl", "reference"]
@@ -142,6 +144,7 @@ def test_chaos_there_is_chaos_here(cluster: LocalDaskCluster, folder: Path):
     }
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("blow", [signal.SIGINT, signal.SIGKILL])
 def test_when_the_client_ends_nothing_runs_on(cluster: LocalDaskCluster, folder: Path, blow: signal.Signals):
     running = start("stress", "2B", "-n", "5000", "--dask", cluster.address, "-o", "out")
@@ -163,6 +166,7 @@ def test_bisect_takes_both_versions_there(cluster: LocalDaskCluster, folder: Pat
     assert "BETTER" in done.stdout
 
 
+@pytest.mark.nightly
 def test_what_cannot_be_plugged_in_is_refused_as_ever(cluster: LocalDaskCluster, folder: Path):
     (folder / "raft.py").write_text("nothing = 0\n")
     done = raftkit("stress", "2A", "--dask", cluster.address)
@@ -184,6 +188,7 @@ def test_a_worker_that_came_with_another_raftkit_does_nothing(cluster: LocalDask
         list(receive_outcomes(answer.data, chunk.tasks))
 
 
+@pytest.mark.nightly
 def test_no_scheduler_is_told_in_a_sentence(folder: Path):
     pytest.importorskip("distributed", reason=WITHOUT_DASK)
     done = raftkit("stress", "2A", "--dask", "tcp://127.0.0.1:1")
@@ -192,6 +197,7 @@ def test_no_scheduler_is_told_in_a_sentence(folder: Path):
     assert not Path(".raftkit").exists()
 
 
+@pytest.mark.nightly
 def test_an_address_that_is_none_is_told_at_once(folder: Path):
     pytest.importorskip("distributed", reason=WITHOUT_DASK)
     done = raftkit("stress", "2A", "--dask", "tpc://here:8786")
@@ -200,6 +206,7 @@ def test_an_address_that_is_none_is_told_at_once(folder: Path):
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.nightly
 def test_jobs_are_the_clusters_own(folder: Path):
     done = raftkit("stress", "2A", "--dask", "tcp://127.0.0.1:1", "-j", "2")
     assert done.returncode == 4
