@@ -135,7 +135,7 @@ class RunnerClient:
         """Whether the child has answered and waits: then it ends by itself as soon as its pipe is closed."""
 
     def start(self) -> Process:
-        """Start a child, unless there is one; it imports while we do something else."""
+        """Start a child, unless there is one. This may wait for the imports of a template, but not for the child's."""
         if self._process is None:
             if self._hash_seed == USUAL_HASHES and self._cwd is None and not self._new_python:
                 with suppress(IndexError):
