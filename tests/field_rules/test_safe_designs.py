@@ -126,7 +126,7 @@ SAFE = {
 }
 
 
-@pytest.mark.nightly
+@pytest.mark.slow
 @pytest.mark.parametrize(("test", "edits"), SAFE.values(), ids=SAFE)
 def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
     run = run_with_fields(raft_of(edits, tmp_path), test, oracles=OracleSet.LAB)
@@ -138,7 +138,7 @@ def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
     )
 
 
-@pytest.mark.nightly
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "test"),
     [
@@ -291,7 +291,7 @@ def test_a_raft_may_decline_some_snapshots(condition, is_accused, tmp_path):
     assert any(snapshots.due_compactions(history)) == is_accused
 
 
-@pytest.mark.nightly
+@pytest.mark.slow
 def test_a_log_whose_start_is_misread_is_not_judged(tmp_path):
     """The only field with a fitting name follows the real start late."""
     edits = {
