@@ -42,7 +42,10 @@ class ColumnCache:
         """By the id of the first entry, which the list keeps alive; the oldest first."""
 
     def known_prefix(self, entries: list[Any]) -> Columns:
-        """Return the columns of an earlier list with whose very objects this one begins; or else empty ones."""
+        """Return the columns of the first entries, if an earlier list had the same objects there; else empty columns.
+
+        That list leaves the cache. The caller reads the remaining entries, and passes the result to ``remember``.
+        """
         if len(entries) < SHORTEST:
             return (), ()
         earlier, (terms, commands) = self._lists.pop(id(entries[0]), ([], ((), ())))
