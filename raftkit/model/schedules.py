@@ -9,7 +9,7 @@ run would then end at another place.
 
 from dataclasses import dataclass
 
-SCHEDULE = 8
+SCHEDULE = 9
 """The schedule of runs that begin today."""
 FIRST_SCHEDULE = 1
 """Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
@@ -219,3 +219,5 @@ UNPLACED_PAYLOADS = ScheduleChange(8)
 Nor does one without a field for entries, until some request has had that field."""
 MISSED_SAVES_TRIED = ScheduleChange(8)
 """An oracle that misses a save asks a copy of the server before it fails a test."""
+
+# Schedule 9, release 1.7.0
