@@ -221,3 +221,6 @@ MISSED_SAVES_TRIED = ScheduleChange(8)
 """An oracle that misses a save asks a copy of the server before it fails a test."""
 
 # Schedule 9, release 1.7.0
+
+UNCOUNTED_LOGS = ScheduleChange(9)
+"""Log lines do not count towards the limits of the side runs that learn names, or whether an app saves its state."""
