@@ -15,9 +15,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, Self
 
-from raftkit.model import Result, Verdict
+from raftkit.model import Result, Verdict, skipped_checks_of
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.exit_codes import Exit
+from raftkit.support.text import pluralize
 
 
 class RunVerdict(StrEnum):
@@ -116,11 +117,19 @@ def count_texts(shown: dict[str, int]) -> list[str]:
     ]
 
 
+def skipped_texts(skipped_checks: Collection[str]) -> list[str]:
+    """Return ``["2 checks skipped"]`` for a verdict line, or an empty list if all checks ran."""
+    if not skipped_checks:
+        return []
+    return [f"{pluralize(len(skipped_checks), 'check')} skipped"]
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CommandEnding:
     """The facts from which a command's verdict follows.
 
     Attributes:
+        skipped_checks: The names of the checks that some run has skipped. They never change the verdict.
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
         fails_on_finding: Whether there is a finding, and ``--fail-on-remarks`` is given.
         side_failure: A safety rule that was broken outside the tests.
@@ -134,6 +143,7 @@ class CommandEnding:
     """
 
     counts: Counts
+    skipped_checks: frozenset[str] = frozenset()
     lacks_tests: bool = False
     fails_on_finding: bool = False
     side_failure: ReportedSideFailure | None = None
@@ -153,7 +163,10 @@ class CommandEnding:
             excused=sum(result.is_excused for result in results),
             missing=max(0, planned - len(results)),
         )
-        return cls(counts=counts, lacks_tests=bool(counts.missing))
+        skipped_checks: frozenset[str] = frozenset()
+        for result in results:
+            skipped_checks |= skipped_checks_of(result.not_judged, result.remarks, result.warnings)
+        return cls(counts=counts, skipped_checks=skipped_checks, lacks_tests=bool(counts.missing))
 
     @property
     def verdict(self) -> RunVerdict:
@@ -211,6 +224,7 @@ class CommandEnding:
             "verdict": self.verdict.value,
             "counts": self.counts.shown,
             "not_run": self.counts.not_run,
+            **({"skipped_checks": sorted(self.skipped_checks)} if self.skipped_checks else {}),
             **({"side_failure": self.side_failure.as_json()} if self.side_failure else {}),
             **({"excused_parts": self.excused_parts} if self.excused_parts else {}),
         }

@@ -12,6 +12,7 @@ from raftkit.explain.files.search import _Search
 from raftkit.model import Result, Verdict
 from raftkit.model.file_changes import MadeChange
 from raftkit.model.files import FileChange, FolderOperation
+from raftkit.report.ending import CommandEnding
 from raftkit.runs.batch.plan import offered_parts
 from raftkit.support.paths import impls_dir
 
@@ -183,3 +184,4 @@ def test_a_service_takes_snapshots_on_a_raft_with_files(run_skeleton: Run, test:
     result = run_skeleton(test, "posix", suite="kv")
     assert result.verdict is Verdict.PASSED
     assert any("not checked for files" in each for each in result.warnings)
+    assert CommandEnding.of([result]).skipped_checks == {"size_limits"}

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster.folders._power_loss import Lost, losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
-from raftkit.model import DiskModel
+from raftkit.model import SIZE_LIMITS_UNCHECKED, DiskModel
 from raftkit.model.file_changes import COPY, CrashedFolder, FolderMoment, MadeChange
 from raftkit.model.files import MOST_BYTES, MOST_NAMES, WRITES, FileChange, FolderImage, FolderOperation
 from raftkit.model.repair import Repair
@@ -141,7 +141,7 @@ class Folders:
                 "raftkit does not test that"
             )
         if saves_in_files and self.has_size_limit:
-            texts.append("the limits on the size of the saved log and snapshot are not checked for files")
+            texts.append(SIZE_LIMITS_UNCHECKED)
         return tuple(texts)
 
     def _repaired(self, crash: CrashedFolder) -> tuple[dict[int, list[FileChange]], list[FileChange]]:

@@ -107,7 +107,12 @@ def command_junit_xml(
         cases,
         "\n\n".join([f"verdict: {ending.verdict}", *chain(*notes.values())]),
         attributes={"time": f"{seconds:.3f}", "timestamp": began.isoformat(), "hostname": platform.node()},
-        properties={"verdict": ending.verdict, **ending.counts.shown, "findings": len(findings)},
+        properties={
+            "verdict": ending.verdict,
+            **ending.counts.shown,
+            "findings": len(findings),
+            "skipped_checks": len(ending.skipped_checks),
+        },
     )
 
 

@@ -16,7 +16,7 @@ from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
 from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.checks.unchecked import UncheckedSummary
-from raftkit.report.ending import CommandEnding, Counts, count_texts
+from raftkit.report.ending import CommandEnding, Counts, count_texts, skipped_texts
 from raftkit.report.failure.advised_commands import more_text, with_argument
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen import lab_output
@@ -119,6 +119,7 @@ def last_line(
     cpu_seconds = max(cpu_seconds, sum(result.cpu_seconds for result in results))
     counts = count_texts(ending.counts.shown)
     counts += [pluralize(findings, "finding")] if findings else []
+    counts += skipped_texts(ending.skipped_checks)
     kinds = {result.failure.kind for result in results if result.failure is not None}
     parts = " and ".join(part for kind, part in MISSING_PARTS.items() if kind in kinds or part in missing)
     counts += [f"not applicable: {parts}"] if parts else []

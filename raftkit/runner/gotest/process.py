@@ -97,6 +97,7 @@ class GoTestProgram:
         tapped: The same tests with the taps that the oracles need, if they are built.
         sources: The files of Raft that this twin can record.
         why_untapped: Why there is no such twin, although one was wanted.
+        skipped_checks: The checks that cannot run for that reason.
     """
 
     built: BuiltProgram
@@ -112,6 +113,7 @@ class GoTestProgram:
     tapped: BuiltProgram | None = None
     sources: tuple[SourceLoaded, ...] = ()
     why_untapped: str = ""
+    skipped_checks: frozenset[str] = frozenset()
 
     @property
     def path(self) -> Path:

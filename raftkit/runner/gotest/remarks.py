@@ -6,7 +6,7 @@ to be put to sleep can be taken for that. Loops are not checked with ``--real``.
 
 from collections.abc import Sequence
 
-from raftkit.model import Remark
+from raftkit.model import UNFINISHED_SEARCH, Remark
 from raftkit.runner.gotest.go_test_output import GoTestOutput
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import ProcessResult
@@ -24,7 +24,7 @@ def remarks_on(ended: ProcessResult, output: GoTestOutput, on_lab: Sequence[Rema
 
 def _unfinished_search(reason: str, at_ns: int) -> Remark:
     return Remark(
-        kind="UnfinishedSearch",
+        kind=UNFINISHED_SEARCH,
         summary="a search for linearizability did not finish, so that history was not checked",
         expected="the tester finds an order of the clients' operations that explains their results",
         observed=reason or "the search reached the tester's time limit",

@@ -11,6 +11,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Clock, Layer, RunMode
 from raftkit.report.screen.terminal import say
 from raftkit.runner.gotest.build import BuiltProgram, Package, build_tests
+from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
 from raftkit.support.text import sanitize_line, shorten
 from raftkit.worlds.go import Replacements, Survey, put_taps, recorder_flags
@@ -18,11 +19,12 @@ from raftkit.worlds.messages import SourceLoaded
 
 
 class TappedBuild(NamedTuple):
-    """The twin and the files that it can record, or else why there is none."""
+    """The twin and the files that it can record, or else why there is none and which checks that costs."""
 
     program: BuiltProgram | None = None
     sources: tuple[SourceLoaded, ...] = ()
     why_not: str = ""
+    skipped_checks: frozenset[str] = frozenset()
 
 
 def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
@@ -36,7 +38,9 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
         why = "these tests use no Raft with a function Make"
         if mode.checks_rules:
             say([(f"warning: no rules are checked, because {why}", "yellow")])
-        return TappedBuild(why_not=why)
+        if raft is None or shared_name(package.folder.name) in WITHOUT_RAFT:
+            return TappedBuild(why_not=why)  # without a Raft, there is nothing to skip
+        return TappedBuild(why_not=why, skipped_checks=all_checks())
     if mode.clock is Clock.REAL:
         raise ContractError(
             "this tester runs only in real time, where raftkit cannot check rules",
@@ -57,7 +61,7 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
         if mode.checks_rules:
             raise ContractError(why, found=said, advice="leave out --oracles all") from None
         say([(f"warning: Raft's rules are not checked, because {why}: {said}", "yellow")])
-        return TappedBuild(why_not=why)
+        return TappedBuild(why_not=why, skipped_checks=all_checks())
 
 
 def build_with_taps(

@@ -88,7 +88,12 @@ class FurtherRunWorker:
         is_first_run_again = check.seed == task.seed and mode.harsh == task.mode.harsh
         # Without taps, only the tester can judge. It may fail another run, but it has just passed this one.
         if is_first_run_again and program.tapped is None:
-            return CheckedRun(has_oracles=False, rules=0, blind_spot=program.why_untapped)
+            return CheckedRun(
+                has_oracles=False,
+                rules=0,
+                blind_spot=program.why_untapped,
+                skipped_checks=tuple(sorted(program.skipped_checks)),
+            )
         made = self._make_and_measure(task, check, mode, ForRuleCheck(check.reads_fields))
         wrong_steps = made.run.check.wrong_steps if made.run.check else ()
         record = msgspec.structs.replace(

@@ -39,6 +39,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         tapped=tapped.program,
         sources=tapped.sources,
         why_untapped=tapped.why_not,
+        skipped_checks=tapped.skipped_checks,
     )
 
 

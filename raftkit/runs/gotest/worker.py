@@ -158,6 +158,7 @@ def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
         has_oracles=run.program.tapped is not None,
         rules=0,
         blind_spot=run.program.why_untapped,
+        skipped_checks=tuple(sorted(run.program.skipped_checks)),
     )
     if check is None:
         return extent
@@ -166,6 +167,7 @@ def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
         rules=check.rules,
         has_messages=check.has_messages,
         blind_spot=check.blind_spot,
+        skipped_checks=tuple(sorted(check.skipped_checks)),
         could_not_start=check.could_not_start,
     )
 

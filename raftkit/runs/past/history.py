@@ -34,6 +34,12 @@ _BLAMES = frozenset(verdict for verdict in Verdict if not verdict.is_inconclusiv
 """Verdicts that say something against the implementation."""
 
 
+class NotJudgedReport(msgspec.Struct):
+    """The part of a stored ``NotJudged`` that the verdict line needs."""
+
+    oracles: tuple[str, ...] = ()
+
+
 class TestReport(msgspec.Struct):
     """One test in a run's report; a field that is missing has its default."""
 
@@ -52,6 +58,7 @@ class TestReport(msgspec.Struct):
     started_in: str = ""
     folder: str = ""
     warnings: tuple[str, ...] = ()
+    not_judged: tuple[NotJudgedReport, ...] = ()
     drawn: str = ""
     failure: dict[str, Any] | None = None
     recipe: dict[str, Any] | None = None
@@ -106,6 +113,17 @@ class RunReport(msgspec.Struct):
     findings: list[FindingReport] = msgspec.field(default_factory=list)
     side_failure: ReportedSideFailure | None = None
     excused_parts: tuple[str, ...] = ()
+    skipped_checks: tuple[str, ...] = ()
+    """Releases up to 1.6.0 have stored them only with each listed test."""
+
+    @property
+    def all_skipped_checks(self) -> list[str]:
+        """The names of the skipped checks, sorted, whichever release has stored them."""
+        names = set(self.skipped_checks)
+        for test in self.tests:
+            for unread in test.not_judged:
+                names.update(unread.oracles)
+        return sorted(names)
 
     @property
     def count(self) -> int:

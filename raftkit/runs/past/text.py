@@ -13,7 +13,7 @@ from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.finding_text import finding_rate
-from raftkit.report.ending import RunVerdict, count_texts, verdict_word
+from raftkit.report.ending import RunVerdict, count_texts, skipped_texts, verdict_word
 from raftkit.report.failure.advised_commands import with_argument
 from raftkit.report.failure.decided import load_decided
 from raftkit.report.failure.failure_layout import LABEL_WIDTH, decided_lines, failure_text
@@ -75,14 +75,14 @@ def _row(run: SavedRun, last: str) -> tuple[str, ...]:
 
 
 def _first(run: SavedRun, report: RunReport) -> str:
-    """The first failure, or else the first finding, and how many more there are."""
+    """The first failure, or else the first finding, and how many more there are. A pass shows its skipped checks."""
     failures, findings = report.failures, report.findings
     if report.side_failure and not failures:
         return report.side_failure.title
     if findings and not report.failed:
         return sanitize_line(f"finding: {findings[0].reason}{_and_more(len(findings))}")
     if not failures:
-        return ""
+        return "".join(skipped_texts(report.all_skipped_checks))
     more = _and_more(report.failure_count) + (f"; {pluralize(len(findings), 'finding')}" if findings else "")
     folders = [defect.folder for defect in report.defects[:1]]
     first = next((test for test in failures if test.name in folders), failures[0])
@@ -134,7 +134,11 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     )
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
+    skipped_checks = report.all_skipped_checks
+    counts += skipped_texts(skipped_checks)
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
+    if skipped_checks:
+        yield f"skipped  {sanitize_line(', '.join(skipped_checks))}"
     if report.checked and report.checked.rules:
         is_clean = not (report.findings or report.failed)
         yield from (f"checked  {line}" for line in report.checked.lines(is_clean=is_clean))

@@ -88,6 +88,7 @@ def test_the_taps_notice_other_names(tmp_path, monkeypatch):
     assert [
         each for each in ("saved_first", "applied commands", "no index is skipped") if each not in screen
     ] == []
+    assert done.stdout.splitlines()[-1].startswith("PASS  1 passed, 3 checks skipped  ")
 
 
 @pytest.mark.slow

@@ -7,6 +7,7 @@ from functools import partial
 from raftkit.errors import MachineFault
 from raftkit.model import Failure
 from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.copies import Rerun
@@ -34,13 +35,17 @@ def check_rules(
     try:
         return within_limits(partial(_check, reader, ended, seeks_stall, sources, rerun), EXPLAINING_LIMITS)
     except PastLimits:
-        return RuleCheck(blind_spot=f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
+        return _unread(f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
     except NoTrace as error:
-        return RuleCheck(blind_spot=str(error))
+        return _unread(str(error))
     except (RunCancelled, MachineFault):
         raise
     except Exception as error:  # the lab may have forged the taps
-        return RuleCheck(blind_spot=f"raftkit could not read the run ({type(error).__name__})")
+        return _unread(f"raftkit could not read the run ({type(error).__name__})")
+
+
+def _unread(reason: str) -> RuleCheck:
+    return RuleCheck(blind_spot=reason, skipped_checks=all_checks())
 
 
 def _check(
@@ -52,12 +57,15 @@ def _check(
 ) -> RuleCheck:
     run = reader.read_checked(ended, rerun)
     if not run.layout.groups:
-        raise NoTrace("the test starts no Raft")
+        return RuleCheck(blind_spot="the test starts no Raft")  # so there was nothing to skip
     judged, check = (
         (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
     )
     check = replace(
-        check, events=judged.lines, has_messages=judged.has_read_messages or bool(judged.objection)
+        check,
+        events=judged.lines,
+        has_messages=judged.has_read_messages or bool(judged.objection),
+        skipped_checks=judged.skipped_checks,
     )
     if objection := judged.objection:
         evidence = replace(objection.failure.any_evidence, rule_broken_ns=objection.at_ns)

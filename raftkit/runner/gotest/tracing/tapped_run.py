@@ -8,9 +8,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from raftkit.cluster.network import NameTranslator
-from raftkit.model import NotJudged, Result, schedules
+from raftkit.model import NotJudged, Result, schedules, skipped_checks_of
 from raftkit.model.promise import PromiseKind
 from raftkit.oracles import Record
+from raftkit.runner.gotest.check_names import APPLIED_IN_ORDER, all_checks, message_checks
 from raftkit.runner.gotest.complaints import kind_meant
 from raftkit.runner.gotest.traceable import is_broken_rule
 from raftkit.runner.gotest.tracing import taps
@@ -65,6 +66,7 @@ class WrittenTrace:
         last_server: Whose goroutine has ended the test, if that is one of its servers.
         objection: The first broken rule. It may be ``wrong_apply``.
         blind_spot: Why a rule may be broken although no oracle objects; mostly empty.
+        skipped_checks: The checks that could not judge all of it, for any reason.
         blindness: From where on it proves nothing about the steps of a server.
         instances: How often the run has called Make, in all groups.
         checked_lines: Up to where the rules on fields read it.
@@ -82,6 +84,7 @@ class WrittenTrace:
     wrong_indexes: dict[int, Objection]
     not_judged: tuple[NotJudged, ...]
     blind_spot: str
+    skipped_checks: frozenset[str]
     has_read_messages: bool
     parts: list[RecordedPart]
     incarnations: dict[int, tuple[int, int]]
@@ -159,6 +162,7 @@ class TappedRun:
             wrong_indexes=worst.wrong_indexes,
             not_judged=worst.not_judged,
             blind_spot=worst.blind_spot,
+            skipped_checks=worst.skipped_checks,
         )
 
     def judge_groups(self) -> WrittenTrace:
@@ -257,6 +261,7 @@ class TappedRun:
             wrong_indexes={index: each for index, each in wrong_indexes.items() if each.line < renewed},
             not_judged=judge.not_judged if judge else (),
             blind_spot=self._blind_spot(judge, writer, blindness) if judge else "",
+            skipped_checks=self._skipped_checks(judge, writer, blindness) if judge else frozenset(),
             has_read_messages=judge is not None and not (judge.has_unreadable_messages or self.unseen.reason),
             parts=writer.parts,
             incarnations=writer.incarnations,
@@ -337,6 +342,20 @@ class TappedRun:
             return "a service skipped indexes, perhaps by a snapshot that raftkit cannot see"
         return ""
 
+    def _skipped_checks(
+        self, judge: Judge, writer: EventWriter, blindness: Blindness | None
+    ) -> frozenset[str]:
+        """Return the checks that the reasons of :meth:`_blind_spot` affect, and those that skipped a message."""
+        if writer.renewed_line:
+            return all_checks()
+        names = skipped_checks_of(judge.not_judged) | self.unseen.skipped_checks
+        has_stopped_early = blindness is not None and blindness.line <= writer.last_active_line
+        if judge.has_unreadable_messages or has_stopped_early:
+            names |= message_checks()
+        if writer.has_unshown_offer or judge.has_unchecked_gap:
+            names |= {APPLIED_IN_ORDER}
+        return names
+
     def _began(self, view: TraceView, *, has_groups: bool) -> TestBegan:
         result, kinds = self._setting.result, set(map(type, self._run))
         groups = [group for group in self.layout.groups if has_groups and group[0] in view.servers]
@@ -358,8 +377,12 @@ class TappedRun:
 
 
 def worst_of(groups: Iterable[WrittenTrace]) -> WrittenTrace:
-    """Return the group that has most clearly gone wrong, or else one that could not be judged in full."""
-    return min(
+    """Return the group that has most clearly gone wrong, or else one that could not be judged in full.
+
+    It gets the skipped checks of all groups.
+    """
+    groups = list(groups)
+    worst = min(
         groups,
         key=lambda each: (
             not each.wrong_apply,
@@ -368,6 +391,7 @@ def worst_of(groups: Iterable[WrittenTrace]) -> WrittenTrace:
             not each.not_judged,
         ),
     )
+    return replace(worst, skipped_checks=frozenset().union(*(group.skipped_checks for group in groups)))
 
 
 def _blindness(writer: EventWriter, judge: Judge | None) -> Blindness | None:

@@ -13,6 +13,7 @@ cause only if another check objects.
 from collections.abc import Sequence
 
 from raftkit.model import schedules
+from raftkit.runner.gotest.check_names import APPLIED_IN_ORDER
 from raftkit.runner.gotest.tracing import taps
 
 _ORACLES_OF_SAVES = ("saved_first", "saved_term")
@@ -48,6 +49,14 @@ class UnseenParts:
     def blind_oracles(self) -> tuple[str, ...]:
         """Those that would object to what is missing from the trace."""
         return _ORACLES_OF_SAVES if self.hides_saves else ()
+
+    @property
+    def skipped_checks(self) -> frozenset[str]:
+        """The checks that need what is missing from the trace."""
+        names = frozenset(self.blind_oracles)
+        if self._reasons.keys() - {"saves"}:
+            names |= {APPLIED_IN_ORDER}
+        return names
 
     @property
     def hides_saves(self) -> bool:

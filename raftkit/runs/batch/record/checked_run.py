@@ -20,6 +20,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         rules: How many rules on fields have judged it. Journals up to release 1.4.0 do not say.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
+        skipped_checks: The oracles that could not judge all of it, sorted. Journals up to release 1.6.0 lack them.
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
         turn: The row of ``hunt_shares.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
@@ -34,6 +35,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     rules: int | None = None
     has_messages: bool = False
     blind_spot: str = ""
+    skipped_checks: tuple[str, ...] = ()
     could_not_start: bool = False
     crash_test: str = ""
     turn: str = ""

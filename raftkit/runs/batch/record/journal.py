@@ -11,7 +11,16 @@ from typing import Generic, TypeVar
 
 import msgspec
 
-from raftkit.model import SECOND, TOTAL_LIMIT, NotJudged, Remark, Result, SideFailure, Verdict
+from raftkit.model import (
+    SECOND,
+    TOTAL_LIMIT,
+    NotJudged,
+    Remark,
+    Result,
+    SideFailure,
+    Verdict,
+    skipped_checks_of,
+)
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.plan.further_runs import FirstRun
 from raftkit.runs.batch.plan.spec import BatchSpec
@@ -87,6 +96,15 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     def is_over_total_limit(self) -> bool:
         """Whether its verdict comes from the limit on all tests together, and not from the test itself."""
         return self.verdict is Verdict.NOT_RUN or (self.broke is not None and self.broke.kind == TOTAL_LIMIT)
+
+    @property
+    def skipped_checks(self) -> frozenset[str]:
+        """The checks that were skipped in this run, or in one of its further runs."""
+        names = skipped_checks_of(self.not_judged, self.remarks, self.warnings)
+        if self.result is not None:
+            # In gotest, the oracles first see a failure in the run that explains it, which updates only the result.
+            names |= skipped_checks_of(self.result.not_judged)
+        return names.union(*(check.skipped_checks for check in self.checks))
 
     @property
     def has_line(self) -> bool:

@@ -89,6 +89,7 @@ class RunProgress:
         self.single_runs: dict[str, Entry] = {}
         """The run of each test, if the batch is like ``go test``."""
         self._verdicts = Counter[Verdict]()
+        self._skipped_checks: frozenset[str] = frozenset()
         self._listed: list[Entry] = []
         self._earlier_cpu_seconds = 0.0
         self._last_run_at = 0.0
@@ -238,6 +239,7 @@ class RunProgress:
 
     def update(self, entry: Entry) -> None:
         """Take the latest form of a run that is counted."""
+        self._skipped_checks |= entry.skipped_checks
         if self.spec.is_like_go_test:
             self.single_runs[entry.test] = entry
 
@@ -261,6 +263,7 @@ class RunProgress:
         errors = [*self.findings.errors, *self.reports.lost]
         return CommandEnding(
             counts=Counts.of(self._verdicts, excused=len(self.tally.all.excused_seeds), missing=self.missing),
+            skipped_checks=self._skipped_checks,
             lacks_tests=bool(self.tests_not_run or self.excused_tests),
             fails_on_finding=self.fails_on_finding,
             side_failure=reported_side_failure(side, named, self.spec.mode) if side else None,

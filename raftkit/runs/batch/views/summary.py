@@ -18,7 +18,7 @@ from raftkit.report.checks.finding_text import (
     with_style,
 )
 from raftkit.report.defects import Defect
-from raftkit.report.ending import count_texts
+from raftkit.report.ending import count_texts, skipped_texts
 from raftkit.report.failure.advised_commands import advised_commands, more_text
 from raftkit.report.failure.needs import needs_row
 from raftkit.report.failure.short_failure import Detail, has_cause, rows_below_title
@@ -278,6 +278,7 @@ def _runs_text(progress: RunProgress) -> str:
     counts = progress.ending.counts
     _, *others = count_texts(counts.shown)
     others += [pluralize(len(findings), "finding")] if (findings := progress.list_findings()) else []
+    others += skipped_texts(progress.ending.skipped_checks)
     return ", ".join([pluralize(counts.made, "run"), *others])
 
 

@@ -1,0 +1,28 @@
+"""Which checks a run has skipped. The verdict line of every command counts these names, each once.
+
+A skipped check is one that should have judged a run, and could not judge all of it. A check that the user or the suite
+has turned off is not skipped. The rules on fields are not counted: they judge only a sample of the runs, most tests
+never exercise all of them, and a line of their own says how many were checked.
+"""
+
+from collections.abc import Collection, Iterable
+
+from raftkit.model._failure import Remark
+from raftkit.model._result import NotJudged
+
+UNFINISHED_SEARCH = "UnfinishedSearch"
+"""The kind of remark for a history that the course's tester has accepted without finishing its check."""
+SIZE_LIMITS_UNCHECKED = "the limits on the size of the saved log and snapshot are not checked for files"
+"""The warning for a Raft that saves in its own files. Stored runs have this text, so it must not change."""
+
+
+def skipped_checks_of(
+    not_judged: Iterable[NotJudged], remarks: Iterable[Remark] = (), warnings: Collection[str] = ()
+) -> frozenset[str]:
+    """Return the names of the checks that one run has skipped, given these fields of its result."""
+    names = {name for unread in not_judged for name in unread.oracles}
+    if any(remark.kind == UNFINISHED_SEARCH for remark in remarks):
+        names.add("linearizability")
+    if SIZE_LIMITS_UNCHECKED in warnings:
+        names.add("size_limits")
+    return frozenset(names)

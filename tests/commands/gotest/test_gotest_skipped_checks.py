@@ -1,0 +1,54 @@
+"""The checked runs of gotest name the checks that they could not make."""
+
+from pathlib import Path
+from unittest.mock import Mock
+
+import msgspec
+import pytest
+from test_tapped_trace import election, tapped
+
+from raftkit.errors import ContractError
+from raftkit.model import RunMode
+from raftkit.runner.gotest import tapped_build
+from raftkit.runner.gotest.check_names import all_checks, message_checks
+from raftkit.runner.gotest.tracing import taps
+from raftkit.runner.gotest.tracing.rule_check import check_rules
+from raftkit.runner.gotest.tracing.tap_reader import NoTrace
+from raftkit.support.paths import impls_dir
+
+
+def skipped_in(*run: taps.Tap) -> frozenset[str]:
+    reader = Mock(read_checked=lambda *_: tapped(*run))
+    return check_rules(reader, Mock(), Mock(), seeks_stall=False).skipped_checks
+
+
+def test_a_run_that_was_read_in_full_skips_nothing():
+    assert skipped_in(*election(1, 0, 1)) == set()
+
+
+@pytest.mark.parametrize(
+    ("what", "expected"), [("saves", {"saved_first", "saved_term"}), ("commands", {"applied_in_order"})]
+)
+def test_what_the_taps_cannot_see_is_skipped(what, expected):
+    assert skipped_in(taps.Unseen(0, what, "it has another name"), *election(1, 0, 1)) == expected
+
+
+def test_messages_that_are_never_read_skip_all_oracles_of_messages():
+    args = msgspec.Raw(msgspec.msgpack.encode({"Blob": b"x"}))
+    run = *election(1, 0, 1), taps.Sent(0, 2, 0, 0, 1, "Raft.AppendEntries", args)
+    assert skipped_in(*run) == message_checks()
+
+
+@pytest.mark.parametrize("error", [NoTrace("the run is too long for a trace"), KeyError("forged")])
+def test_a_run_that_cannot_be_read_skips_every_check(error):
+    reader = Mock(read_checked=Mock(side_effect=error))
+    assert check_rules(reader, Mock(), Mock(), seeks_stall=False).skipped_checks == all_checks()
+
+
+@pytest.mark.parametrize(("package", "expected"), [("raft", all_checks()), ("kvsrv", set())])
+def test_a_lab_that_cannot_be_tapped_skips_every_check_if_it_has_a_raft(monkeypatch, package, expected):
+    raft = Mock(path=impls_dir() / "go/2022/src/raft/raft.go")
+    monkeypatch.setattr(tapped_build, "raft_beside", lambda package: raft)
+    monkeypatch.setattr(tapped_build, "build_with_taps", Mock(side_effect=ContractError("does not compile")))
+    build = tapped_build.build_tapped(Mock(folder=Path(package)), RunMode(), Path("tests"))
+    assert (build.program, build.skipped_checks) == (None, expected)

@@ -1,0 +1,124 @@
+"""Every form of a verdict says how many checks were skipped, and no skip changes the verdict."""
+
+import json
+import re
+import subprocess
+import sys
+from dataclasses import replace
+from xml.etree import ElementTree
+
+import msgspec
+import pytest
+from raftkit_command import run_raftkit
+from stress_fakes import asked, entry
+
+from raftkit.model import NotJudged, Result, Verdict
+from raftkit.report.ending import CommandEnding
+from raftkit.report.screen.console import last_line
+from raftkit.runs.batch.record.checked_run import CheckedRun
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal
+from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.runs.batch.views.summary import summary_lines
+from raftkit.runs.past.history import SavedRun
+from raftkit.runs.past.text import run_text
+from raftkit.support.paths import impls_dir
+
+# Schedule 1 learns no names, so these messages stay unread however much later schedules understand.
+UNREAD_RUN = ("--impl", "raft.py", "--seed", "1", "--schedule", "1", "-j", "1", "-q")
+
+
+def source() -> str:
+    """Return the reference implementation, with a method whose name raftkit cannot guess."""
+    return (impls_dir() / "reference/raft.py").read_text().replace("append_entries", "tell")
+
+
+def unread(*oracles: str) -> NotJudged:
+    return NotJudged(what="a vote", instead="methods named ask", oracles=oracles)
+
+
+def result(*not_judged: NotJudged, verdict: Verdict = Verdict.PASSED) -> Result:
+    return Result(id="Test0", part="2A", title="", verdict=verdict, seed=1, not_judged=not_judged)
+
+
+def verdict_and_counts(line: str) -> str:
+    return "  ".join(line.split("  ")[:2])
+
+
+@pytest.mark.parametrize(
+    ("results", "expected"),
+    [
+        ([result()], "PASS  1 passed"),
+        ([result(unread("a")), result(unread("a"))], "PASS  2 passed, 1 check skipped"),
+        ([result(unread("a", "b"), unread("b")), result(unread("c"))], "PASS  2 passed, 3 checks skipped"),
+        ([result(unread("a"), verdict=Verdict.FAILED)], "FAIL  0 passed, 1 failed, 1 check skipped"),
+    ],
+)
+def test_the_last_line_counts_each_check_once(results, expected):
+    ending = CommandEnding.of(results)
+    assert verdict_and_counts(last_line(ending, results, "raft.py", "seed 1", 0.0)) == expected
+    fully_checked = CommandEnding.of([replace(run, not_judged=()) for run in results])
+    assert (ending.exit_code, ending.counts) == (fully_checked.exit_code, fully_checked.counts)
+
+
+def test_a_resumed_batch_counts_the_skips_of_its_runs_and_of_their_checked_runs(tmp_path):
+    journal = Journal(tmp_path / JOURNAL_FILE)
+    journal.append(entry(100, not_judged=(unread("a", "b"),)))
+    journal.append(entry(101, checks=(CheckedRun(rules=0, skipped_checks=("b", "c")),)))
+    journal.close()
+    progress = RunProgress(tmp_path, asked(tests=1), jobs=1)
+    progress.resume()
+    *_, (line, _) = summary_lines(progress)
+    assert ", 3 checks skipped  " in line
+
+
+def test_gotest_counts_the_skips_of_the_run_that_explains_a_failure(tmp_path):
+    progress = RunProgress(tmp_path, asked(tests=1), jobs=1)
+    failed = entry(100, Verdict.FAILED)
+    progress.add(failed)
+    progress.update(msgspec.structs.replace(failed, result=result(unread("a"), verdict=Verdict.FAILED)))
+    assert progress.ending.skipped_checks == {"a"}
+
+
+def test_a_run_of_an_earlier_release_gets_its_count_from_its_tests(tmp_path):
+    test = {"verdict": "passed", "not_judged": [{"what": "a vote", "oracles": ["a", "b\x1b"]}]}
+    (tmp_path / "run.json").write_text(json.dumps({"verdict": "passed", "passed": 1, "tests": [test]}))
+    lines = list(run_text(SavedRun(tmp_path)))
+    assert "verdict  PASS  1 of 1 passed, 2 checks skipped" in lines
+    assert "\x1b" not in "".join(lines)
+
+
+# --- whole commands ---
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "command",
+    [("test", "TestBasicAgree2B"), ("stress", "TestBasicAgree2B", "-n", "2"), ("chaos", "-n", "1")],
+    ids=lambda command: command[0],
+)
+def test_all_reports_of_a_command_have_the_same_count(tmp_path, command):
+    (tmp_path / "raft.py").write_text(source())
+    github = {"GITHUB_ACTIONS": "true", "GITHUB_STEP_SUMMARY": str(tmp_path / "summary.md")}
+    files = "--json", "report.json", "--junit", "junit.xml"
+    done = run_raftkit(*command, *UNREAD_RUN, *files, cwd=tmp_path, env=github)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+    names = json.loads((tmp_path / "report.json").read_text())["skipped_checks"]
+    assert "commit_safety" in names
+    count = f"{len(names)} checks skipped"
+    assert re.match(rf"PASS  \d+ \w+, {count}  ", done.stdout.splitlines()[-1])
+    assert f", {count} · " in (tmp_path / "summary.md").read_text()
+    junit_property = ElementTree.parse(tmp_path / "junit.xml").find(".//property[@name='skipped_checks']")
+    assert junit_property.get("value") == str(len(names))
+    assert f"{count}\nskipped  {', '.join(names)}\n" in run_raftkit("runs", "show", cwd=tmp_path).stdout
+    assert count in run_raftkit("runs", cwd=tmp_path).stdout
+
+
+@pytest.mark.slow
+def test_plain_pytest_has_the_count(tmp_path):
+    (tmp_path / "raft.py").write_text(source())
+    suite = impls_dir().parent / "suites/2B.yaml"
+    options = "-k", "TestBasicAgree2B", "--impl", "raft.py", "--seed", "1", "--schedule", "1"
+    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-c", "/dev/null", suite, *options]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert re.search(r"^PASS  1 passed, \d+ checks skipped  ", done.stdout, re.MULTILINE), done.stderr
