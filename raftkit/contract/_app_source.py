@@ -73,7 +73,11 @@ def imported_names(text: str) -> set[str]:
 
 def transports_of(project: Path) -> list[str]:
     """Return what a project serves: by its imports, or else by a call that opens a port."""
-    texts = [*map(read_text, app_files(project))]
+    return transports_in([*map(read_text, app_files(project))])
+
+
+def transports_in(texts: list[str]) -> list[str]:
+    """Return the names of the transports that these source files use, such as ``gRPC``."""
     imported = {name for text in texts for name in imported_names(text)}
     found = list(dict.fromkeys(transport for name, transport in TRANSPORTS.items() if name in imported))
     return found or ["sockets"] * any(map(OPENS_PORT.search, texts))

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
-from raftkit.contract._app_source import app_files, imported_names, transports_of
+from raftkit.contract._app_source import app_files, imported_names, transports_in
+from raftkit.contract._linked_files import linked_files
 from raftkit.contract._program import could_be_program
 from raftkit.contract._raft_class import is_generated, is_test
 from raftkit.contract._walk import walk
@@ -41,12 +42,21 @@ def refuse_other_raft(folder: Path) -> None:
         raise app_without_adapter(folder) or other_raft(folder, found)
 
 
-def app_without_adapter(project: Path) -> ContractError | None:
-    """Return the refusal of a project with its own network whose Raft knows nothing of raftkit; None for any other."""
-    rafts = [file for file in app_files(project) if not is_generated(file) and _looks_like_raft(file)]
+def app_without_adapter(project: Path, tested_file: Path | None = None) -> ContractError | None:
+    """Return the refusal of a project with its own network whose Raft knows nothing of raftkit; None for any other.
+
+    Args:
+        tested_file: The implementation, if one has been chosen. The project's other programs then do not count.
+    """
+    texts = {file: read_text(file) for file in app_files(project)}
+    if tested_file is not None:
+        texts.setdefault(tested_file, read_text(tested_file))
+        texts = {file: texts[file] for file in linked_files([tested_file], texts)}
+    rafts = [file for file in texts if not is_generated(file) and _looks_like_raft(file)]
     if not rafts or any("raftkit" in imported_names(read_text(file)) for file in rafts):
         return None
-    if not (transports := transports_of(project)):
+    transports = transports_in([texts[file] for file in linked_files(rafts, texts)])
+    if not transports:
         return None
     return ContractError(
         f"{project.name}/ seems to have a Raft with {' and '.join(transports)}, which needs an adapter",
