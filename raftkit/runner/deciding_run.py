@@ -32,6 +32,7 @@ from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned, as_learni
 from raftkit.runner.side_runs.variations import RunVariations
 from raftkit.suite import Test
 from raftkit.support.paths import states_file
+from raftkit.support.processes.own_work import drop_try, side_run
 
 OnFailure = Callable[[Result], None]
 
@@ -95,11 +96,13 @@ def _try_until_one_counts(
             missed_saves.excused[excuse.kind] = excuse.is_kept
         except NotLearned as unknown:
             _remove_trace(request)
-            lessons.learn(unknown.test)
+            with side_run():
+                lessons.learn(unknown.test)
         except ExcusedBySlowness:
             _remove_trace(request)
             request = request.under(pauses=PauseChoice.NONE)
             output = ServerOutput(on_log, test.servers)  # this is another run, so all its lines are new
+        drop_try()
 
 
 def _prepare_single_try(request: RunRequest, test: Test, lessons: Lessons) -> RunRequest:
@@ -112,7 +115,8 @@ def _prepare_single_try(request: RunRequest, test: Test, lessons: Lessons) -> Ru
             lessons.learn(learning_test)
     must_count = isinstance(request.purpose, ForDebugging) or isinstance(request.change, Continuation)
     if must_count and seed_of_places(request, test) is not None:
-        undisturbed = run_and_explain(request.varied(change=None))
+        with side_run():
+            undisturbed = run_and_explain(request.varied(change=None))
         if not undisturbed.slow_ns:
             return request.under(pauses=PauseChoice.NONE)
     return request
@@ -135,11 +139,13 @@ def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: On
 
 def _with_side_runs(result: Result, request: RunRequest, lessons: Lessons) -> Result:
     """Add what went wrong in the side runs that have learned the names in messages."""
-    if result.not_judged and lessons.error:
+    # Not every unknown field is listed as a skipped check. A run that a real limit has ended might have explained one.
+    if lessons.error and (result.not_judged or lessons.was_cut_short):
         result = _with_warning(result, lessons.error)
     if isinstance(request.purpose, ForDebugger | ForRecording):
         return result  # the run that it repeats has reported any failure there
-    return replace(result, side_failure=lessons.find_failure(run_and_explain))
+    with side_run():
+        return replace(result, side_failure=lessons.find_failure(run_and_explain))
 
 
 def _with_stand_in_warning(result: Result, asked: RunRequest, fitted: RunRequest) -> Result:

@@ -45,7 +45,9 @@ def test_a_death_counts_only_if_the_implementation_ran_in_that_process(isolate, 
 @pytest.mark.parametrize("limit", LimitHit)
 def test_a_limit_counts_unless_raftkit_or_the_machine_has_reached_it(limit):
     verdict = ending().struck(limit, DeadChild()).verdict
-    assert (verdict is Verdict.ERROR) == (limit in (LimitHit.HARNESS, LimitHit.STARVED))
+    assert (verdict is Verdict.ERROR) == (
+        limit in (LimitHit.HARNESS, LimitHit.HARNESS_STUCK, LimitHit.STARVED)
+    )
     assert not verdict.is_fine
 
 

@@ -19,6 +19,7 @@ from raftkit.support.explaining_limits import (
 from raftkit.support.machine_faults import FREE_MEMORY
 from raftkit.support.processes.abnormal_exit import advice_for_death, killed, limit_failure
 from raftkit.support.processes.crash_output import LAST_OUTPUT, titled_sections
+from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stacks import python_stacks
 from raftkit.support.text import describe_exit_code
 
@@ -76,11 +77,21 @@ class AbnormalResult:
         )
         return self._result(Verdict.CRASHED, reason, failure, process)
 
-    def struck(self, strike: LimitHit, process: Process) -> Result:
+    def struck(self, strike: LimitHit, process: Process, activity: Activity = Activity.TEST) -> Result:
         """A limit struck; the child has written down its stacks and is dead by now."""
         is_spent = strike in (LimitHit.CPU, LimitHit.MEMORY, LimitHit.HARNESS)
         if is_spent and self._is_explaining:
             return self._ours(f"it needed more than {limits_text(EXPLAINING_LIMITS)}", "", process)
+        if strike is LimitHit.HARNESS_STUCK:
+            return self._ours(
+                "raftkit's own process has stopped making progress", self._details(process), process
+            )
+        if strike is LimitHit.HARNESS and activity is Activity.SIDE_RUN:
+            failure = replace(self._side_run_grew(), details=self._details(process))
+            return self._result(Verdict.ERROR, failure.summary, failure, process)
+        if strike is LimitHit.HARNESS and self._is_preparing(activity):
+            failure = self._preparation_grew()
+            return self._result(Verdict.ERROR, failure.summary, failure, process)
         if strike is LimitHit.HARNESS:
             verdict, failure = self._harness_grew()
         else:
@@ -101,6 +112,32 @@ class AbnormalResult:
             expected="a run that raftkit can simulate and judge within these limits",
             observed="this says nothing about the correctness of the implementation",
             advice="raise --cpu-limit and --memory-limit, or send fewer or shorter messages",
+        )
+
+    def _is_preparing(self, activity: Activity) -> bool:
+        # A Go lab is read and built before the first line of its trace, and that work has no mark.
+        trace_file = self.request.trace_file
+        is_before_trace = bool(trace_file) and not LastEvents(trace_file).text()
+        return activity is Activity.PREPARATION or is_before_trace
+
+    def _preparation_grew(self) -> Failure:
+        limits = limits_text(harness_limits(self.request.limits))
+        return Failure(
+            kind="HarnessLimit",
+            summary=f"raftkit needed more than {limits} to read the source files, so the test has no result",
+            expected="source files that raftkit can read and compile within these limits",
+            observed="this says nothing about the correctness of the implementation",
+            advice="raise --cpu-limit and --memory-limit, or import fewer or smaller files",
+        )
+
+    def _side_run_grew(self) -> Failure:
+        limits = limits_text(harness_limits(self.request.limits))
+        return Failure(
+            kind="HarnessLimit",
+            summary=f"raftkit's extra runs of this code needed more than {limits}, so the test has no result",
+            expected="short runs, such as the one that learns the names in messages, stay within these limits",
+            observed="still running; the stack below shows where",
+            advice="find work or data that grows without end, or raise --cpu-limit and --memory-limit",
         )
 
     def noise(self, what: str, process: Process) -> Result:

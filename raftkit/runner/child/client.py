@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -53,6 +54,7 @@ from raftkit.runner.explaining.examining_limits import (
 from raftkit.runner.judging.first_blame import with_first_blame
 from raftkit.runner.judging.machine_check import may_be_the_machines, run_with_machine_check, was_killed
 from raftkit.runner.request import LogEvent, RunRequest
+from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.support.text import describe_exit_code
@@ -106,6 +108,10 @@ def without_cause(result: Result, why: str) -> Result:
     warning = f"the search for the cause of {result.id} did not finish: {why}"
     failure = replace(result.failure, is_watch_deferred=True)
     return replace(result, failure=failure, warnings=(*result.warnings, warning))
+
+
+def _changes_activity(frame: FromChild | InvalidBytes, activity: Activity) -> bool:
+    return isinstance(frame, Heartbeat) and frame.activity is not activity
 
 
 class RunnerClient:
@@ -377,8 +383,8 @@ class RunnerClient:
         """
         process = self.start()
         request = ending.request
-        only_harness = self._only_harness and not is_harness_work
-        dog = Watchdog(request.limits, time.monotonic(), process.sample(), only_harness=only_harness)
+        make_watchdog = partial(Watchdog, only_harness=self._only_harness)
+        dog = make_watchdog(request.limits, time.monotonic(), process.sample(), counts_all=is_harness_work)
         ending.begin(process)
         while process.is_open:
             frame = self._next(process)
@@ -399,20 +405,23 @@ class RunnerClient:
                     return self._bury(ending.broken(text, process))
                 case InvalidBytes(text):
                     return self._bury(ending.noise(text, process))
-                case Heartbeat(cpu_seconds, memory_bytes) if not is_harness_work:
+                case Heartbeat(cpu_seconds, memory_bytes, activity):
                     dog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
+                    dog.activity = activity
                 case LogForwarded() | Judged() if on_frame is not None:
                     on_frame(frame)
             now, sample = time.monotonic(), process.sample()
             if isinstance(frame, Judged):  # the test is over, and its explanation has limits of its own
-                dog = Watchdog(ending.begin_explaining(), now, sample)
-                is_harness_work = True
+                dog = make_watchdog(ending.begin_explaining(), now, sample, counts_all=True)
             if frame is not None:  # a beat, or a sign of life as good as one
                 dog.beat(now, sample)
             if self._inbox:  # the sample is of now, and a later frame may explain it
                 continue
             if limit_hit := dog.look(now, sample):
-                return self._end_at_limit(limit_hit, ending, process)
+                # On a busy machine, the child may have begun work of its own between the last frame and the sample.
+                self._inbox.extend(process.listen(0.0))
+                if not any(_changes_activity(later, dog.activity) for later in self._inbox):
+                    return self._end_at_limit(limit_hit, ending, process, dog.activity)
         return self._bury(ending.died(process))
 
     def _next(self, process: Process) -> FromChild | InvalidBytes | None:
@@ -424,10 +433,14 @@ class RunnerClient:
         return self._inbox.popleft() if self._inbox else None
 
     def _end_at_limit(
-        self, limit_hit: LimitHit, ending: abnormal_result.AbnormalResult, process: Process
+        self,
+        limit_hit: LimitHit,
+        ending: abnormal_result.AbnormalResult,
+        process: Process,
+        activity: Activity,
     ) -> Result:
         process.abort(folder_of(ending.request.implementation))
-        return self._bury(ending.struck(limit_hit, process))
+        return self._bury(ending.struck(limit_hit, process, activity))
 
     def _bury(self, result: Result) -> Result:
         self.close()

@@ -2,7 +2,9 @@
 
 An implementation in a process of its own is measured there, and all that the runner child uses is raftkit's. A Python
 implementation without ``--isolate`` shares the child with the harness. Then the time is divided by looking at which
-code runs, and the memory by adding up the objects that the harness holds.
+code runs, and the memory by adding up the objects that the harness holds. All that the process uses during a
+preparation or a side run is raftkit's, and so is all that a dropped try has used; see
+``raftkit/support/processes/own_work.py``.
 """
 
 import builtins
@@ -18,6 +20,7 @@ import msgspec
 
 from raftkit.runner.child.messages import Heartbeat
 from raftkit.runner.instruments import progress
+from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stats import own_resident_bytes
 
 _INLINE_WORLD = "raftkit.worlds.inline"
@@ -29,6 +32,8 @@ MEASURES = 4
 """How often the harness's objects are added up while the process grows by its limit. Adding them up is slow."""
 OBJECTS_PER_SLICE = 5_000
 """Adding up can be interrupted after this many objects, so that it never delays a heartbeat."""
+BUSY_SECONDS = 0.05
+"""The processor time that shows that the process computes. The thread that measures needs far less."""
 
 
 class HarnessUse:
@@ -36,19 +41,50 @@ class HarnessUse:
 
     def __init__(self, memory_limit_bytes: int) -> None:
         self._step_bytes = memory_limit_bytes // MEASURES
-        self._cpu_at_look = time.process_time()
+        self._cpu_at_start = self._cpu_at_look = time.process_time()
         self._measured_at_bytes = own_resident_bytes()
+        self._bytes_at_start = self._bytes_at_switch = self._measured_at_bytes
+        self._excused_bytes = 0
+        self.activity = Activity.TEST
         self._cpu_seconds = 0.0
         self._memory_bytes = 0
         self._sums: Iterator[int] | None = None
 
     def look(self) -> Heartbeat:
         """Return what the harness has used since the test began."""
-        frame = sys._current_frames().get(threading.main_thread().ident or 0)
-        if not _runs_the_world(frame):
+        if self.activity is not Activity.TEST or not _runs_the_world(_main_frame()):
             self._cpu_seconds += time.process_time() - self._cpu_at_look
         self._cpu_at_look = time.process_time()
-        return Heartbeat(self._cpu_seconds, self._memory_bytes)
+        return self.heartbeat()
+
+    def heartbeat(self) -> Heartbeat:
+        """Return the figures of the last look."""
+        return Heartbeat(self._cpu_seconds, self._memory_bytes + self._excused_bytes, self.activity)
+
+    def is_harness_busy(self) -> bool:
+        """Whether raftkit's own code is computing. Then the implementation does not hang, even if no step is taken."""
+        has_computed = time.process_time() - self._cpu_at_look > BUSY_SECONDS
+        return has_computed and not _runs_the_world(_main_frame())
+
+    def switch_to(self, activity: Activity) -> None:
+        """Book what the last activity has used, and begin another."""
+        self.look()
+        resident = own_resident_bytes()
+        if self.activity is not Activity.TEST:
+            self._excused_bytes = max(0, self._excused_bytes + resident - self._bytes_at_switch)
+        self._bytes_at_switch = resident
+        self.activity = activity
+
+    def drop_try(self) -> None:
+        """Book all that has been used so far as raftkit's."""
+        if self.activity is not Activity.TEST:
+            return  # it was a try of a side run, and the test's own use still counts
+        self._cpu_at_look = time.process_time()
+        self._cpu_seconds = self._cpu_at_look - self._cpu_at_start
+        self._measured_at_bytes = own_resident_bytes()
+        self._excused_bytes = max(0, self._measured_at_bytes - self._bytes_at_start)
+        self._memory_bytes = 0
+        self._sums = None
 
     def measure_memory(self, until: float) -> None:
         """Add up the harness's objects if the process has grown, at most until ``time.monotonic()`` is ``until``.
@@ -70,6 +106,10 @@ class HarnessUse:
         spent = time.thread_time() - began
         self._cpu_seconds += spent
         self._cpu_at_look += spent
+
+
+def _main_frame() -> FrameType | None:
+    return sys._current_frames().get(threading.main_thread().ident or 0)
 
 
 def _runs_the_world(frame: FrameType | None) -> bool:

@@ -10,6 +10,7 @@ import msgspec
 from raftkit.errors import Refusal
 from raftkit.model import CHECK_NOT_STARTED, Failure, Result
 from raftkit.runner.request import LogEvent, RunRequest
+from raftkit.support.processes.own_work import Activity
 
 # --- parent to child ---
 
@@ -65,10 +66,15 @@ class CommandReceived(msgspec.Struct, frozen=True, tag="started"):
 
 
 class Heartbeat(msgspec.Struct, frozen=True, tag="beat"):
-    """The test moved since the last beat. The fields say what the harness itself has used of the process."""
+    """The test moved since the last beat. The fields say what the harness itself has used of the process.
+
+    Attributes:
+        activity: Whose work the process does from now on. A beat is sent whenever that changes.
+    """
 
     harness_cpu_seconds: float = 0.0
     harness_bytes: int = 0
+    activity: Activity = Activity.TEST
 
 
 class LogForwarded(msgspec.Struct, frozen=True, tag="logged"):

@@ -10,6 +10,7 @@ from dataclasses import replace
 from enum import Enum
 
 from raftkit.model import Limits
+from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stats import ProcessSample, sample_of
 
 CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
@@ -36,6 +37,7 @@ class LimitHit(Enum):
     MEMORY = "memory"
     STARVED = "starved"
     HARNESS = "harness"
+    HARNESS_STUCK = "harness stuck"
 
 
 def harness_limits(limits: Limits) -> Limits:
@@ -48,24 +50,44 @@ def harness_limits(limits: Limits) -> Limits:
     )
 
 
+def side_run_limits(limits: Limits) -> Limits:
+    """Return the limits of a side run's processes. Low limits are meant for the test, so they do not apply there."""
+    usual = Limits()
+    return replace(
+        limits,
+        cpu_seconds=max(limits.cpu_seconds, usual.cpu_seconds),
+        memory_bytes=max(limits.memory_bytes, usual.memory_bytes),
+    )
+
+
 class Watchdog:
     """Watches one test: it takes heartbeats and samples, and says when a limit is hit.
 
     Args:
         only_harness: Whether nothing of the implementation runs in the watched process.
+        counts_all: Whether the limits are those of raftkit's own work, such as an explanation. Nothing is subtracted.
 
     Attributes:
         harness: What the process has reported as raftkit's own use. It does not count against the implementation.
+        activity: Whose work the process has last reported.
         others_bytes: By how much the test's other processes have grown. It counts against the limit, too.
     """
 
     def __init__(
-        self, limits: Limits, now: float, sample: ProcessSample | None, *, only_harness: bool = False
+        self,
+        limits: Limits,
+        now: float,
+        sample: ProcessSample | None,
+        *,
+        only_harness: bool = False,
+        counts_all: bool = False,
     ) -> None:
         self._limits = limits
         self._harness_limits = harness_limits(limits)
         self._only_harness = only_harness
+        self._counts_all = counts_all
         self.harness = ProcessSample()
+        self.activity = Activity.TEST
         self.others_bytes = 0
         self._cpu_at_start = _cpu(sample)
         self._memory_at_start = _memory(sample)
@@ -84,11 +106,13 @@ class Watchdog:
     def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
         """Return the limit that strikes now, if any does."""
         used = ProcessSample(_cpu(sample) - self._cpu_at_start, "?", _memory(sample) - self._memory_at_start)
-        own, most = used if self._only_harness else self.harness, self._harness_limits
-        if used.cpu_seconds - own.cpu_seconds > self._limits.cpu_seconds:
-            return LimitHit.CPU
-        if used.resident_bytes - own.resident_bytes + self.others_bytes > self._limits.memory_bytes:
-            return LimitHit.MEMORY
+        own, most = self._own_part_of(used), self._harness_limits
+        is_excused = self.activity is not Activity.TEST and not self._counts_all
+        if not is_excused:
+            if used.cpu_seconds - own.cpu_seconds > self._limits.cpu_seconds:
+                return LimitHit.CPU
+            if used.resident_bytes - own.resident_bytes + self.others_bytes > self._limits.memory_bytes:
+                return LimitHit.MEMORY
         if own.cpu_seconds > most.cpu_seconds or own.resident_bytes > most.memory_bytes:
             return LimitHit.HARNESS
         was_away, self._looked_at = now - self._looked_at > AWAY_SECONDS, now
@@ -101,10 +125,29 @@ class Watchdog:
         if idle <= limit:  # the protocol promises that much, also to a program that computes on several cores
             return None
         burned = _cpu(sample) - self._cpu_at_move
-        if burned >= limit or self._asleep >= ASLEEP_LOOKS:
+        is_blocked = self._asleep >= ASLEEP_LOOKS
+        if self._only_harness or self.activity is Activity.PREPARATION:
+            # The implementation is not what stands still. If raftkit computes, its limit of processor time ends that.
+            if is_blocked and idle > limit * STARVED_FACTOR:
+                return LimitHit.HARNESS_STUCK
+        elif burned >= limit or is_blocked:
             return LimitHit.IDLE
         is_starved = idle > limit * STARVED_FACTOR and burned < idle * STARVED_SHARE
         return LimitHit.STARVED if is_starved else None
+
+    def _own_part_of(self, used: ProcessSample) -> ProcessSample:
+        """Return raftkit's part of what the process has used."""
+        if self._counts_all:
+            return ProcessSample()
+        if self._only_harness:
+            return used
+        if self.activity is Activity.TEST:
+            return self.harness
+        # The report comes when this work ends. Until then, all that exceeds the test's limits is surely raftkit's.
+        return ProcessSample(
+            cpu_seconds=max(self.harness.cpu_seconds, used.cpu_seconds - self._limits.cpu_seconds),
+            resident_bytes=max(self.harness.resident_bytes, used.resident_bytes - self._limits.memory_bytes),
+        )
 
 
 def _cpu(sample: ProcessSample | None) -> float:

@@ -7,8 +7,9 @@ from dataclasses import replace
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions, SnapshotSizes
 from raftkit.contract import DataModel
-from raftkit.errors import RunFailed
+from raftkit.errors import MachineFault, RunFailed
 from raftkit.model import schedules
+from raftkit.runner.child.watchdog import side_run_limits
 from raftkit.runner.instruments import progress
 from raftkit.runner.purpose import FewerCrashes, RepairedFiles
 from raftkit.runner.request import RunRequest
@@ -17,6 +18,7 @@ from raftkit.runner.setup.make_world import make_world
 from raftkit.runner.setup.slow_runs import may_be_slow
 from raftkit.simulator import random_stream
 from raftkit.suite import Test
+from raftkit.support.processes.own_work import side_run
 from raftkit.trace import Trace
 
 OnSimulation = Callable[[Simulation, Trace], None]
@@ -83,7 +85,7 @@ def assemble_side_run(
 ) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
     # It must end as it did beside the first run, so it gets no debugger, probes or recorder.
-    request = request.varied(request.change)
+    request = replace(request.varied(request.change), limits=side_run_limits(request.limits))
     simulation = Simulation(make_world(request, test, seed), seed)
     options = ClusterOptions(
         servers=test.servers,
@@ -125,11 +127,17 @@ def running(simulation: Simulation) -> Iterator[None]:
 
 
 def run_unjudged(simulation: Simulation, main: Callable[[], None], limit_ns: int) -> str:
-    """Run a side run to its end. Return what has ended it early, if anything; that is never a verdict."""
-    with running(simulation):
+    """Run a side run to its end. Return what has ended it early, if anything; that is never a verdict.
+
+    Raises:
+        MachineFault: The machine gave it no processor time. On another machine, it would have shown more.
+    """
+    with side_run(), running(simulation):
         try:
             simulation.run(main, limit_ns=limit_ns)
         except RunFailed as error:
+            if error.failure.kind == "Starved":
+                raise MachineFault(error.failure.summary, advice=error.failure.advice) from None
             return f"{error.failure.kind}: {error.failure.summary}"
         except MemoryError:
             return MemoryError.__name__

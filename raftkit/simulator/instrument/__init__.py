@@ -19,6 +19,7 @@ from raftkit.simulator.instrument._closures import wrap_variables
 from raftkit.simulator.instrument._log_code import LogCode
 from raftkit.simulator.instrument._log_statements import LOG_TICK, add_marks, mark_locks, plan_marks
 from raftkit.simulator.instrument._preemption_points import add_points
+from raftkit.support.processes.own_work import own_work
 
 TICK = "__raftkit_tick__"
 
@@ -61,8 +62,9 @@ def compile_source(
     key = (hashlib.sha256(source).hexdigest(), filename, instrument)
     code = _cache.get(key)
     if code is None:
-        tree = instrumented(ast.parse(source, filename), source, filename, instrument)
-        code = compile(tree, filename, "exec", dont_inherit=True)  # type: ignore[call-overload]
+        with own_work():
+            tree = instrumented(ast.parse(source, filename), source, filename, instrument)
+            code = compile(tree, filename, "exec", dont_inherit=True)  # type: ignore[call-overload]
         _cache[key] = code
     return code
 

@@ -26,6 +26,7 @@ from raftkit.worlds.sandbox import die_with_parent
 
 BUILD_SECONDS = 900.0
 """How long a build may take: the first builds Go's own library as well, on a machine that may be busy."""
+LOCK_POLL_SECONDS = 0.02
 FEWER_COLLECTIONS = {"GOGC": "1600", "GOMEMLIMIT": "512MiB"}
 """Go's tools then first collect at 64 MB, which a lab seldom needs, and the limit keeps large packages in bounds."""
 OBJECTS = "objects"
@@ -63,9 +64,21 @@ def cache() -> Path:
 def locked(file: Path) -> Iterator[None]:
     """Wait until no other process builds the same lab. The lock ends with the process that holds it."""
     with file.open("w") as lock:
-        with own_work(), suppress(OSError):  # a file system without locks: at worst, the lab is built twice
-            fcntl.flock(lock, fcntl.LOCK_EX)
+        with suppress(OSError):  # a file system without locks: at worst, the lab is built twice
+            _wait_for_lock(lock)
         yield
+
+
+@own_work()
+def _wait_for_lock(lock: IO[str]) -> None:
+    """Take a lock, or give up after the time of a build: its holder may have been suspended with Ctrl-Z."""
+    deadline = time.monotonic() + BUILD_SECONDS
+    while time.monotonic() < deadline:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return
+        except BlockingIOError:
+            time.sleep(LOCK_POLL_SECONDS)
 
 
 def run_go(command: list[str], folder: Path, settings: dict[str, str] | None = None) -> tuple[int, str]:

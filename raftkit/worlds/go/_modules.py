@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import Path
 
 from raftkit.course.go.command import go_command
-from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text, source_files
 from raftkit.errors import ContractError
 from raftkit.worlds.go._replacements import Replacements
@@ -172,19 +172,20 @@ def directives(text: str, kind: str) -> Iterator[list[str]]:
 
 
 def put_in_module(
-    seen: Replacements, reader: GoReader, root: Path, module: str, toolchain: Toolchain
+    seen: Replacements, heads: Sequence[GoFile], root: Path, module: str, toolchain: Toolchain
 ) -> None:
-    """If there is no go.mod, let the build see imports that begin with the module's name.
+    """For a lab without go.mod, let the build see imports that begin with the module's name.
 
     Editions until 2020 import ``labrpc`` or ``../labrpc``. The standard library goes first, as it did then.
+
+    Args:
+        heads: The beginnings of the files that the build uses, with their imports.
     """
-    if (root / "go.mod").is_file():
-        return
     library = toolchain.root / "src"
-    for file in reader.files(source_files(root, "**/*.go")[:MOST_FILES]):
-        mapped = file.with_imports(partial(_in_module, root, module, library, file.path.parent))
-        if mapped != file.text:
-            seen.put(file.path, mapped)
+    for head in heads:
+        mapped = head.with_imports(partial(_in_module, root, module, library, head.path.parent))
+        if mapped != head.text:
+            seen.put(head.path, mapped + seen.read(head.path)[len(head.text) :])
 
 
 def _in_module(root: Path, module: str, library: Path, folder: Path, path: str) -> str:

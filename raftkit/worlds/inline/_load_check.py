@@ -23,6 +23,7 @@ from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import SCHEDULE, SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, stack_of
@@ -44,7 +45,8 @@ def check_implementation(spec: str, *, impls: Path | None = None) -> str:
     Raises:
         ContractError: The implementation cannot be loaded, or does not fit the contract.
     """
-    location = locate(spec, impls=impls)
+    with own_work():
+        location = locate(spec, impls=impls)
     check_location(location)
     return location.spec
 
@@ -62,12 +64,15 @@ def check_location(location: Location) -> None:
         _Trial(replace(code, roots=location.all_roots), lambda module, _: check_service(module)).run()
 
 
+@own_work()
 def _as_app(location: Location) -> ContractError | None:
     """A program's ``raft.py`` lacks raftkit's methods, or reads ``sys.argv`` at its top. Neither is what to mend."""
     project = location.roots[-1]
     if location.is_app or "raftkit" in imported_names(read_text(location.path)):
         return None
-    return app_without_adapter(project.parent if project.name in ("raft", "src") else project)
+    if project.name in ("raft", "src"):
+        project = project.parent
+    return app_without_adapter(project, location.path)
 
 
 def _check_raft(module: ModuleType, location: Location) -> None:

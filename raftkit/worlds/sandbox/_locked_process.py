@@ -22,6 +22,8 @@ from raftkit.worlds.sandbox._spawn_request import (
 from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatchdog, WatchedProcess
 from raftkit.worlds.sandbox._zygote_client import Files, ZygoteClient, zygote_client
 
+BIRTH_SECONDS = 600.0
+"""The zygote first compiles the implementation, within the limits of ``_warm_up.py``, and the machine may be busy."""
 KEEPER_SECONDS = 20.0
 """How long a child's birth or its end may take; the first waits for the zygote's imports."""
 
@@ -76,7 +78,7 @@ class LockedProcess(WatchedProcess):
     # -- the keeper ----------------------------------------------------------
 
     def _birth(self) -> int:
-        word = self._hear(KEEPER_SECONDS)
+        word = self._hear(BIRTH_SECONDS)
         if isinstance(word, ProcessSpawned):
             return word.pid
         self._pipes.close()

@@ -28,10 +28,12 @@ from raftkit.worlds.messages import (
 _FILE = Path(__file__).with_name("_warm_up_raft.py")
 SERVERS = 2
 UNTIL_NS = 100_000_000
-LONGEST_SOURCE = 2**20
+LONGEST_SOURCE = 4 * 2**20
+IMPORTED_SECONDS = 60
+"""For the files that an implementation imports. A world that compiles one itself pays for that from its own limits."""
 AHEAD_SECONDS = 2
-"""After this time, the remaining files wait for the next request, because a caller waits for this world."""
-COMPILE_SECONDS = 5
+"""For files that it may never use. The remaining ones wait for the next request, because a caller waits for this."""
+COMPILE_SECONDS = 30
 COMPILE_BYTES = 2**31
 """The limits for compiling an untrusted file that has not been checked yet."""
 
@@ -98,12 +100,20 @@ class Compiler:
             self._seen.clear()
             self._implementation, self._waiting = path, []
         began = time.monotonic()
-        self._waiting += [path, *others]
-        while self._waiting and time.monotonic() - began < AHEAD_SECONDS:
-            file = self._waiting.pop()
+        imported = [path]
+        self._compile_until(began + IMPORTED_SECONDS, imported, roots, instrument)
+        self._waiting += [*others, *imported]
+        self._compile_until(time.monotonic() + AHEAD_SECONDS, self._waiting, roots, instrument)
+
+    def _compile_until(
+        self, deadline: float, waiting: list[str], roots: Sequence[str], instrument: Instrumentation
+    ) -> None:
+        """Take files from a list and compile them. Those that they import join the list."""
+        while waiting and time.monotonic() < deadline:
+            file = waiting.pop()
             source = _read(file)
             if source is not None and self._is_new(file, source, instrument):
-                self._waiting += imported_files(file, source, roots)
+                waiting += imported_files(file, source, roots)
 
     def _is_new(self, path: str, source: bytes, instrument: Instrumentation) -> bool:
         """Compile a file unless that was tried before; say whether it is ready now and was not."""

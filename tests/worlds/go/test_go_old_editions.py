@@ -14,7 +14,8 @@ from raftkit.errors import ContractError
 from raftkit.model import Clock, Result, RunMode, Verdict
 from raftkit.runner.instruments.progress import progress
 from raftkit.trace import SnapshotApplied, read_trace
-from raftkit.worlds.go import _build, build
+from raftkit.worlds.go import _build, _reader, build
+from raftkit.worlds.go._modules import MOST_FILES
 
 pytestmark = [pytest.mark.slow, needs_go]
 
@@ -275,3 +276,28 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     with ThreadPoolExecutor(2) as workers:
         programs = set(workers.map(build, [location] * 2, [Clock.VIRTUAL] * 2))
     assert len(built) == len(programs) == 1
+
+
+def test_libraries_that_the_lab_does_not_import_are_not_parsed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """There are more of their files than raftkit reads, and they sort before those of the lab."""
+    lab = edited(tmp_path, ("uses.go", "", 'package raft\nimport _ "a.org/used"\n'), has_module=False)
+    files = {f"a.org/unused/file_{number}.go": "package unused\n" for number in range(MOST_FILES)}
+    files["a.org/used/used.go"] = 'package used\r\nimport _ "a.org/inner"\r\nfunc F() {}\r\n'
+    files["a.org/inner/inner.go"] = "package inner\n"
+    for name, text in files.items():
+        (lab / "src" / name).parent.mkdir(parents=True, exist_ok=True)
+        (lab / "src" / name).write_bytes(text.encode())
+    parsed_folders = set()
+    parse = _reader._parse
+
+    def note_and_parse(toolchain, isolate, texts):
+        parsed_folders.update(path.parent.name for path in texts)
+        return parse(toolchain, isolate, texts)
+
+    monkeypatch.setattr(_reader, "_parse", note_and_parse)
+    build(locate(str(lab / "src/raft")), Clock.VIRTUAL)
+
+    assert "inner" in parsed_folders
+    assert "unused" not in parsed_folders

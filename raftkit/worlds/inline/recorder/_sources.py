@@ -18,6 +18,7 @@ from raftkit.field_rules.recording.records import NO_SITE
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
+from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.inline.recorder._hooks import Hooks, compile_recorded
 from raftkit.worlds.inline.recorder._service_hooks import compile_service
 from raftkit.worlds.inline.recorder._sites import Definitions, SourceStatement, find_statements
@@ -70,6 +71,10 @@ class SourceCompiler:
             or not is_implementation_file(filename, self._roots)
         ):
             return compile_source(source, filename, instrument)
+        return self._compile_recorded(source, filename, instrument)
+
+    @own_work()
+    def _compile_recorded(self, source: bytes, filename: str, instrument: Instrumentation) -> CodeType:
         if filename not in self._files:
             tree = ast.parse(source, filename)
             first_site = sum(len(file.statements) for file in self._files.values())
