@@ -70,6 +70,8 @@ def _noticed_at(failure: Failure, history: RunHistory) -> Event | None:
     """Return the event at which a failure was noticed. For a check that fires at an event, the test ends just after."""
     if failure.kind == "Deadlock" and failure.servers:
         return _last_step_before_deadlock(history, failure.servers[0], failure.any_evidence.lock_left_ns)
+    if (vote_ns := failure.any_evidence.double_vote_ns) is not None:
+        return _vote_at(history, failure.servers[0], vote_ns)  # the test went on after it
     events = history.events
     fires_at_event = has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
     if fires_at_event and len(events) > 1 and type(events[-1]) is TestEnded:

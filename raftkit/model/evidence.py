@@ -147,6 +147,7 @@ class Evidence:
         pause_site: In a repeat with a ``LastPause``, the lines of that pause: ``raft.go:31/raft.go:88``.
         crashes: Those that ``crash_at_each_operation`` has made after saves.
         checked_until_ns: For a wrong step in a test of the lab, up to when the rules on fields have read the run.
+        double_vote_ns: When a candidate voted for another, if a copy of it has confirmed that only after the run.
         rule_broken_ns: When an oracle objected, if that has failed a test of the course. The test went on.
         promise: What an oracle misses in a server's saves.
     """
@@ -176,6 +177,7 @@ class Evidence:
     pause_site: str = ""
     crashes: tuple[SaveCrash, ...] = ()
     rule_broken_ns: int | None = None
+    double_vote_ns: int | None = None
     checked_until_ns: int | None = None
     locked_out_at: str = ""
     promise: Promise | None = None

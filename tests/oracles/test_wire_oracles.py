@@ -765,7 +765,8 @@ def test_a_request_for_votes_that_comes_out_of_a_late_thread_is_remarked_on(hist
     judge(oracle, history())
     remark = oracle.remarks.made["AskedAfterVoting"]
     assert remark.summary == "server 1 asks for votes in term 2, in which it votes for server 0"
-    assert "server 1 became a candidate at t=" in remark.observed
+    assert "server 1 asked for votes at t=" in remark.observed
+    assert list(oracle.record.doubtful_votes) == [(1, 2)]
 
 
 def test_a_server_that_surely_stands_is_not_remarked_on():

@@ -8,6 +8,7 @@ more, which begins behind what it had accepted: a follower that remembers its en
 """
 
 from collections import deque
+from itertools import islice
 
 import msgspec
 
@@ -15,6 +16,7 @@ from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Failure, seconds
 from raftkit.oracles import Record, TakesByKind
 from raftkit.runner.request import RunRequest
+from raftkit.runner.side_runs.candidate_trial import GrantedVote, find_double_vote
 from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
 from raftkit.suite import Test
@@ -60,6 +62,7 @@ class Promises(TakesByKind):
         self._record = record
         self.ballot: tuple[str, bytes] | None = None
         self._votes: deque[Vote] = deque(maxlen=TRIED)
+        self._granted: dict[tuple[int, int], GrantedVote] = {}  # by voter and term
         self._successes: deque[Success] = deque(maxlen=TRIED)
         self._newest: dict[int, Success] = {}  # of each follower
         self._asked: dict[
@@ -107,18 +110,37 @@ class Promises(TakesByKind):
 
     def _on_vote(self, event: RpcReplied, call: Call, term: int, asked: tuple[Disk, str, bytes]) -> None:
         voter, candidate = event.target, event.source
+        self._keep_granted(event, call, term, asked)
         before = self._record.reigns.get(term - 1)
         if before is not None and before.leader not in (voter, candidate):
             disks = {server: self._cluster.saved(server) for server in (voter, before.leader)}
             self._votes.append(Vote(voter, candidate, term, event.at_ns, before.leader, disks, *asked, call))
 
+    def _keep_granted(self, event: RpcReplied, call: Call, term: int, asked: tuple[Disk, str, bytes]) -> None:
+        """Keep each voter's latest vote, which can still become doubtful, and the first ones that are."""
+        voter = event.target
+        doubtful = list(islice(self._record.doubtful_votes, TRIED))
+        for key in list(self._granted):
+            if key[0] == voter and key not in doubtful:
+                del self._granted[key]
+        disk, method, args = asked
+        vote = GrantedVote(call=call, term=term, at_ns=event.at_ns, disk=disk, method=method, args=args)
+        self._granted.setdefault((voter, term), vote)
+
     def find_broken(self, request: RunRequest, test: Test) -> Failure | None:
-        """Return the failure of a server that forgets a promise. Only tests with restarts are checked."""
-        if not self._record.servers.has_restarts:
-            return None
+        """Return the failure of a server that has voted twice or, in a test with restarts, forgets a promise."""
 
         def new_side_run() -> RestartedCopy:
             return RestartedCopy(request, test, self._group, self._record.reader)
+
+        # Where members change, the copy may be no voter in its own configuration, and need not vote for itself.
+        if self._record.configurations is None:
+            for key, asked_ns in islice(self._record.doubtful_votes.items(), TRIED):
+                granted = self._granted.get(key)
+                if granted and (broken := find_double_vote(granted, asked_ns, new_side_run())):
+                    return broken
+        if not self._record.servers.has_restarts:
+            return None
 
         for vote in self._votes:
             if broken := find_forgotten_vote(vote, new_side_run):

@@ -1,0 +1,95 @@
+"""Decides whether a server that both asked for votes and granted one in a term has voted twice.
+
+The trace cannot tell, if a message with that term had been delivered to the server before it asked. A delivery does
+not show when the handler ran, so either of these may have happened:
+
+- The server began the term itself and voted for itself. Then the handler ran, and gave a second vote.
+- The handler ran first. A late thread of an earlier election then sent the new term, and the server never stood in it.
+
+So a copy of the server starts alone, where it must begin a term itself, and then gets the request in that term.
+"""
+
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from raftkit.model import Failure, seconds
+from raftkit.model.evidence import Evidence
+from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
+from raftkit.trace import Event, RpcReplied, RpcSent
+from raftkit.trace.calls import Call, read_request
+from raftkit.trace.messages import key_of
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GrantedVote:
+    """A vote for another server, with all that is needed to ask a copy of the voter again.
+
+    Attributes:
+        call: The request as the trace shows it. ``method`` and ``args`` are what the handler was called with.
+        disk: What the voter had saved when the request was delivered.
+    """
+
+    call: Call
+    term: int
+    at_ns: int
+    disk: Disk
+    method: str
+    args: bytes
+
+
+def find_double_vote(vote: GrantedVote, asked_ns: int, side_run: RestartedCopy) -> Failure | None:
+    """Return a failure if a copy of the voter grants this request while it is a candidate.
+
+    ``asked_ns`` is when the voter itself first asked for votes in that term.
+    """
+    if not _votes_as_candidate(vote, side_run):
+        return None
+    voter = vote.call.target
+    candidate = vote.call.source
+    return Failure(
+        kind="VotedTwice",
+        summary=f"server {voter} voted twice in term {vote.term}",
+        expected="a candidate has voted for itself, so it refuses all other candidates of its term (Raft §5.2)",
+        observed=f"server {voter} asked for votes in term {vote.term} at t={seconds(asked_ns)}, and voted for server "
+        f"{candidate} at t={seconds(vote.at_ns)}",
+        witness=f"a copy of S{voter} began an election on its own, and then also voted for S{candidate}",
+        servers=(voter,),
+        term=vote.term,
+        evidence=Evidence(double_vote_ns=vote.at_ns),
+    )
+
+
+def _votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool:
+    """Return True only if the copy asks for votes, and then grants the request in the same term."""
+    voter = vote.call.target
+    own_terms: list[int] = []
+    replies: list[object] = []
+
+    def on_sent(event: Event) -> None:
+        assert isinstance(event, RpcSent)
+        ballot = read_request(event).ballot
+        if ballot is not None:
+            own_terms.append(ballot.term)
+
+    def on_replied(event: Event) -> None:
+        assert isinstance(event, RpcReplied)
+        replies.append(event.reply)
+
+    def begin() -> None:
+        side_run.start(voter, vote.disk)
+        side_run.wait(lambda: bool(own_terms))
+        if own_terms:
+            # The disk may have the vote's term already. Then the copy stands in a later one, and is asked in that.
+            term_field = key_of(vote.call.request.args, "term")
+            numbers = None if own_terms[0] == vote.term else {term_field: own_terms[0]}
+            side_run.cluster.network.hand_in(vote.call.source, voter, vote.method, vote.args, numbers)
+            side_run.wait(lambda: bool(replies))
+        side_run.is_over = True
+
+    side_run.trace.subscribe(on_sent, RpcSent)
+    side_run.trace.subscribe(on_replied, RpcReplied)
+    side_run.run(begin)
+    if not (own_terms and replies):
+        return False  # for example, a lone server with PreVote never becomes a candidate
+    return bool(side_run.reader.read_side_reply(replace(vote.call, term=own_terms[0]), replies[0]))
