@@ -387,6 +387,15 @@ def test_advice_on_blind_checks_is_left_out_if_the_cause_is_known(found: Code | 
     assert ("  wanted  a vote" in rows) is (found is None)
 
 
+def test_the_last_row_of_a_pass_has_its_skipped_checks() -> None:
+    blind = NotJudged(what="a vote", instead="Yes", oracles=("one_vote",))
+    record = failed("A2B")
+    passed = replace(record.result, verdict=Verdict.PASSED, failure=None, not_judged=(blind,))
+    assert (
+        printed([replace(record, result=passed)])[-1] == "PASS  1 passed, 1 check skipped  src/raft1  seed 1"
+    )
+
+
 def test_other_wrong_steps_are_shown() -> None:
     record = failed("A2B", explanation=replace(UNKNOWN, broken_by="S0 did it", also_seen=("S1 did that",)))
     assert "  also    S1 did that" in printed([record])

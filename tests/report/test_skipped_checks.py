@@ -67,8 +67,9 @@ def test_a_resumed_batch_counts_the_skips_of_its_runs_and_of_their_checked_runs(
     journal.close()
     progress = RunProgress(tmp_path, asked(tests=1), jobs=1)
     progress.resume()
-    *_, (line, _) = summary_lines(progress)
-    assert ", 3 checks skipped  " in line
+    *_, (line, _) = summary_lines(progress, width=60)
+    assert ", 3 checks skipped" in line
+    assert len(line) <= 60
 
 
 def test_gotest_counts_the_skips_of_the_run_that_explains_a_failure(tmp_path):

@@ -318,7 +318,7 @@ class Console:
                 defects,
                 findings=finding_annotations(checks, ending),
             )
-        if self._failures or checks.findings:
+        if self._failures or checks.findings or ending.skipped_checks:
             last = in_one_row(last, self._screen.width)
         below = [*(self._covered if ending.has_passed else ()), *next_step.splitlines()]
         if checks.extent.reason or not self.is_quiet:

@@ -134,6 +134,8 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     is_clean = not (found.defects or checks.findings)
     checked = [(text, "") for text in checks.extent.screen_lines(is_clean=is_clean, width=width)]
     if is_clean:
+        if ending.skipped_checks:
+            last = (in_one_row(last[0], width), ending.style)
         yield from (*rate, *checked, *notes, *lines, last)
         return
     yield from [*notes, ("", "")] if notes else ()
