@@ -234,7 +234,7 @@ def _find_needs(
     if not all(has_course_test(each.result for each in defect.records) for defect in defects):
         from raftkit.commands.needs.session import find_needs  # slow to import
 
-        events = sum(result.events for result in results)
+        events = sum(result.counted_events for result in results)
         find_needs(run, defects, jobs, warn, runs=len(results), events=events)
 
 

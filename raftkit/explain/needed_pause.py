@@ -18,6 +18,7 @@ from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.slow_places import LastPause, NeededPause, PlaceKind
 from raftkit.support.text import pluralize, sanitize_line, shorten
 from raftkit.trace import Applied, Event, Held, Persisted, RpcReplied, ServerCrashed, read_trace
+from raftkit.trace.log_lines import count_events
 from raftkit.trace.run_history import RunHistory
 
 MOST_REPEATS = 40
@@ -41,7 +42,7 @@ def with_needed_pause(result: Result, repeat: Repeat, most_events: int) -> Resul
     if has_trait(failure.kind, Trait.ONLY_IN_LONG_RUNS):
         return result  # any pause that makes the test longer would seem to be needed
     history = RunHistory(list(read_trace(result.trace_file)))
-    search = _Search(failure, history, repeat, min(MOST_REPEATS, most_events // len(history.events)))
+    search = _Search(failure, history, repeat, min(MOST_REPEATS, most_events // count_events(history.events)))
     try:
         pause = search.find()
     except _NoMoreRepeats:

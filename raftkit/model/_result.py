@@ -94,6 +94,7 @@ class Result:
         bytes: Argument bytes sent and reply bytes delivered.
         commits: How far the highest applied index moved.
         events: Lines of its trace, whether it was written or not.
+        log_lines: How many of these the servers have logged or printed.
         trace_digest: SHA-256 of the trace's bytes; empty when there is no trace.
         trace_file: Where the trace was left, or empty.
         failure: The evidence, for every verdict but passed.
@@ -130,11 +131,17 @@ class Result:
     remarks: tuple[Remark, ...] = ()
     clock: Clock = Clock.VIRTUAL
     printed_lines: int = 0
+    log_lines: int = 0
     drawn: str = ""
     slow_ns: int = 0
     unpaused_ns: int = 0
     app_variables: str = ""
     side_failure: SideFailure | None = None
+
+    @property
+    def counted_events(self) -> int:
+        """Its events without log lines. Limits and shares of work go by this, so that a print changes neither."""
+        return self.events - self.log_lines
 
     @property
     def inference(self) -> str:

@@ -222,5 +222,11 @@ MISSED_SAVES_TRIED = ScheduleChange(8)
 
 # Schedule 9, release 1.7.0
 
-UNCOUNTED_LOGS = ScheduleChange(9)
-"""Log lines do not count towards the limits of the side runs that learn names, or whether an app saves its state."""
+UNCOUNTED_LOGS = ScheduleChange(9, is_in_learning=True)
+"""Log lines do not count towards the limits of the side runs that learn names, or whether an app saves its state.
+In Python, the loops of the functions that a log line calls take no time."""
+LOG_PACKAGES = ScheduleChange(9, is_in_learning=True)
+"""No Python package for logging or printing changes a run. The trace has loguru's records. A log's folder may
+have a dot in its name."""
+OWN_LEVELS = ScheduleChange(9)
+"""A record keeps its message and level beside fields that are called ``msg`` or ``level``."""

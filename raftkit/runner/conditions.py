@@ -21,7 +21,7 @@ class Conditions:
         pauses: A ``LastPause`` keeps the drawn pauses only up to that one, to find the pause that mattered.
         network_salt: Another number gives the messages other fates, and changes nothing else. Such a run is called a
             neighbour of the seed.
-        most_events: The number of trace lines at which the run is given up; 0 for no limit.
+        most_events: The number of events, without log lines, at which the run is given up; 0 for no limit.
         is_trial: Whether no side run learns the names in its messages, and nothing explains its failure.
     """
 

@@ -11,6 +11,7 @@ from functools import cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec
 from pathlib import Path
 from types import FrameType
+from typing import NamedTuple
 
 from raftkit.simulator.instrument import TICK
 from raftkit.simulator.stdlib._fakes import FAKE_MODULES, UNUSABLE_MODULES
@@ -40,11 +41,27 @@ def is_in_network_package(frame: FrameType) -> bool:
     )
 
 
+class PackageSources(NamedTuple):
+    """An installed package or module: the folder of Python's path in which it lies, and its Python files."""
+
+    place: Path
+    files: list[Path]
+
+
 @cache
 def private_place(name: str) -> Path | None:
     """The folder in which the package or module lies; None where all servers may share it."""
     if name in _CLIENTS:
         return None
+    package = package_sources(name)
+    if package is None or not any(_TOUCHES.search(file.read_bytes()) for file in package.files):
+        return None
+    return package.place
+
+
+@cache
+def package_sources(name: str) -> PackageSources | None:
+    """Return None for a name that is not installed, is of the standard library, or has code in C."""
     spec = _find(name)
     if spec is None or spec.origin is None or not spec.origin.endswith(".py"):
         return None
@@ -55,9 +72,8 @@ def private_place(name: str) -> Path | None:
     files = [path for path in file.parent.rglob("*") if path.is_file()] if is_package else [file]
     if any(path.name.endswith(tuple(EXTENSION_SUFFIXES)) for path in files):
         return None
-    if not any(path.suffix == ".py" and _TOUCHES.search(path.read_bytes()) for path in files):
-        return None
-    return file.parent.parent if is_package else file.parent
+    place = file.parent.parent if is_package else file.parent
+    return PackageSources(place, [path for path in files if path.suffix == ".py"])
 
 
 def _find(name: str) -> ModuleSpec | None:

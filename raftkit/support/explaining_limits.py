@@ -43,9 +43,16 @@ def limits_text(limits: Limits) -> str:
 
 
 def is_too_long(trace: str | Path) -> bool:
-    """Whether a trace is too long to be explained or drawn."""
+    """Whether a trace is too long to be explained or drawn. Log lines have as much room again as the other events."""
     with suppress(OSError):
-        return os.path.getsize(trace) > LONGEST_TRACE_BYTES
+        size = os.path.getsize(trace)
+        if size <= LONGEST_TRACE_BYTES:
+            return False
+        if size > 2 * LONGEST_TRACE_BYTES:
+            return True
+        with open(trace, "rb") as file:
+            log_bytes = sum(len(line) for line in file if line.startswith(b'{"event":"logged"'))
+        return size - log_bytes > LONGEST_TRACE_BYTES
     return False
 
 

@@ -437,13 +437,15 @@ class OperationReturned(Event, frozen=True, tag="operation_returned"):
 
 class Logged(Event, frozen=True, tag="logged", omit_defaults=True):
     """The implementation logged or printed a line. ``shown`` appears only if JSON changes how some of the ``fields``
-    read, as for a set or a dict whose keys are numbers. It has their texts."""
+    read, as for a set or a dict whose keys are numbers. It has their texts. A record's level is usually
+    ``level`` in its ``fields``. If the implementation has a field of that name, too, then ``own_level`` has it."""
 
     server: int
     topic: str
     text: str
     fields: dict[str, Any]
     shown: dict[str, str] = {}
+    own_level: str = ""
 
 
 class LockOverCall(Event, frozen=True, tag="lock_over_call"):

@@ -523,7 +523,7 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
     """What a server logged or printed, or a note that ``breakpoint()`` was ignored. ``fields`` is a MessagePack map.
 
     A line with ``at_ns`` has not stopped its world, because a stop can change the order of what follows. It has waited
-    for the next output. ``shown`` has the texts of some fields, as in the event ``Logged``.
+    for the next output. ``shown`` and ``own_level`` are as in the event ``Logged``.
     """
 
     server: int
@@ -534,6 +534,7 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
     is_breakpoint: bool = False
     at_ns: int | None = None
     shown: dict[str, str] = {}
+    own_level: str = ""
 
 
 MOST_WAITING_LINES = 10_000

@@ -181,4 +181,4 @@ class CandidateChecker:
 
 def bound(result: Result) -> int:
     """Return the most events that a later run may have, given this result."""
-    return max(SHORT, LONGER * result.events)
+    return max(SHORT, LONGER * result.counted_events)

@@ -268,7 +268,7 @@ def _state(shrinking: Shrinking) -> str:
     return (
         f"{shrinking.runs:>5} runs   {pluralize(steps_of(tree), 'step')}, {faults}"
         f"{pluralize(servers_of(tree), 'server')}, "
-        f"{result.lab_ns / SECOND:.1f} s, {result.events:,} events"
+        f"{result.lab_ns / SECOND:.1f} s, {result.counted_events:,} events"
     )
 
 

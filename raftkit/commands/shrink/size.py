@@ -168,7 +168,7 @@ def measure(failing: Candidate) -> Measures:
         faults=faults_of(failing.tree),
         servers=servers_of(failing.tree),
         lab_ns=failing.result.lab_ns,
-        events=failing.result.events,
+        events=failing.result.counted_events,
     )
 
 

@@ -54,7 +54,7 @@ class Continuations:
         failed = 0
         for result in self._pool.each((Continuation(line=line, number=n) for n in numbers), self._run):
             self.runs += 1
-            self.events += result.events
+            self.events += result.counted_events
             if self._most_events and (self.events > self._most_events or self._was_cut_off(result)):
                 raise TooExpensive
             if result.verdict is Verdict.ERROR:
@@ -69,7 +69,7 @@ class Continuations:
 
     def _was_cut_off(self, result: Result) -> bool:
         """A run that loops or hangs takes seconds, whatever its number of events."""
-        is_long = result.events > self._request.conditions.most_events
+        is_long = result.counted_events > self._request.conditions.most_events
         return is_long or result.verdict is Verdict.BUSY or not result.trace_digest
 
     def close(self) -> None:

@@ -267,7 +267,7 @@ class _Search:
             if runs >= MOST_RUNS or (runs >= FEWEST_RUNS and self._events > MOST_EVENTS):
                 raise _OutOfRuns
             self._results[repair] = self._variations.with_repair(repair)
-            self._events += self._results[repair].events
+            self._events += self._results[repair].counted_events
         return self._results[repair]
 
 

@@ -44,6 +44,7 @@ from raftkit.trace import (
     Started,
 )
 from raftkit.trace.calls import PaperCall
+from raftkit.trace.log_lines import count_events
 from raftkit.trace.messages import AppendRequest, configuration_in
 
 SAMPLES = 1500
@@ -154,8 +155,9 @@ def _sample_fields(
     shapes: dict[str, set[type]] = {}
     samples: list[FieldSample] = []
     servers, has_fitting_name = _servers(events), cache(may_be_variable)
-    stride = len(events) // (3 * SAMPLES) + 1  # a long run is thinned out
-    for position, turn, record in records:
+    stride = count_events(events) // (3 * SAMPLES) + 1  # a long run is thinned out
+    outputs = 0  # unlike a position among the records, this does not depend on log statements
+    for _, turn, record in records:
         own = values[turn.server, turn.incarnation]
         if isinstance(record, Changed | EntriesChanged):
             if _is_followed(record, shapes, has_fitting_name):
@@ -165,7 +167,8 @@ def _sample_fields(
             event = events[record.line - 1]
             call = calls.get(getattr(event, "call", -1))
             is_vote = type(event) is RpcReplied and call and call.is_vote_request and call.is_accepted
-            if position % stride == 0 or type(event) is ServerCreated or is_vote:
+            outputs += 1
+            if outputs % stride == 0 or type(event) is ServerCreated or is_vote:
                 samples.append(FieldSample(turn.server, event, call, dict(own)))
     return samples, shapes
 

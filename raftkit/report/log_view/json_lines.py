@@ -33,5 +33,7 @@ def _as_object(line: Line) -> dict[str, object]:
     if logged is None:
         return described | {"level": None, "text": f"{line.text} {line.fate}".rstrip(), "fields": {}}
     level = level_of(logged)
-    fields = {name: value for name, value in logged.fields.items() if (name, value) != ("level", level)}
+    fields = dict(logged.fields)
+    if not logged.own_level and ("level", level) in fields.items():
+        del fields["level"]
     return described | {"level": level, "text": logged.text, "fields": fields}

@@ -27,5 +27,5 @@ def _needs_no_verdict(run: SimulatedRun) -> bool:
     conditions = run.request.conditions
     if isinstance(conditions.pauses, LastPause):
         return True  # such a run only has to tell whether a known failure comes again
-    was_given_up = 0 < conditions.most_events < run.cluster.trace.lines
+    was_given_up = 0 < conditions.most_events < run.cluster.trace.counted_events
     return was_given_up and isinstance(run.request.purpose, ForRecording)  # only its beginning was wanted

@@ -52,6 +52,7 @@ def result_of_run(run: SimulatedRun, judgement: Judgement) -> Result:
         bytes=cluster.bytes_sent(),
         commits=run.group.logs.highest_applied,
         events=cluster.trace.lines,
+        log_lines=cluster.trace.log_lines,
         trace_digest=cluster.trace.digest,
         trace_file=run.request.trace_file,
         failure=failure,

@@ -24,7 +24,7 @@ from raftkit.runner.setup.go_lab import edition_for
 from raftkit.runner.setup.left_out import lacking
 from raftkit.runner.setup.subject import scope_for
 from raftkit.suite import Test
-from raftkit.trace import Event, Trace
+from raftkit.trace import Event, Logged, Trace
 
 SEED = "saving"
 SERVERS = 3
@@ -62,8 +62,12 @@ def find_saving(request: RunRequest, test: Test) -> Saving | None:
 def _try_restarts(request: RunRequest, test: Test) -> Saving:
     only_writes = False
 
-    def give_up(_: Event) -> None:
-        if trace.lines == MOST_EVENTS:
+    def give_up(event: Event) -> None:
+        if schedules.UNCOUNTED_LOGS.is_in(request.mode.schedule):
+            is_at_limit = trace.counted_events == MOST_EVENTS and type(event) is not Logged
+        else:
+            is_at_limit = trace.lines == MOST_EVENTS
+        if is_at_limit:
             raise RunFailed(too_many_events(MOST_EVENTS))
 
     def last_write() -> int:

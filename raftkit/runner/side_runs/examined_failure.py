@@ -16,7 +16,7 @@ from raftkit.runner.side_runs.instrumented_run import record, record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.support.explaining_limits import AFTER_STEP_NS, MOST_FIELD_EVENTS
-from raftkit.trace import read_trace
+from raftkit.trace import Logged, read_trace
 
 
 def examine_failure(request: RunRequest, result: Result) -> Result:
@@ -57,7 +57,8 @@ def _examine_step(request: RunRequest, purpose: ForExplanation, result: Result) 
 def _lengths_after_step(result: Result) -> Iterator[int]:
     assert result.failure is not None
     stops = [(result.failure.any_evidence.rule_broken_ns or 0) + after for after in AFTER_STEP_NS]
-    for length, event in enumerate(islice(read_trace(result.trace_file), MOST_FIELD_EVENTS)):
+    counted_events = (event for event in read_trace(result.trace_file) if type(event) is not Logged)
+    for length, event in enumerate(islice(counted_events, MOST_FIELD_EVENTS)):
         if stops and event.at_ns > stops[0]:
             del stops[0]
             yield length

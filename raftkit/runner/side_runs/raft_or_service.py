@@ -135,7 +135,7 @@ class _Comparison:
                 raise _BudgetSpent
             change = OnReference() if known is self._on_reference else None
             result = self._run(replace(self._request, seed=seed).varied(change))
-            self._events_left = self._events_left - result.events if result.trace_digest else 0
+            self._events_left = self._events_left - result.counted_events if result.trace_digest else 0
             if result.failure is not None and result.failure.kind == "CpuLimit" != self._failure.kind:
                 raise _BudgetSpent
             known[seed] = result

@@ -17,7 +17,13 @@ from raftkit.model import Instrumentation
 from raftkit.simulator.instrument._accesses import wrap_accesses
 from raftkit.simulator.instrument._closures import wrap_variables
 from raftkit.simulator.instrument._log_code import LogCode
-from raftkit.simulator.instrument._log_statements import LOG_TICK, add_marks, mark_locks, plan_marks
+from raftkit.simulator.instrument._log_statements import (
+    LOG_TICK,
+    add_marks,
+    give_back_ticks,
+    mark_locks,
+    plan_marks,
+)
 from raftkit.simulator.instrument._preemption_points import add_points
 from raftkit.support.processes.own_work import own_work
 
@@ -48,32 +54,39 @@ class _LoopTicks(ast.NodeTransformer):
         return self._tick(node)
 
 
-_cache: dict[tuple[str, str, Instrumentation], CodeType] = {}
+_cache: dict[tuple[str, str, Instrumentation, frozenset[str]], CodeType] = {}
 
 
 def compile_source(
-    source: bytes, filename: str, instrument: Instrumentation = Instrumentation.BUDGET
+    source: bytes,
+    filename: str,
+    instrument: Instrumentation = Instrumentation.BUDGET,
+    log_packages: frozenset[str] = frozenset(),
 ) -> CodeType:
     """Compile a module, instrumented; the same content is compiled once in a process.
+
+    A call of one of the ``log_packages`` counts as a log statement, as one of ``logging`` does.
 
     Raises:
         SyntaxError, ValueError: As ``compile`` does.
     """
-    key = (hashlib.sha256(source).hexdigest(), filename, instrument)
+    key = (hashlib.sha256(source).hexdigest(), filename, instrument, log_packages)
     code = _cache.get(key)
     if code is None:
         with own_work():
-            tree = instrumented(ast.parse(source, filename), source, filename, instrument)
+            tree = instrumented(ast.parse(source, filename), source, filename, instrument, log_packages)
             code = compile(tree, filename, "exec", dont_inherit=True)  # type: ignore[call-overload]
         _cache[key] = code
     return code
 
 
-def instrumented(tree: ast.AST, source: bytes, filename: str, instrument: Instrumentation) -> ast.AST:
+def instrumented(
+    tree: ast.AST, source: bytes, filename: str, instrument: Instrumentation, log_packages: frozenset[str]
+) -> ast.AST:
     """Add the calls to a module's tree. Its own nodes stay in it."""
     if instrument is Instrumentation.OFF:
         return tree
-    log_code = LogCode(tree)
+    log_code = LogCode(tree, log_packages)
     has_points = instrument in (Instrumentation.PREEMPT, Instrumentation.RACE)
     marks = plan_marks(tree, log_code) if has_points else {}
     ticks = _LoopTicks(log_code)
@@ -83,6 +96,7 @@ def instrumented(tree: ast.AST, source: bytes, filename: str, instrument: Instru
     if has_points:
         tree = add_points(tree, filename)
         add_marks(tree, marks)
+    give_back_ticks(log_code)
     with_ticks: ast.AST = ticks.visit(tree)
     return with_ticks
 

@@ -46,14 +46,19 @@ def _last_name(node: ast.AST) -> str:
 class LogCode:
     """The analysis of one module.
 
+    Args:
+        log_packages: The installed packages that it imports, and that only log or print.
+
     Attributes:
         functions: Its loggers.
         statements: The outermost statements that only log, including all those of its loggers.
+        calls: The calls of loggers among these statements, and inside them.
         lock_makers: The calls that make a logger's lock.
         imported: The names that it takes from other modules. Only a run can tell whether one of them is a logger.
     """
 
-    def __init__(self, tree: ast.AST) -> None:
+    def __init__(self, tree: ast.AST, log_packages: frozenset[str] = frozenset()) -> None:
+        self._libraries = _LIBRARIES | log_packages
         self._nodes = list(_statements_in(tree))
         self._loggers = {"print"}
         """Dotted names of functions, loggers, handlers and files. To call them or their methods is logging."""
@@ -63,6 +68,8 @@ class LogCode:
         while self._find_more_loggers():
             pass
         self.statements = set(self._log_statements(tree))
+        parts = (part for statement in self.statements for part in (statement, *_statements_in(statement)))
+        self.calls = [part for part in parts if isinstance(part, ast.Expr) and self._is_log_call(part.value)]
         self.lock_makers = set(self._find_lock_makers(tree))
 
     def _read_imports(self) -> None:
@@ -73,7 +80,7 @@ class LogCode:
                 module = (node.module or "") if isinstance(node, ast.ImportFrom) else alias.name
                 name = alias.asname or alias.name.partition(".")[0]
                 is_ours = module == "raftkit.contract" and alias.name == "log"
-                is_library = module.partition(".")[0] in _LIBRARIES
+                is_library = module.partition(".")[0] in self._libraries
                 (self._loggers if is_ours or is_library else self.imported).add(name)
 
     def _find_more_loggers(self) -> bool:

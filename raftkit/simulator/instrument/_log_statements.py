@@ -5,6 +5,10 @@
     helpers.show(x)                  with IF_LOGGER(helpers.show): helpers.show(x)
 
 The last two are needed only where threads are interrupted. They also cover the functions that an argument calls.
+
+Such a function may also loop, as over a long log. So in every mode, the call itself gives back the ticks that it uses::
+
+    print(self.describe())           RESTORE_TICKS(SAVE_TICKS(), print(self.describe()))
 """
 
 import ast
@@ -23,6 +27,21 @@ IN_LOGGER = "__raftkit_in_logger__"
 """The same in a function that only logs. Its callers know it by this name among the names of its code."""
 IF_LOGGER = "__raftkit_if_logger__"
 """Called with a function of another module; returns a context manager for the statement that calls it."""
+SAVE_TICKS = "__raftkit_save_ticks__"
+"""Called before a call that only logs."""
+RESTORE_TICKS = "__raftkit_restore_ticks__"
+"""Called with the result of ``SAVE_TICKS`` and that of the call."""
+
+
+def give_back_ticks(code: LogCode) -> None:
+    """Wrap the calls of loggers in place. A ``with`` would make a debugger stop twice at the line."""
+    for statement in code.calls:
+        saved = ast.Call(ast.Name(SAVE_TICKS, ast.Load()), [], [])
+        wrapper = ast.Call(ast.Name(RESTORE_TICKS, ast.Load()), [saved], [])
+        for part in ast.walk(wrapper):
+            ast.copy_location(part, statement)
+        wrapper.args.append(statement.value)
+        statement.value = wrapper
 
 
 def mark_locks(code: LogCode) -> None:

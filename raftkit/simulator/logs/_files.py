@@ -20,12 +20,19 @@ _LOG_PATH = re.compile(r"(?i)(^|[/_.-])(logs?|debug|traces?)($|[/_.\d-])")
 """As in ``logs``, ``logs/0.txt``, ``raft.log`` and ``debug_1.txt``."""
 _TEXT_SUFFIXES = ("", ".log", ".txt", ".out", ".jsonl")
 """``log.json`` is more likely where a Raft saves its entries."""
+_FILE_SUFFIX = re.compile(r"\.[A-Za-z][A-Za-z0-9]*")
+"""What follows the dot in ``run_1.5`` or ``12:30:59.125`` says nothing about what a file holds."""
 
 
-def _names_log(path: object) -> bool:
+def _names_log(path: object, *, is_folder: bool, allows_dots: bool) -> bool:
     """Of an absolute path, only the last two parts count: the whole project may lie in a folder with such a name."""
     name = os.fspath(path) if isinstance(path, os.PathLike) else path
-    if not isinstance(name, str) or Path(name).suffix not in _TEXT_SUFFIXES:
+    if not isinstance(name, str):
+        return False
+    suffix = Path(name).suffix
+    if allows_dots and (is_folder or not _FILE_SUFFIX.fullmatch(suffix)):
+        suffix = ""
+    if suffix not in _TEXT_SUFFIXES:
         return False
     parts = Path(name).parts
     return bool(_LOG_PATH.search("/".join(parts[-2:] if Path(name).is_absolute() else parts)))
@@ -40,10 +47,12 @@ class _OpenedLog(LogFile):
         self.fileno = refuse_file  # type: ignore[method-assign]
 
 
-def _writer_of_logs(path: object) -> Callable[[str, bool], None] | None:
+def _writer_of_logs(path: object, *, is_folder: bool = False) -> Callable[[str, bool], None] | None:
     """Return what takes the running server's lines, if the path is that of a log and the server has no folder."""
     space = _sys_modules.current_space()
-    if space is None or space.logs is None or space.logs.has_folder or not _names_log(path):
+    if space is None or space.logs is None or space.logs.has_folder:
+        return None
+    if not _names_log(path, is_folder=is_folder, allows_dots=space.logs.finds_packages):
         return None
     return space.logs.records.write
 
@@ -65,13 +74,13 @@ def open_file(file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
 
 def make_folders(name: Any, *args: Any, **options: Any) -> None:
     """The ``os.makedirs`` of a server."""
-    if _writer_of_logs(name) is None:
+    if _writer_of_logs(name, is_folder=True) is None:
         os.makedirs(name, *args, **options)
 
 
 def make_folder(path: Any, *args: Any, **options: Any) -> None:
     """The ``os.mkdir`` of a server."""
-    if _writer_of_logs(path) is None:
+    if _writer_of_logs(path, is_folder=True) is None:
         os.mkdir(path, *args, **options)
 
 
@@ -87,7 +96,7 @@ def lead_pathlib_to_logs() -> None:
 
     @wraps(real_mkdir)
     def mkdir(path: Path, *args: Any, **options: Any) -> None:
-        if _writer_of_logs(path) is None:
+        if _writer_of_logs(path, is_folder=True) is None:
             real_mkdir(path, *args, **options)
 
     Path.open = open_path  # type: ignore[method-assign, assignment]

@@ -1,29 +1,53 @@
-"""Gives one server its own copy of the libraries for logging. They run from their own source, with a logger's locks."""
+"""Gives one server its own copy of the libraries for logging. They run from their own source, with a logger's locks.
 
+Their code is not instrumented, so it is never interrupted and its loops take no time. Their imports lead to stand-ins
+that leave the run alone: locks that draw no pause, and random numbers from a stream of their own.
+"""
+
+import _threading_local
 import builtins
+import sys
+from collections import ChainMap
 from collections.abc import Callable
 from functools import cached_property, partial
+from pathlib import Path
+from random import Random
 from types import MethodType, ModuleType
 from typing import TYPE_CHECKING, Any
 
-from raftkit.simulator.instrument._log_statements import LOG_LOCK, LOG_TICK
+from raftkit.model import Instrumentation, schedules
+from raftkit.simulator._kernel import SPIN_TICKS
+from raftkit.simulator.instrument import compile_source
+from raftkit.simulator.instrument._log_statements import LOG_LOCK, LOG_TICK, RESTORE_TICKS, SAVE_TICKS
+from raftkit.simulator.logs import _loguru
 from raftkit.simulator.logs._files import lead_pathlib_to_logs, make_folder, make_folders, open_file
 from raftkit.simulator.logs._locks import LogLock
-from raftkit.simulator.logs._records import LogRecord, RecordCatcher, with_capture
+from raftkit.simulator.logs._packages import imported_packages, log_package_place, runs_tested_code
+from raftkit.simulator.logs._records import LogRecord, RecordCatcher, note_given, with_capture
 from raftkit.simulator.stdlib._builtins import LogFile
-from raftkit.simulator.stdlib._fakes import PartlyFakeModule
+from raftkit.simulator.stdlib._fakes import PartlyFakeModule, make_random
 
 if TYPE_CHECKING:
     from raftkit.simulator._module_space import ModuleSpace
 
-_LIBRARIES = frozenset({"logging", "loguru", "structlog"})
+_RECORD_LIBRARIES = frozenset({"logging", "loguru", "structlog"})
+"""The libraries whose records raftkit reads. Any file that they open is a log."""
 _DECORATORS = frozenset({"better_exceptions", "colorama", "rich", "twisted"})
 """structlog uses these if they are installed. Each start of a server would load them, for text that nobody sees."""
 
 
-def is_log_library(module: str) -> bool:
-    """Whether a module is a part of such a library."""
-    return module.partition(".")[0] in _LIBRARIES
+class _LibrarySys(ModuleType):
+    """A server's ``sys``, whose ``modules`` has that server's modules. A library may replace one of its own there."""
+
+    def __init__(self, server_sys: ModuleType, server_modules: dict[str, ModuleType]) -> None:
+        super().__init__("sys")
+        vars(self).update(_server_sys=server_sys, modules=ChainMap(server_modules, sys.modules))
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._server_sys, name)
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        setattr(self._server_sys, name, value)  # as colorama does with stdout
 
 
 class ServerLogging:
@@ -31,6 +55,7 @@ class ServerLogging:
 
     Attributes:
         has_folder: Whether the server has files of its own. Then a log file is one of them.
+        finds_packages: Whether the schedule has ``LOG_PACKAGES``. Before, only the libraries with records are known.
     """
 
     def __init__(
@@ -38,15 +63,57 @@ class ServerLogging:
         space: "ModuleSpace",
         on_print: Callable[[str, bool], None],
         on_record: Callable[[LogRecord], None],
+        schedule: int,
     ) -> None:
         self._space = space
+        self._dependencies: set[str] = set()
+        """The packages that a library was the first to import, such as pygments."""
+        self.finds_packages = schedules.LOG_PACKAGES.is_in(schedule)
+        self._has_free_loops = schedules.UNCOUNTED_LOGS.is_in(schedule)
+        self._keeps_own_levels = schedules.OWN_LEVELS.is_in(schedule)
         self.records = RecordCatcher(on_print, on_record)
         self.has_folder = False
         lead_pathlib_to_logs()
 
+    def package_place(self, name: str) -> Path | None:
+        """Return the folder in which an installed package for logging or printing lies; None for any other name."""
+        place = log_package_place(name) if self.finds_packages else None
+        # Python's own path may have the implementation's folder, too.
+        return None if place is None or str(place) in self._space.own_path() else place
+
+    def packages_in(self, source: bytes) -> frozenset[str]:
+        """Return the packages for logging or printing that a module of the implementation imports."""
+        return frozenset(filter(self.package_place, imported_packages(source)))
+
+    def is_library(self, module: str) -> bool:
+        """Whether an installed module only serves logging or printing."""
+        package = module.partition(".")[0]
+        if package in _RECORD_LIBRARIES or package in self._dependencies:
+            return True
+        return self.package_place(package) is not None
+
+    def builtins_of_library(self, module: str) -> dict[str, Any]:
+        """Return the builtins for a module of a library."""
+        if module.partition(".")[0] in _RECORD_LIBRARIES:
+            return self._builtins_with_log_files
+        return self._library_builtins
+
     def own_builtins(self) -> dict[str, Any]:
         """Return the builtins that the server's own code gets in the place of the usual ones."""
-        return {"open": _as_builtin(open_file), LOG_LOCK: self._make_lock, LOG_TICK: lambda: None}
+        own = {"open": _as_builtin(open_file), LOG_LOCK: self._make_lock, LOG_TICK: lambda: None}
+        if self._has_free_loops:
+            own |= {SAVE_TICKS: self._save_ticks, RESTORE_TICKS: self._restore_ticks}
+        return own
+
+    def _save_ticks(self) -> int:
+        """The call gets so many ticks that only a loop without end runs out of them. That is still found."""
+        kernel = self._space.kernel
+        saved, kernel.ticks = kernel.ticks, SPIN_TICKS
+        return saved
+
+    def _restore_ticks(self, saved: int, result: object) -> object:
+        self._space.kernel.ticks = saved
+        return result
 
     def _make_lock(self, kind: Callable[[], Any]) -> Any:
         locks = self._space.locks
@@ -55,14 +122,17 @@ class ServerLogging:
         return kind()
 
     @cached_property
-    def builtins_of_libraries(self) -> dict[str, Any]:
+    def _library_builtins(self) -> dict[str, Any]:
         """The objects of a library take no serial numbers, which order the server's sets of threads and tasks."""
         return self._space.builtins | {
             "__import__": self._import,
             "__build_class__": builtins.__build_class__,
             "id": id,
-            "open": lambda *args, **options: LogFile(self.records.write, True),
         }
+
+    @cached_property
+    def _builtins_with_log_files(self) -> dict[str, Any]:
+        return self._library_builtins | {"open": lambda *args, **options: LogFile(self.records.write, True)}
 
     def _import(
         self, name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
@@ -72,16 +142,58 @@ class ServerLogging:
         importer = str((globals or {}).get("__name__"))
         if level == 0 and importer.startswith("structlog") and name.partition(".")[0] in _DECORATORS:
             raise ModuleNotFoundError(f"No module named {name!r}", name=name)
+        if level == 0 and self.finds_packages:
+            if name == "sys":
+                return self._sys
+            if name == "random":
+                return self._random
+            if name == "multiprocessing":
+                return self._multiprocessing
+            self._note_dependency(name.partition(".")[0])
         return self._space.import_(name, globals, locals, fromlist, level)
+
+    def _note_dependency(self, package: str) -> None:
+        is_installed = package not in sys.stdlib_module_names
+        if is_installed and package not in self._space.modules and not runs_tested_code(package):
+            self._dependencies.add(package)
+
+    @cached_property
+    def _sys(self) -> ModuleType:
+        return _LibrarySys(self._space.import_module("sys"), self._space.modules)
+
+    @cached_property
+    def _random(self) -> ModuleType:
+        # The state follows from the seed, and to read it draws nothing.
+        return make_random(self._space, Random(str(self._space.random.getstate())))
+
+    @cached_property
+    def _multiprocessing(self) -> ModuleType:
+        """A library may guard the terminal against other processes, too. A server has none."""
+        module = self._space.import_module("multiprocessing")
+        return PartlyFakeModule(module, Lock=self._threading.Lock, RLock=self._threading.RLock)
 
     @cached_property
     def _threading(self) -> ModuleType:
         lock = partial(LogLock, self._space.kernel)
-        return PartlyFakeModule(
+        module = PartlyFakeModule(
             self._space.import_module("threading"),
             Lock=partial(lock, reentrant=False),
             RLock=partial(lock, reentrant=True),
         )
+        if self.finds_packages:
+            vars(module)["local"] = self._make_local_class(module)
+        return module
+
+    def _make_local_class(self, threading: ModuleType) -> Any:
+        """Python's ``threading.local`` takes a lock at each access, so the libraries need one with a logger's lock."""
+
+        def import_(name: str, *args: Any) -> Any:
+            return threading if name == "threading" else builtins.__import__(name, *args)
+
+        path = Path(_threading_local.__file__)
+        names = {"__name__": "_threading_local", "__builtins__": vars(builtins) | {"__import__": import_}}
+        exec(compile_source(path.read_bytes(), str(path), Instrumentation.OFF), names)
+        return names["local"]
 
     def connect(self, name: str, module: Any) -> None:
         """Connect a module that the server has just loaded."""
@@ -94,6 +206,12 @@ class ServerLogging:
                 _leave_out_queues_and_files(module)
             case "structlog._base":
                 self._connect_structlog(module.BoundLoggerBase)
+            case "loguru._handler" if self.finds_packages:
+                _loguru.connect_handlers(module.Handler, self.records)
+            case "loguru._file_sink" if self.finds_packages:
+                _loguru.connect_files(module.FileSink)
+            case "tqdm.std" if self.finds_packages:
+                module.tqdm.monitor_interval = 0  # else the first bar starts a thread that only redraws bars
 
     def _connect_handlers(self, base: Any) -> None:
         """Every handler inherits ``handle``. A handler of our own would make ``basicConfig`` do nothing."""
@@ -105,6 +223,8 @@ class ServerLogging:
         process, proxy = base._process_event, base._proxy_to_logger
 
         def process_event(logger: Any, method_name: str, event: Any, event_kw: dict[str, Any]) -> Any:
+            if self._keeps_own_levels:
+                note_given(event, {**logger._context, **event_kw})
             # The list is the user's, who may read it or change it later.
             configured, logger._processors = logger._processors, with_capture(logger._processors)
             try:

@@ -66,5 +66,9 @@ class LogLock(BaseLock):
         """As in ``threading``."""
         return self._count > 0
 
+    def _is_owned(self) -> bool:
+        """A Condition asks this."""
+        return self.locked() and (not self.reentrant or self.owner is self._kernel.current)
+
     def __reduce_ex__(self, protocol: Any) -> Any:
         raise TypeError("cannot pickle '_thread.lock' object")

@@ -28,15 +28,17 @@ class LogRecord(msgspec.Struct):
     fields: dict[str, Any]
 
 
-class _LibraryCall(msgspec.Struct):
+class LibraryCall(msgspec.Struct):
     """A call of a library that is under way. Once ``is_writing``, the text that it writes is only the record again."""
 
     record: LogRecord | None = None
     is_writing: bool = False
     is_taken: bool = False
+    given: dict[str, Any] = {}
+    """The message and the fields of a call of structlog, before its processors have seen them."""
 
 
-_call: ContextVar[_LibraryCall | None] = ContextVar("library call", default=None)
+_call: ContextVar[LibraryCall | None] = ContextVar("library call", default=None)
 
 
 class RecordCatcher:
@@ -55,7 +57,7 @@ class RecordCatcher:
         else:
             self._take(call)
 
-    def _take(self, call: _LibraryCall) -> None:
+    def _take(self, call: LibraryCall) -> None:
         if call.record is not None and not call.is_taken:
             call.is_taken = True
             self._on_record(call.record)
@@ -63,7 +65,7 @@ class RecordCatcher:
     def handle(self, handle: Callable[[logging.LogRecord], Any], record: logging.LogRecord) -> Any:
         """Call the ``handle`` of a handler of ``logging``, which says whether its filters have let the record pass."""
         of_structlog = _call.get()
-        token = _call.set(_LibraryCall(is_writing=True))
+        token = _call.set(LibraryCall(is_writing=True))
         try:
             accepted = handle(record)
         finally:
@@ -78,13 +80,32 @@ class RecordCatcher:
             self._on_record(_from_logging(record if accepted is True else accepted))
         return accepted
 
+    def write_record(self, call: LibraryCall, write: Callable[[], None]) -> None:
+        """Call a function that may write a record as text. If it does, take the record instead of the text."""
+        outer_call = _call.get()
+        if outer_call is not None and outer_call.is_writing:
+            write()  # a handler of another library passes its record on, and that one is taken
+            return
+        token = _call.set(call)
+        try:
+            write()
+        finally:
+            _call.reset(token)
+
     def call_structlog(self, call: Callable[[], Any]) -> Any:
         """Call a logger of structlog whose processors come from ``with_capture``."""
-        token = _call.set(_LibraryCall())
+        token = _call.set(LibraryCall())
         try:
             return call()
         finally:
             _call.reset(token)
+
+
+def note_given(event: object, fields: dict[str, Any]) -> None:
+    """Remember the arguments of the call of structlog that is under way."""
+    call = _call.get()
+    if call is not None:
+        call.given = fields | {"event": event}
 
 
 def with_capture(processors: Iterable[Any]) -> list[Any]:
@@ -101,11 +122,25 @@ def _capture(logger: object, method: str, event: Any) -> Any:
     call = _call.get()
     if call is not None and isinstance(event, dict):
         fields = dict(event)
-        # structlog's EventRenamer may have moved the message.
-        key = next((key for key in ("event", "message", "msg") if key in fields), "event")
-        call.record = LogRecord(method, fields.pop(key, ""), fields)
+        message = fields.pop(_message_key(fields, call.given), "")
+        if "level" in call.given and "level" in fields and call.given["level"] is not fields["level"]:
+            fields["level"] = call.given["level"]  # add_log_level has overwritten the user's field
+        call.record = LogRecord(method, message, fields)
         call.is_writing = True
     return event
+
+
+def _message_key(fields: dict[str, Any], given: dict[str, Any]) -> str:
+    """structlog's EventRenamer may have moved the message, and a field of the user's may have another usual name."""
+    message = given.get("event")
+    if isinstance(message, str) and "event" not in fields:
+        for key, value in fields.items():
+            if value is message and given.get(key) is not message:
+                return key
+    keys = [key for key in ("event", "message", "msg") if key in fields]
+    # A processor may have changed the message, too. Then it is under the name that the user has not given.
+    unused_keys = [key for key in keys if key == "event" or key not in given]
+    return next(iter(unused_keys or keys), "event")
 
 
 def _logger_field(record: logging.LogRecord) -> dict[str, Any]:
@@ -124,11 +159,11 @@ def _from_logging(record: logging.LogRecord) -> LogRecord:
     except Exception as error:  # logging reports that, and goes on
         message = str(record.msg)
         fields |= {"args": record.args, "logging_error": f"{type(error).__name__}: {error}"}
-    return LogRecord(_level_name(record), message, fields)
+    return LogRecord(level_of_number(record.levelno), message, fields)
 
 
-def _level_name(record: logging.LogRecord) -> str:
+def level_of_number(number: int) -> str:
     """A formatter may have added colours to ``levelname``, and a level of the user's own has no known rank."""
     ranks = (logging.CRITICAL, logging.ERROR, logging.WARNING, logging.INFO)
-    rank = next((rank for rank in ranks if record.levelno >= rank), logging.DEBUG)
+    rank = next((rank for rank in ranks if number >= rank), logging.DEBUG)
     return logging.getLevelName(rank).lower()

@@ -32,6 +32,7 @@ class ServerLog:
     def __init__(self, server: "Server") -> None:
         self._server = server
         self._keeps_records = schedules.LOG_RECORDS.is_in(server.world.schedule)
+        self._keeps_own_levels = schedules.OWN_LEVELS.is_in(server.world.schedule)
         self._unfinished = ["", ""]  # of stdout and stderr
 
     def on_print(self, text: str, is_error: bool) -> None:
@@ -55,18 +56,29 @@ class ServerLog:
     def on_topic(self, topic: str, text: str, fields: dict[str, Any]) -> None:
         """Take a line of the logger in ``raftkit.contract``."""
         level = level_of_topic(topic)
+        if self._keeps_own_levels and level is not None and "level" in fields:
+            topic = take_topic(fields, level)
+            self._write(topic, text, fields, own_level=level)
+            return
         if self._keeps_records and level is not None and "topic" in fields:
             fields = {"level": level} | fields
             topic = take_topic(fields, level)
         self._write(topic, text, fields)
 
     def on_record(self, record: LogRecord) -> None:
-        """Take a record of ``logging`` or structlog."""
+        """Take a record of ``logging``, structlog or loguru."""
         level = level_named(record.level) or level_named(record.fields.get("level")) or "info"
+        message = safe_str(record.message, LONGEST_LINE)
+        # structlog's add_log_level only repeats the level, and that is no field of the user's.
+        has_level_field = "level" in record.fields and level_named(record.fields["level"]) != level
+        if self._keeps_own_levels and has_level_field:
+            fields = dict(record.fields)
+            self._write(take_topic(fields, level), message, fields, own_level=level)
+            return
         fields = {"level": level} | record.fields
         if level_named(fields["level"]):  # else the field is the user's, and means something else
             fields["level"] = level
-        self._write(take_topic(fields, level), safe_str(record.message, LONGEST_LINE), fields)
+        self._write(take_topic(fields, level), message, fields)
 
     def on_old_structlog(self, level: str, line: dict[str, Any]) -> None:
         """Take a line of structlog in schedules 6 and 7. Only raftkit's own topics count there."""
@@ -81,7 +93,7 @@ class ServerLog:
             fields.setdefault("error", f"{type(error).__name__}: {error}")
         self._write(topic, str(text), fields)
 
-    def _write(self, topic: str, text: str, fields: dict[str, Any]) -> None:
+    def _write(self, topic: str, text: str, fields: dict[str, Any], own_level: str = "") -> None:
         server = self._server
         if server.cut:
             return
@@ -98,7 +110,17 @@ class ServerLog:
             _add_exception(fields, error)
         plain, shown = plain_fields(fields)
         text = presentable(text, LONGEST_LINE)
-        server.world.log(LogLine(server.number, server.incarnation, topic, text, _encode(plain), shown=shown))
+        server.world.log(
+            LogLine(
+                server.number,
+                server.incarnation,
+                topic,
+                text,
+                _encode(plain),
+                shown=shown,
+                own_level=own_level,
+            )
+        )
 
 
 def _add_exception(fields: dict[str, Any], error: BaseException) -> None:

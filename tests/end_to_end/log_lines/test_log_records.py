@@ -88,6 +88,11 @@ LOGGING_SET_UPS = {
     "own handler": "class Own(logging.Handler):\n    def emit(self, record): print(self.format(record))\n"
     "logging.getLogger().addHandler(Own())",
 }
+LOGURU_SET_UPS = {
+    "default": "",
+    "level": "logger.remove()\nlogger.add(sys.stdout, level='INFO', serialize=True)\nlogger.debug('off')",
+    "file": "logger.add('out/{time}.log', rotation='10 B', retention=1, enqueue=True)",
+}
 FAILING = "try:\n    1 / 0\nexcept ZeroDivisionError:\n    {}\n"
 CASES = {
     **{
@@ -99,6 +104,11 @@ CASES = {
         f"logging, {name}": f"{code}\nlogging.getLogger('a').debug('off')\n"
         + FAILING.format("logging.getLogger('a').exception('%s', 'late', extra={'peer': 7})")
         for name, code in LOGGING_SET_UPS.items()
+    },
+    **{
+        f"loguru, {name}": f"from loguru import logger\n{code}\n"
+        + FAILING.format("logger.bind(peer=7).exception('{}', 'late')")
+        for name, code in LOGURU_SET_UPS.items()
     },
     "raftkit": "from raftkit.contract import log\n"
     + FAILING.format("log.error('late', peer=7, exc_info=True)"),
@@ -132,10 +142,53 @@ def test_a_field_of_the_user_does_not_displace_the_exception(tmp_path, logger, o
     assert {name: value for name, value in record.fields.items() if name.endswith("error")} == errors
 
 
+RENAMED = (
+    "structlog.configure([structlog.processors.EventRenamer('text'), structlog.processors.JSONRenderer()])\n"
+)
+CLASHING_FIELDS = {
+    "logging": ("logging.error('own', extra={})", ["level", "event", "time"]),
+    "structlog": ("structlog.get_logger().error('own', **{})", ["level", "msg", "message", "time"]),
+    "renamed event": (RENAMED + "structlog.get_logger().error('own', **{})", ["level", "msg", "message"]),
+    "loguru": (
+        "from loguru import logger\nlogger.error('own', **{})",
+        ["level", "msg", "message", "event", "time"],
+    ),
+    "raftkit": (
+        "from raftkit.contract import log\nlog.error('own', **{})",
+        ["level", "msg", "message", "time"],
+    ),
+}
+
+
+@pytest.mark.parametrize("value", [2, "debug"])
+@pytest.mark.parametrize("library", CLASHING_FIELDS)
+def test_no_field_replaces_the_message_or_the_level(tmp_path: Path, library: str, value: object) -> None:
+    code, names = CLASHING_FIELDS[library]
+    fields = dict.fromkeys(names, value)
+    events = read_trace(trace_of_python(tmp_path, code.format(fields | {"topic": "vote"})))
+    own = [event for event in events if isinstance(event, Logged) and event.server == 0]
+    (line,) = (json.loads(text or "") for text in json_lines(events_to_lines(own), LogFilter()))
+    assert (line["topic"], line["level"], line["text"]) == ("VOTE", "error", "own")
+    assert {name: line["fields"][name] for name in names} == fields
+
+
+@pytest.mark.parametrize("folder", ["logs/2001-09-09T01:46:40.125", "logs/run_1.5", "logs/raft.v2"])
+def test_the_folder_of_a_log_may_have_a_dot(tmp_path: Path, folder: str) -> None:
+    code = f"""import os, pathlib
+os.makedirs({folder!r})
+pathlib.Path({folder!r}).mkdir()
+print("first", file=open("{folder}/0.log", "a"))
+print("second", file=open("{folder}/at_40.125", "a"))
+"""
+    events = read_trace(trace_of_python(tmp_path, code))
+    assert [event.text for event in events if isinstance(event, Logged)][:2] == ["first", "second"]
+
+
 @pytest.mark.parametrize(
     "code",
     [
         "open('raft.log', 'wb')",
+        "open('logs/run_1.5/entries.db', 'w')",
         "open('log.json', 'w')",
         "import os; os.fsync(open('raft.log', 'a').fileno())",
     ],
@@ -253,6 +306,7 @@ func sayAll() {
 	slog.New(slog.NewJSONHandler(io.Discard, nil)).With("peer", 7).Warn("json", "role", "leader")
 	slog.New(pretty{text}).With("peer", 7).Warn("own handler", "role", leader)
 	fmt.Println(`{"level":"warn","msg":"printed","peer":7,"role":"leader"}`)
+	slog.Error("clash", "msg", "mine", "level", 2)
 	fmt.Print("no newline")
 }
 """
@@ -269,7 +323,8 @@ def test_a_record_of_slog_arrives_once_and_whole(tmp_path: Path, command: str) -
     raft.write_text(raft.read_text().replace("\trf.changed = sync", "\tsayAll()\n\trf.changed = sync"))
     done = run_raftkit(command, "TestInitialElection2A", "--seed", "1", cwd=lab)
     assert done.returncode == 0, done.stdout + done.stderr
-    *records, text = chosen_lines(lab, "TestInitialElection2A")
+    *records, clash, text = chosen_lines(lab, "TestInitialElection2A")
+    assert (clash["level"], clash["text"], clash["fields"]) == ("error", "clash", {"msg": "mine", "level": 2})
     assert [record["text"] for record in records] == ["default", "text", "json", "own handler", "printed"]
     for record in records:
         assert (record["level"], record["fields"]) == ("warning", {"peer": 7, "role": "leader"})

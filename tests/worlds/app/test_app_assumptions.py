@@ -55,6 +55,7 @@ RESTARTS = [AGREE, "restart: all", AGREE.replace("101", "102")]
 @table({
     "no disk": (NEVER_LOADS | NEVER_SAVES, "", NO_SAVING),
     "files that are only output": (NEVER_LOADS, "", NO_SAVING),
+    "many prints": (NEVER_LOADS | {"self.me = me": "self.me = me; print(7_000 * '\\n')"}, "", NO_SAVING),
     "a file without state": (NEVER_LOADS | {"self.me = me": "self.me = me; open('starts', 'a').close(); open('starts').close()"}, "", NO_SAVING),
     "a look at a package's version": (NEVER_LOADS | {"import json": "import json, importlib.metadata as m; m.version('grpcio')"}, "", NO_SAVING),
     "declared, and never loaded": (NEVER_LOADS, "saves = True", "ElectionSafetyViolated"),

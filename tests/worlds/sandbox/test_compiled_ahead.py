@@ -14,7 +14,7 @@ pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threade
 
 def ready(folder: Path) -> set[str]:
     """The files in a folder whose code is there."""
-    names = {Path(filename) for _, filename, _ in instrument._cache}
+    names = {Path(filename) for _, filename, *_ in instrument._cache}
     return {str(name.relative_to(folder)) for name in names if name.is_relative_to(folder)}
 
 

@@ -72,6 +72,7 @@ class TraceView:
             a killed Raft has said, and the old snapshots that a loose service has installed.
         follows_killed: Whether it has what a killed Raft applies, and leaves its requests to ``KilledRafts``.
         keeps_records: Whether printed JSON counts as a record, and long or unfinished lines are kept.
+        keeps_own_levels: Whether a record keeps its message and level beside fields of the same names.
         statement: Returns the text at a place in the test's source.
     """
 
@@ -82,6 +83,7 @@ class TraceView:
     is_complete: bool
     follows_killed: bool
     keeps_records: bool
+    keeps_own_levels: bool
     names: NameTranslator
     statement: Callable[[str, int], str]
 
@@ -321,7 +323,11 @@ class EventWriter:
     def _write_line(self, life: _Life, line: str) -> None:
         if line:
             text = shorten(without_fake_date(line), log_topics.LONGEST_LINE)
-            self._trace.emit(log_lines.printed_line(self._now_ns, life.server, text))
+            self._trace.emit(
+                log_lines.printed_line(
+                    self._now_ns, life.server, text, keeps_own_level=self._view.keeps_own_levels
+                )
+            )
 
     # -- Services
 

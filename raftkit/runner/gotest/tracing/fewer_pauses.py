@@ -15,6 +15,7 @@ from raftkit.runner.gotest.traceable import early_stops
 from raftkit.runner.gotest.tracing.late_requests import MOST_REPEATS, Repeated, needed_request
 from raftkit.support.text import without_numbers
 from raftkit.trace import read_trace
+from raftkit.trace.log_lines import count_events
 
 MOST_EVENTS = 2_000_000
 """Of all repeats together. They have no taps, so this takes about 20 s of processor time."""
@@ -64,7 +65,8 @@ def with_pause(result: Result, runner: GoTestRunner, checker: RuleChecker) -> Re
     if result.failure is None or result.failure.pause or has_trait(first.kind, Trait.ONLY_IN_LONG_RUNS):
         return result
     events = list(read_trace(result.trace_file))
-    pause = needed_request(repeat_for_requests, events) if MOST_REPEATS * len(events) <= most_events else None
+    is_affordable = MOST_REPEATS * count_events(events) <= most_events
+    pause = needed_request(repeat_for_requests, events) if is_affordable else None
     return replace(result, failure=replace(result.failure, pause=pause))
 
 

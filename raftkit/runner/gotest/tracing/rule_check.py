@@ -63,7 +63,7 @@ def _check(
     )
     check = replace(
         check,
-        events=judged.lines,
+        events=judged.lines - judged.log_lines,
         has_messages=judged.has_read_messages or bool(judged.objection),
         skipped_checks=judged.skipped_checks,
     )

@@ -76,6 +76,7 @@ class WrittenTrace:
     group: Group | None
     instances: int
     lines: int
+    log_lines: int
     checked_lines: int
     blindness: Blindness | None
     digest: str
@@ -223,6 +224,7 @@ class TappedRun:
             is_complete=schedules.KILLED_SERVERS_SPEAK.is_in(setting.schedule),
             follows_killed=schedules.KILLED_RAFTS_APPLY.is_in(setting.schedule),
             keeps_records=schedules.LOG_RECORDS.is_in(setting.schedule),
+            keeps_own_levels=schedules.OWN_LEVELS.is_in(setting.schedule),
             names=setting.names(),
             statement=setting.statement,
         )
@@ -255,6 +257,7 @@ class TappedRun:
             checked_lines=min(seen_lines, writer.recorded_lines or seen_lines),
             blindness=blindness,
             lines=trace.lines,
+            log_lines=trace.log_lines,
             digest=trace.digest,
             objection=min(objections, key=lambda each: each.line, default=None),
             wrong_apply=wrong_apply,

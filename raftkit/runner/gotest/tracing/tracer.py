@@ -376,6 +376,7 @@ class Tracer:
             trace_file=str(file),
             trace_digest=run.written.digest,
             events=run.written.lines,
+            log_lines=run.written.log_lines,
             warnings=(*result.warnings, error) if run.written.not_judged and error else result.warnings,
             not_judged=tuple(replace(each, language="Go") for each in run.written.not_judged),
         )

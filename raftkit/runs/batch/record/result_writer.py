@@ -58,7 +58,7 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         verdict=result.verdict,
         lab_ns=result.lab_ns,
         slow_ns=result.slow_ns,
-        events=result.events,
+        events=result.counted_events,
         wall_seconds=round(result.wall_seconds, 6),
         cpu_seconds=round(result.cpu_seconds, 6),
         memory_mb=outcome.memory_mb,

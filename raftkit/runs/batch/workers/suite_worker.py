@@ -50,7 +50,7 @@ class SuiteWorker:
             return TaskOutcome(task=task, refused=str(error))
         checks: list[CheckedRun] = []
         if task.follow_ups is not None:
-            first = FirstRun(has_passed=can_be_checked(result), events=result.events)
+            first = FirstRun(has_passed=can_be_checked(result), events=result.counted_events)
             for further_run in task.follow_ups.after(first, checks):
                 assert isinstance(further_run, SuiteCheck)
                 checks.append(self.check(request, result))

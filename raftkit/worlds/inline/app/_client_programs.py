@@ -69,6 +69,7 @@ class ClientProgram(AppProcess):
             on_print=lambda text, _: self._print(text),
             on_record=lambda record: self._print(f"{safe_str(record.message)}\n"),
             on_thread_error=lambda _, error: self._on_error(error),
+            schedule=world.schedule,
         )
         host.take_over_group()  # the running thread is still the server's
         space.app, space.stand_ins, space.shared_packages = server, host.stand_ins, NETWORK_PACKAGES

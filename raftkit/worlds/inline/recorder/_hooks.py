@@ -55,13 +55,18 @@ _OPERANDS = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.BinOp)
 
 @lru_cache(maxsize=MODULES_KEPT)
 def compile_recorded(
-    kind: Callable[..., "Hooks"], source: bytes, filename: str, instrument: Instrumentation, first_site: int
+    kind: Callable[..., "Hooks"],
+    source: bytes,
+    filename: str,
+    instrument: Instrumentation,
+    first_site: int,
+    log_packages: frozenset[str],
 ) -> CodeType:
     """Compile a module, whose sites are numbered from ``first_site``."""
     tree = ast.parse(source, filename)
     in_module = {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
     hooks = kind(find_statements(tree, first_site), first_site, in_module)
-    tree = hooks.visit(instrumented(tree, source, filename, instrument))
+    tree = hooks.visit(instrumented(tree, source, filename, instrument, log_packages))
     return compile(ast.fix_missing_locations(tree), filename, "exec", dont_inherit=True)
 
 

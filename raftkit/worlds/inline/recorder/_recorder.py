@@ -40,6 +40,7 @@ from raftkit.worlds.messages import (
     RECORDED_OUTPUTS,
     Answer,
     DeliverReply,
+    LogLine,
     Recorded,
     RpcReply,
     ServerRaised,
@@ -300,6 +301,9 @@ class Recorder:
 
     def before(self, output: Any, server: "Server | None", error: BaseException | None) -> list[Any]:
         """Return the outputs that go before an output of the running server."""
+        if type(output) is LogLine and not self._records:
+            # Statements are summed up until the next flush. A loop that prints would use up the room line by line.
+            return []
         if server is not None and isinstance(output, RECORDED_OUTPUTS):
             thread, last = self.running_thread(), self.outermost
             stack = self._stack() if error is None else _raised_at(first_in_group(error), self.sources)

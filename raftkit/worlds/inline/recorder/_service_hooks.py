@@ -19,11 +19,13 @@ from raftkit.worlds.inline.recorder._sites import SourceStatement, find_statemen
 
 
 @lru_cache(maxsize=MODULES_KEPT)
-def compile_service(source: bytes, filename: str, instrument: Instrumentation, first_site: int) -> CodeType:
+def compile_service(
+    source: bytes, filename: str, instrument: Instrumentation, first_site: int, log_packages: frozenset[str]
+) -> CodeType:
     """Compile a module, whose sites are numbered from ``first_site``."""
     tree = ast.parse(source, filename)
     hooks = _ServiceHooks(find_statements(tree, first_site), first_site)
-    tree = hooks.visit(instrumented(tree, source, filename, instrument))
+    tree = hooks.visit(instrumented(tree, source, filename, instrument, log_packages))
     return compile(ast.fix_missing_locations(tree), filename, "exec", dont_inherit=True)
 
 

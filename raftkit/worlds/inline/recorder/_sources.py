@@ -62,7 +62,9 @@ class SourceCompiler:
     def __contains__(self, filename: object) -> bool:
         return filename in self._files
 
-    def compile(self, source: bytes, filename: str, instrument: Instrumentation) -> CodeType:
+    def compile(
+        self, source: bytes, filename: str, instrument: Instrumentation, log_packages: frozenset[str]
+    ) -> CodeType:
         """Compile a module like ``compile_source``; with the recorder's calls, if it is recorded."""
         if (
             filename == self._unrecorded_file
@@ -70,11 +72,13 @@ class SourceCompiler:
             or is_library_file(filename)
             or not is_implementation_file(filename, self._roots)
         ):
-            return compile_source(source, filename, instrument)
-        return self._compile_recorded(source, filename, instrument)
+            return compile_source(source, filename, instrument, log_packages)
+        return self._compile_recorded(source, filename, instrument, log_packages)
 
     @own_work()
-    def _compile_recorded(self, source: bytes, filename: str, instrument: Instrumentation) -> CodeType:
+    def _compile_recorded(
+        self, source: bytes, filename: str, instrument: Instrumentation, log_packages: frozenset[str]
+    ) -> CodeType:
         if filename not in self._files:
             tree = ast.parse(source, filename)
             first_site = sum(len(file.statements) for file in self._files.values())
@@ -82,7 +86,7 @@ class SourceCompiler:
             self._definitions.add(tree)
             self.unsent.append(filename)
         file = self._files[filename]
-        return self._compile(file.source, filename, instrument, file.first_site)
+        return self._compile(file.source, filename, instrument, file.first_site, log_packages)
 
     def take_unsent(self) -> list[SourceLoaded]:
         """Return the files that are new since the last call. By now, the modules that they import are known too."""

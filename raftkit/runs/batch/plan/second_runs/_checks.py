@@ -101,4 +101,4 @@ def choose_checked(passed: Sequence[Result], needed_tests: Sequence[str]) -> lis
 
 
 def _work(result: Result) -> int:
-    return result.events + START_EVENTS
+    return result.counted_events + START_EVENTS
