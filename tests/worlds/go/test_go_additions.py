@@ -7,6 +7,7 @@ import pytest
 from go_runs import Run
 from variants import NEWER_LAB, copy_lab, needs_go
 
+from raftkit.errors import ContractError
 from raftkit.model import Verdict
 
 pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
@@ -68,4 +69,88 @@ def test_helpers_in_the_tester_and_in_labrpc_stay(run: Run, tmp_path: Path) -> N
     raft = source / "raft1/raft.go"
     raft.write_text(f"{raft.read_text()}\nvar _, _ = labrpc.Retries, tester.MakePersister().IsEmpty()\n")
     result = run(source / "raft1", "TestInitialElection2A")
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
+TESTER_WITH_HELPERS = """package raft
+
+import (
+	crand "crypto/rand"
+	"encoding/hex"
+	"math/big"
+	"testing"
+
+	"6.824/labrpc"
+)
+
+const seedBound = 1 << 62
+
+var tested map[string]bool
+
+// makeSeed is for the testing of Raft.
+func makeSeed() int64 {
+	seed, _ := crand.Int(crand.Reader, big.NewInt(seedBound))
+	return seed.Int64()
+}
+
+func randstring(n int) string {
+	data := make([]byte, n)
+	crand.Read(data)
+	return hex.EncodeToString(data)[:n]
+}
+
+func noteTested(name string) { tested[name] = true }
+
+func make_config(t *testing.T) *labrpc.Network {
+	tested = map[string]bool{}
+	return labrpc.NewNetwork()
+}
+"""
+CONSTANTS_OF_TESTS = "package raft\n\nconst (\n\tunused = iota\n\tshift\n)\n"
+
+
+def lab_that_uses(folder: Path, statement: str) -> Path:
+    """Return a lab whose Make begins with a statement."""
+    raft = copy_lab(folder) / "src/raft"
+    (raft / "config.go").write_text(TESTER_WITH_HELPERS)
+    (raft / "constants_test.go").write_text(CONSTANTS_OF_TESTS)
+    (raft / "show.go").write_text('package raft\nimport "fmt"\nvar show = fmt.Println\n')
+    rewrite([raft / "raft.go"], r"\trf := &Raft\{", f"\t{statement}\n\trf := &Raft{{")
+    return raft
+
+
+def test_a_lab_may_call_the_testers_helpers_and_its_seed_repeats(run: Run, tmp_path: Path) -> None:
+    raft = lab_that_uses(tmp_path, 'show("drawn", makeSeed(), randstring(8), shift)')
+
+    def drawn(seed: int) -> list[str]:
+        result = run(raft, "TestInitialElection2A", seed)
+        assert result.verdict is Verdict.PASSED, result.reason
+        return re.findall(r"drawn \d+ \w{8} \d", (tmp_path / "trace.jsonl").read_text())
+
+    first = drawn(1)
+    assert len(first) == 3
+    assert first == drawn(1) != drawn(2)
+
+    rewrite([raft / "constants_test.go"], r"\tshift", "\tother\n\tshift")
+    assert drawn(1) == [f"{line[:-1]}2" for line in first]
+
+
+def test_a_helper_whose_variable_the_tester_sets_is_refused(run: Run, tmp_path: Path) -> None:
+    """Its map would be nil, and the panic would be a false failure."""
+    raft = lab_that_uses(tmp_path, 'noteTested("Make")')
+
+    with pytest.raises(ContractError, match="noteTested"):
+        run(raft, "TestInitialElection2A")
+
+
+def test_a_raft_may_call_a_helper_in_the_testers_package(run: Run, tmp_path: Path) -> None:
+    source = copy_lab(tmp_path, NEWER_LAB) / "src"
+    (source / "tester1/config.go").write_text(
+        'package tester\nimport "testing"\nfunc Randstring(n int) string { return "x" }\nfunc Begin(*testing.T) {}\n'
+    )
+    raft = source / "raft1/raft.go"
+    raft.write_text(f"{raft.read_text()}\nvar _ = tester.Randstring(8)\n")
+
+    result = run(source / "raft1", "TestInitialElection2A")
+
     assert result.verdict is Verdict.PASSED, result.reason
