@@ -30,6 +30,8 @@ class CheckExtent:
         reason: Why something was left out; mostly empty.
         with_crashes: The further runs of a hunt in which a server crashed after each kind of save.
         why_no_crashes: Why such a run could not be made, or says nothing; mostly empty.
+        with_refused_votes: The runs of ``TestRefusedVotesChaos`` in ``gotest``: 0 or 1.
+        why_no_refused_votes: Why that run could not be made, or says nothing; mostly empty.
     """
 
     runs: int = 0
@@ -46,12 +48,16 @@ class CheckExtent:
     reason: str = ""
     with_crashes: int = 0
     why_no_crashes: str = ""
+    with_refused_votes: int = 0
+    why_no_refused_votes: str = ""
 
     def as_json(self) -> dict[str, int | str]:
         """Return its fields. Only a hunt that has tried the other harsh conditions has their counts."""
         fields = asdict(self)
         if not (self.with_held_calls or self.with_slow_messages):
             del fields["with_held_calls"], fields["with_slow_messages"]
+        if not (self.with_refused_votes or self.why_no_refused_votes):
+            del fields["with_refused_votes"], fields["why_no_refused_votes"]
         return fields
 
     def lines(self, *, is_clean: bool = False) -> list[str]:
@@ -61,7 +67,7 @@ class CheckExtent:
         """
         if not self._expects_checks:
             return []
-        lines = [self._summary(is_clean=is_clean), *self._fault_lines(), *self._crash_gaps()]
+        lines = [self._summary(is_clean=is_clean), *self._fault_lines(), *self._suite_gaps()]
         if self.reason:
             lines.append(f"{sanitize_line(self.reason)}; {HELP}")
         return lines
@@ -69,7 +75,7 @@ class CheckExtent:
     def screen_lines(self, *, is_clean: bool, width: int | None) -> list[str]:
         """Return at most one line, for the last screen of a command. ``raftkit runs show`` has all ``lines``."""
         gaps = [sanitize_line(self.reason)] if self.reason else []
-        gaps += self._crash_gaps()
+        gaps += self._suite_gaps()
         # Whoever has a defect to mend need only hear of gaps that will remain when it is mended.
         is_needless = not is_clean and gaps in ([], [NONE_CHOSEN])
         if is_needless or not self._expects_checks:
@@ -88,13 +94,16 @@ class CheckExtent:
     @property
     def _expects_checks(self) -> bool:
         return bool(
-            self.runs or self.harsh_unchecked or self.reason or self.with_crashes or self.why_no_crashes
+            self.runs or self.harsh_unchecked or self.reason or self.with_crashes or self._suite_gaps()
         )
 
-    def _crash_gaps(self) -> list[str]:
-        if not self.why_no_crashes:
-            return []
-        return [f"crashes after saves were not fully tested: {sanitize_line(self.why_no_crashes)}"]
+    def _suite_gaps(self) -> list[str]:
+        gaps = []
+        if self.why_no_crashes:
+            gaps.append(f"crashes after saves were not fully tested: {sanitize_line(self.why_no_crashes)}")
+        if self.why_no_refused_votes:
+            gaps.append(f"refused votes were not tested: {sanitize_line(self.why_no_refused_votes)}")
+        return gaps
 
     def _summary(self, *, is_clean: bool) -> str:
         clauses = ["no finding"] if is_clean and self.with_fields else []

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from raftkit.model import SAVES
+from raftkit.model import CHAOS, SAVES
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.report.reported_result import ReportedResult
@@ -31,6 +31,11 @@ class ReportedFinding:
     def needs_crash(self) -> bool:
         """Whether a hunt has found it by a crash after a save."""
         return self.is_gotest and self.record.result.part == SAVES
+
+    @property
+    def is_from_suite(self) -> bool:
+        """Whether ``gotest`` has found it with one of raftkit's own tests, and not with one of the lab's."""
+        return self.is_gotest and self.record.result.part in (SAVES, CHAOS)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -36,7 +36,7 @@ def finding_reason(finding: ReportedFinding) -> str:
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     # After Ctrl-C, a finding may have only its kind and its summary.
     is_broken_rule = failure.kind == WRONG_STEP or failure.any_evidence.rule_broken_ns is not None
-    if not (is_broken_rule or finding.needs_crash) and not (failure.code and failure.code.headline):
+    if not (is_broken_rule or finding.is_from_suite) and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
         is_stuck = finding.condition is not None and failure.kind == "TestLimitExceeded"
         what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
@@ -63,7 +63,7 @@ def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) 
     rate = (
         ""
         if runs is None
-        else f"This happened {finding_rate(finding.count, finding.among, 0 if finding.needs_crash else runs)}."
+        else f"This happened {finding_rate(finding.count, finding.among, 0 if finding.is_from_suite else runs)}."
     )
     return wrap_words(
         f"{finding_sentence(finding)} {rate}".rstrip(), width, initial_indent=LABEL, subsequent_indent="  "

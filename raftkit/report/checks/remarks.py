@@ -22,6 +22,7 @@ class RemarksTold:
         self._first: dict[str, Remark] = {}
         self._counts: dict[str, int] = {}
         self._runs = 0
+        self._of_further_runs: set[str] = set()
         for remarks in runs:
             self.add(remarks)
 
@@ -31,6 +32,12 @@ class RemarksTold:
         for remark in remarks:
             self._first.setdefault(remark.habit, remark)
             self._counts[remark.habit] = self._counts.get(remark.habit, 0) + 1
+
+    def add_further(self, remark: Remark) -> None:
+        """Take in the remark of an extra run of another test. The counted runs could not have had it."""
+        self._first.setdefault(remark.habit, remark)
+        self._counts[remark.habit] = self._counts.get(remark.habit, 0) + 1
+        self._of_further_runs.add(remark.habit)
 
     def lines(self) -> list[str]:
         """Return each habit with its first occurrence; often nothing."""
@@ -50,6 +57,8 @@ class RemarksTold:
 
     def _lines(self, remark: Remark) -> list[str]:
         runs = f" (in {self._counts[remark.habit]:,} of {self._runs:,} runs)" if self._runs > 1 else ""
+        if remark.habit in self._of_further_runs:
+            runs = ""
         return [
             *_wrapped("remark: ", remark.summary + runs),
             *_wrapped("  wanted  ", remark.expected),

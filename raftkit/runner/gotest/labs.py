@@ -62,6 +62,11 @@ def is_service(package: Package) -> bool:
     return not go_labs(package.folder)
 
 
+def uses_raft(package: Package) -> bool:
+    """Whether a package is a Raft, or imports one."""
+    return not is_service(package) or bool(_imported_rafts(package))
+
+
 def raft_beside(package: Package) -> Location | None:
     """Return the Raft that is in a package, or else the one that it imports, or else one in its module.
 

@@ -12,23 +12,26 @@ from raftkit.model import WRONG_STEP, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.harsh import may_be_deadlocked
+from raftkit.runner.gotest.labs import uses_raft
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.purpose import ForRuleCheck, GoTestPurpose
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.work import work_of_check, work_of_process
 from raftkit.runner.purpose import ForVariation
 from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.batch.plan.crash_tests import REFUSED_VOTES
 from raftkit.runs.batch.plan.further_runs import (
     CrashRun,
     FurtherRun,
     HarshRun,
     NoCrashRun,
     Patience,
+    RefusedVotesRun,
     TappedCheck,
 )
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
-from raftkit.runs.gotest.save_crashes import SaveCrashes, left_out
+from raftkit.runs.gotest.suite_runs import SuiteRuns, left_out
 from raftkit.runs.gotest.worker import GoTestWorker, extent_of_check
 
 
@@ -45,14 +48,14 @@ class FurtherRunWorker:
     source: Implementation | None = None
 
     def close(self) -> None:
-        """End the runner child, if a run with crashes has started one."""
-        self._crashes.close()
+        """End the runner child, if a run of raftkit's own tests has started one."""
+        self._suite_runs.close()
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make the runs of one task."""
         assert task.test is not None
-        if task.test.suite:  # the repeat of a run with crashes
-            return self._crashes.make(task)
+        if task.test.suite:  # the repeat of a run of raftkit's own tests
+            return self._suite_runs.make(task)
         outcome = self.tests.make(task)
         assert outcome.result is not None
         if outcome.result.verdict is Verdict.ERROR:
@@ -77,9 +80,15 @@ class FurtherRunWorker:
                 # These runs need a build of their own, which would no longer be of the tested source.
                 yield left_out(f"{self.source.changed_files[0]} has changed since the build")
             case CrashRun():
-                yield from self._crashes.check(further_run, task.limits, task.mode)
+                yield from self._suite_runs.check(further_run, task.limits, task.mode)
             case NoCrashRun(reason):
                 yield left_out(reason)
+            case RefusedVotesRun() if not uses_raft(self.tests.package):
+                pass  # such as MapReduce: nobody expects its elections to be tested
+            case RefusedVotesRun() if self.source and self.source.changed_files:
+                yield left_out(f"{self.source.changed_files[0]} has changed since the build", REFUSED_VOTES)
+            case RefusedVotesRun():
+                yield self._suite_runs.check_refused_votes(further_run, task.limits, task.mode)
 
     def _check(self, task: BatchTask, check: TappedCheck) -> CheckedRun:
         """Make a run as ``--oracles all`` would."""
@@ -153,8 +162,8 @@ class FurtherRunWorker:
         return uncut_runs.decide() if has_finding else short
 
     @cached_property
-    def _crashes(self) -> SaveCrashes:
-        return SaveCrashes(self.tests.package, self.tests.should_stop)
+    def _suite_runs(self) -> SuiteRuns:
+        return SuiteRuns(self.tests.package, self.tests.should_stop)
 
 
 def _without_findings(run: GoTestRun) -> GoTestRun:

@@ -9,7 +9,7 @@ from raftkit.model import SECOND, Failure, Limits, RunMode, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.further_runs import CrashRun, FirstRun, HarshRun, TappedCheck
+from raftkit.runs.batch.plan.further_runs import CrashRun, FirstRun, HarshRun, RefusedVotesRun, TappedCheck
 from raftkit.runs.batch.plan.hunt_ledger import round_of
 from raftkit.runs.batch.plan.hunt_shares import RUN_KINDS
 from raftkit.runs.batch.plan.planner import Planner
@@ -20,13 +20,23 @@ from raftkit.runs.batch.record.journal import Entry
 
 CHEAP, COSTLY = 1_500, 50_000
 HANG = FailureSignature.of(Failure(kind="TestLimitExceeded", summary=""))
+FINDING = FailureSignature.of(Failure(kind="CheckFailed", summary=""))
+OF_OWN_TEST = (HarshRun, TappedCheck)
 
 
 class Hunt:
     """A test's name says whether it restarts servers, and whether it takes snapshots."""
 
     def __init__(
-        self, seeds, work=COSTLY, tests=("Test",), check_factor=10, in_turn=False, hangs=False, **mode
+        self,
+        seeds,
+        work=COSTLY,
+        tests=("Test",),
+        check_factor=10,
+        in_turn=False,
+        hangs=False,
+        finds=lambda run: None,
+        **mode,
     ):
         planned = tuple(
             PlannedTest(name=name, id=name, command="", suite="", part="2A", title="", servers=3, cost=1)
@@ -42,6 +52,7 @@ class Hunt:
             is_gotest=True,
         )
         self.work, self.check_factor, self.hangs = work, check_factor, hangs
+        self.finds = finds
         self.entries, self.further = [], {}
 
     def run(self, earlier=(), order=None):
@@ -78,7 +89,8 @@ class Hunt:
             further.append(further_run)
             factor = self.check_factor if isinstance(further_run, TappedCheck) else 1
             turn = getattr(further_run, "turn", "")
-            made.append(CheckedRun(turn=turn, work=factor * first.work, broke=HANG if self.hangs else None))
+            broke = HANG if self.hangs else self.finds(further_run)
+            made.append(CheckedRun(turn=turn, work=factor * first.work, broke=broke))
         return Entry(test=test, seed=run.seed, verdict=Verdict.PASSED, checks=tuple(made), first_run=first)
 
     def runs(self, kind=object):
@@ -92,6 +104,12 @@ class Hunt:
                 for check in entry.checks:
                     work[check.turn] += check.work
         return work
+
+
+def found_with_slow_places(run):
+    """Half of the runs with slow places show one finding."""
+    has_slow_places = isinstance(run, OF_OWN_TEST) and run.condition is Harshness.SLOW_PLACES
+    return FINDING if has_slow_places and Random(run.seed).random() < 0.5 else None
 
 
 def test_rounds_cover_all_places_and_grow():
@@ -126,7 +144,7 @@ def test_checks_that_cost_far_more_than_expected_do_not_starve_the_plain_runs():
 
 @pytest.mark.parametrize("in_turn", [False, True])
 def test_neither_the_order_of_outcomes_nor_a_resume_changes_the_runs(in_turn):
-    options = {"tests": ["TestA", "TestCrash"], "in_turn": in_turn}
+    options = {"tests": ["TestA", "TestCrash"], "in_turn": in_turn, "finds": found_with_slow_places}
     whole = Hunt(100, CHEAP, **options).run()
     shuffled = Hunt(100, CHEAP, **options).run(order=Random(1))
     assert shuffled.further == whole.further
@@ -161,14 +179,17 @@ def test_no_run_follows_a_failure():
 
 
 def test_the_mode_can_leave_out_a_kind():
-    assert {run.condition for run in Hunt(30, calm=True).run().runs()} == {None}
-    assert {type(run) for run in Hunt(30, checks_rules=True).run().runs()} == {HarshRun}
+    assert {run.condition for run in Hunt(30, calm=True).run().runs(OF_OWN_TEST)} == {None}
+    assert {type(run) for run in Hunt(30, checks_rules=True).run().runs(OF_OWN_TEST)} == {HarshRun}
 
 
 def test_a_plain_check_only_repeats_the_seed_that_has_passed():
     further = Hunt(30, CHEAP, check_factor=1).run().further
     checked = [
-        (seed, run.seed) for (_, seed), runs in further.items() for run in runs if run.condition is None
+        (seed, run.seed)
+        for (_, seed), runs in further.items()
+        for run in runs
+        if isinstance(run, TappedCheck) and run.condition is None
     ]
     assert len(checked) == len(set(checked)) > 5
     assert all(seed == checked_seed for seed, checked_seed in checked)
@@ -177,3 +198,37 @@ def test_a_plain_check_only_repeats_the_seed_that_has_passed():
 def test_with_harsh_no_run_is_checked_twice():
     seeds = [run.seed for run in Hunt(10, CHEAP, check_factor=4, harsh=True).run().runs(TappedCheck)]
     assert len(seeds) == len(set(seeds))
+
+
+@pytest.mark.parametrize("in_turn", [False, True])
+def test_refused_votes_follow_only_the_first_test_that_passes(in_turn):
+    hunt = Hunt(100, tests=["TestFails", "TestA", "TestB"], in_turn=in_turn).run()
+    followed = [
+        test for (test, _), runs in hunt.further.items() for run in runs if type(run) is RefusedVotesRun
+    ]
+    assert followed == ["TestA"]
+
+
+def test_refused_votes_come_with_ten_seeds_and_not_under_an_old_schedule():
+    assert len(Hunt(10).run().runs(RefusedVotesRun)) == 1
+    assert Hunt(10, schedule=8).run().runs(RefusedVotesRun) == []
+
+
+@pytest.mark.parametrize("work", [CHEAP, COSTLY])
+def test_runs_that_repeat_a_finding_get_a_small_share_and_the_others_keep_theirs(work):
+    def further_runs(**mode):
+        return Hunt(270, work, finds=found_with_slow_places, **mode).run().runs(OF_OWN_TEST)
+
+    def others(runs):
+        return [run for run in runs if run.condition is not Harshness.SLOW_PLACES]
+
+    before, now = further_runs(schedule=8), further_runs()
+    repeats_before = sum(found_with_slow_places(run) is not None for run in before)
+    repeats_now = sum(found_with_slow_places(run) is not None for run in now)
+    assert 2 < repeats_now < repeats_before / 3
+    assert others(now) == others(before)
+
+
+def test_an_old_schedule_plans_as_if_nothing_were_found():
+    with_findings = Hunt(100, CHEAP, finds=found_with_slow_places, schedule=8).run()
+    assert with_findings.further == Hunt(100, CHEAP, schedule=8).run().further

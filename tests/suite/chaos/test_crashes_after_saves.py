@@ -22,7 +22,7 @@ from raftkit.runner.setup.left_out import tests_for as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
 from raftkit.runs.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from raftkit.runs.batch.plan.further_runs import CrashRun
-from raftkit.runs.gotest.save_crashes import SaveCrashes
+from raftkit.runs.gotest.suite_runs import SuiteRuns
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import RpcDuplicated, read_trace
@@ -99,7 +99,7 @@ def test_an_edition_without_an_atomic_save_is_not_asked_for_one():
 
 @pytest.mark.slow
 def test_a_hunt_says_if_it_cannot_run_the_raft(tmp_path):
-    with closing(SaveCrashes(Package(tmp_path, tmp_path, "lab"), never_cancel)) as crashes:
+    with closing(SuiteRuns(Package(tmp_path, tmp_path, "lab"), never_cancel)) as crashes:
         check = next(crashes.check(CrashRun(1, takes_snapshots=False), Limits(), USUAL_MODE))
     assert check.broke is None
     assert "cannot run this Raft" in CheckExtent(why_no_crashes=check.blind_spot).lines()[-1]

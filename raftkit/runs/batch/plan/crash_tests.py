@@ -1,4 +1,7 @@
-"""The tests of ``suites/saves.yaml`` in a batch of ``gotest``. They are stored as ``stress`` would store them."""
+"""raftkit's own tests in a batch of ``gotest``: the suite ``saves``, and one scenario of refused votes.
+
+They are stored as ``stress`` would store them.
+"""
 
 import os
 from dataclasses import replace
@@ -6,26 +9,33 @@ from dataclasses import replace
 import msgspec
 
 from raftkit.errors import ContractError
-from raftkit.model import SAVES, Limits, RunMode
+from raftkit.model import CHAOS, SAVES, Limits, RunMode
 from raftkit.runner.gotest.labs import find_package, is_service, raft_beside
 from raftkit.runner.repeating.tested_source import Implementation, SourceScope
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.support.paths import impls_dir, suites_dir
 
 WITHOUT_SNAPSHOTS, WITH_SNAPSHOTS = CRASH_TESTS = "TestCrashAfterEachSave", "TestCrashAfterEachSnapshot"
+REFUSED_VOTES = "TestRefusedVotesChaos"
+SUITE_TESTS = (*CRASH_TESTS, REFUSED_VOTES)
 
 
 def planned_crash_test(name: str) -> PlannedTest:
     """Describe one of them, without the time that reading a suite takes."""
-    suite = str(suites_dir().resolve() / f"{SAVES}.yaml")
+    part, file = SAVES, f"{SAVES}.yaml"
+    if name == REFUSED_VOTES:
+        part, file = CHAOS, f"{CHAOS}/partitions.yaml"
+    suite = str(suites_dir().resolve() / file)
     return PlannedTest(
-        name=name, id=name, command=name, suite=suite, part=SAVES, title=name, servers=3, cost=1.0
+        name=name, id=name, command=name, suite=suite, part=part, title=name, servers=3, cost=1.0
     )
 
 
-def crash_mode(hunt: RunMode) -> RunMode:
+def crash_mode(hunt: RunMode, test: str) -> RunMode:
     """Return their mode. A hunt's other options are meant for the lab's own tests."""
-    return RunMode(isolate=hunt.isolate, schedule=hunt.schedule)
+    # That scenario ends with a remark, and not with a failure.
+    fail_on_remarks = hunt.fail_on_remarks and test == REFUSED_VOTES
+    return RunMode(isolate=hunt.isolate, schedule=hunt.schedule, fail_on_remarks=fail_on_remarks)
 
 
 def crash_limits(hunt: Limits) -> Limits:
@@ -42,7 +52,7 @@ def spec_of_run(spec: BatchSpec, test: PlannedTest) -> BatchSpec:
         versions=(_raft_of(spec),),
         tests=(test,),
         limits=crash_limits(spec.limits),
-        mode=crash_mode(spec.mode),
+        mode=crash_mode(spec.mode, test.id),
         is_gotest=False,
     )
 

@@ -72,7 +72,14 @@ class NoCrashRun:
     reason: str
 
 
-FurtherRun = SuiteCheck | TappedCheck | HarshRun | CrashRun | NoCrashRun
+@dataclass(frozen=True, slots=True)
+class RefusedVotesRun:
+    """A run of raftkit's own test in which a server that cannot win keeps asking for votes."""
+
+    seed: int
+
+
+FurtherRun = SuiteCheck | TappedCheck | HarshRun | CrashRun | NoCrashRun | RefusedVotesRun
 
 
 class FirstRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -2,13 +2,14 @@
 
 Each kind of further run earns a share of the work that the plain runs have done, and pays for its runs from that. So
 a kind whose runs turn out to be costly gets fewer of them, and none starves another. ``hunt_shares.py`` has the shares.
+A kind whose runs keep showing a known finding gets only a small part of its share.
 """
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from random import Random
 
-from raftkit.model import SECOND, RunMode
+from raftkit.model import SECOND, RunMode, schedules
 from raftkit.runs.batch.plan.further_runs import (
     CrashRun,
     FirstRun,
@@ -16,13 +17,15 @@ from raftkit.runs.batch.plan.further_runs import (
     HarshRun,
     NoCrashRun,
     Patience,
+    RefusedVotesRun,
     TappedCheck,
     other_seed,
 )
-from raftkit.runs.batch.plan.hunt_ledger import HANG, WorkDone, round_of
+from raftkit.runs.batch.plan.hunt_ledger import HANG, WorkDone, finding_keys, round_of
 from raftkit.runs.batch.plan.hunt_shares import (
     EARLY_WORK,
     MOST_RUNS,
+    REPEAT_PENALTY,
     RUN_KINDS,
     SHORT_RUN_EVENTS,
     RunKind,
@@ -46,6 +49,7 @@ class HuntFollowUps:
         tests: How many tests the batch has.
         earlier: What this test has done in the earlier rounds.
         gets_crash_run: Whether it is followed by one of the lab's runs with a crash after each kind of save.
+        gets_refused_votes: Whether it is followed by the lab's one run of ``TestRefusedVotesChaos``.
     """
 
     test: str
@@ -55,6 +59,7 @@ class HuntFollowUps:
     mode: RunMode
     earlier: WorkDone
     gets_crash_run: bool
+    gets_refused_votes: bool = False
 
     def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
         """Yield the further runs. Those of the lab's own test follow only a pass."""
@@ -64,6 +69,8 @@ class HuntFollowUps:
                     yield from self._runs_of(kind, first, made)
         if self.gets_crash_run:
             yield from self._crash_runs()
+        if self.gets_refused_votes:
+            yield RefusedVotesRun(Random(f"{self.seed}/refused votes").randrange(DRAWN_BOUND))
 
     def _is_possible(self, kind: RunKind, first: FirstRun) -> bool:
         if kind.is_checked and self.mode.checks_rules:
@@ -74,8 +81,9 @@ class HuntFollowUps:
 
     def _runs_of(self, kind: RunKind, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
         cost = self._expected_cost(kind, first)
-        due_with_this_seed = self._runs_due_through(self.place, kind, first, cost)
-        due_before_it = self._runs_due_through(self.place - 1, kind, first, cost)
+        price = cost * self._penalty_of(kind)
+        due_with_this_seed = self._runs_due_through(self.place, kind, first, price)
+        due_before_it = self._runs_due_through(self.place - 1, kind, first, price)
         # A plain check repeats the run that has passed. With another seed, it could fail the test outside the count.
         most_runs = 1 if kind.condition is None else MOST_RUNS
         count = min(due_with_this_seed - due_before_it, most_runs)
@@ -84,6 +92,27 @@ class HuntFollowUps:
             if sum(check.work for check in made if check.turn == kind.name) >= 2 * count * cost:
                 return
             yield self._plan_run(kind, number, first, made)
+            if self._avoids_repeats and self._is_last_a_repeat(made):
+                return
+
+    @property
+    def _avoids_repeats(self) -> bool:
+        return schedules.FEWER_REPEATED_FINDINGS.is_in(self.mode.schedule)
+
+    def _penalty_of(self, kind: RunKind) -> float:
+        """Return 1 for a kind that has found nothing, and up to ``REPEAT_PENALTY`` if all its runs had findings."""
+        if not self._avoids_repeats:
+            return 1.0
+        return 1 + (REPEAT_PENALTY - 1) * self.earlier.finding_rate(kind.name)
+
+    def _is_last_a_repeat(self, made: Sequence[CheckedRun]) -> bool:
+        """Whether this seed's last run has shown findings, and all of them were known before."""
+        if not made:
+            return False
+        *before, last = made
+        known = self.earlier.known_findings.union(*map(finding_keys, before))
+        shown = finding_keys(last)
+        return bool(shown) and shown <= known
 
     def _expected_cost(self, kind: RunKind, first: FirstRun) -> float:
         if runs := self.earlier.runs[kind.name]:

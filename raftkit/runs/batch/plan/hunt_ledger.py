@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS
+from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.journal import Entry
 
 EARLY_ROUND_ENDS = (2, 5, EARLY_SEEDS)
@@ -27,12 +28,21 @@ def round_of(place: int) -> range:
     return range(start, ROUND_GROWTH * start)
 
 
+FindingKeys = frozenset[tuple[str, ...]]
+
+
+def finding_keys(check: CheckedRun) -> FindingKeys:
+    """Return the kinds of finding that a further run has shown."""
+    return frozenset(broke.key for broke in (check.broke, *check.wrong_steps) if broke is not None)
+
+
 @dataclass(slots=True)
 class WorkDone:
     """The sums of some seeds of one test.
 
     Attributes:
         work: That of the further runs, by the name of their turn; ``runs`` counts them in the same way.
+        findings: How many further runs have shown exactly these findings, by their turn and the findings.
         has_hang: Whether a run has been shown to hang.
     """
 
@@ -40,6 +50,8 @@ class WorkDone:
     plain_work: int = 0
     work: Counter[str] = field(default_factory=Counter)
     runs: Counter[str] = field(default_factory=Counter)
+    findings: Counter[tuple[str, FindingKeys]] = field(default_factory=Counter)
+    has_passed: bool = False
     has_restarts: bool = False
     has_snapshots: bool = False
     has_hang: bool = False
@@ -51,11 +63,14 @@ class WorkDone:
         if (first := entry.first_run) is not None:
             done.plain_runs = 1
             done.plain_work = first.work
+            done.has_passed = first.has_passed
             done.has_restarts = first.has_passed and first.has_restarts
             done.has_snapshots = first.has_passed and first.has_snapshots
         for check in entry.checks:
             done.work[check.turn] += check.work
             done.runs[check.turn] += 1
+            if keys := finding_keys(check):
+                done.findings[check.turn, keys] += 1
         failures = [entry.broke, *(check.broke for check in entry.checks)]
         done.has_hang = any(failure is not None and failure.kind == HANG for failure in failures)
         return done
@@ -66,9 +81,20 @@ class WorkDone:
         self.plain_work += other.plain_work
         self.work.update(other.work)
         self.runs.update(other.runs)
+        self.findings.update(other.findings)
+        self.has_passed |= other.has_passed
         self.has_restarts |= other.has_restarts
         self.has_snapshots |= other.has_snapshots
         self.has_hang |= other.has_hang
+
+    @property
+    def known_findings(self) -> FindingKeys:
+        return frozenset(key for _, keys in self.findings for key in keys)
+
+    def finding_rate(self, turn: str) -> float:
+        """Return the fraction of a turn's runs that had a finding. That many of the next will probably repeat one."""
+        with_findings = sum(runs for (name, _), runs in self.findings.items() if name == turn)
+        return with_findings / max(self.runs[turn], 1)
 
 
 class HuntLedger:

@@ -109,6 +109,12 @@ MOST_RUNS = 8
 """Of one kind after one seed, so that the next plain run never waits for long."""
 SHORT_RUN_EVENTS = 1_000
 """With slow places, a longer run has only its messages checked. Such runs must be many, since each has other places."""
+REPEAT_PENALTY = 10
+"""A run that only repeats a known finding is planned as if it cost this many times as much. Such runs do not stop,
+because a second mistake may show in one of them, and an earlier occurrence is easier to explain."""
+
+REFUSED_VOTES_PLACE = 5
+"""The seed that ``TestRefusedVotesChaos`` follows. Every hunt reaches it, and by then it is known which tests pass."""
 
 # The runs with a crash after each kind of save are tests of raftkit's own. They have fixed places, and no share.
 CRASH_RUN_PLACES = (6, 30)

@@ -18,7 +18,7 @@ from raftkit.runs.batch.plan.first_hunts import FirstHuntFollowUps
 from raftkit.runs.batch.plan.further_runs import FollowUps
 from raftkit.runs.batch.plan.hunt import HuntFollowUps
 from raftkit.runs.batch.plan.hunt_ledger import HuntLedger, round_of
-from raftkit.runs.batch.plan.hunt_shares import is_crash_run_due
+from raftkit.runs.batch.plan.hunt_shares import REFUSED_VOTES_PLACE, is_crash_run_due
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, StressFollowUps, has_checks
 from raftkit.runs.batch.plan.seeds import DoneSeeds
 from raftkit.runs.batch.plan.spec import BatchSpec
@@ -198,7 +198,17 @@ class Planner:
             mode=spec.mode,
             earlier=self._ledger.before(test, place),
             gets_crash_run=is_crash_run_due(place) and self._gets_crash_run(run.test, place),
+            gets_refused_votes=self._gets_refused_votes(run.test, place),
         )
+
+    def _gets_refused_votes(self, test: int, place: int) -> bool:
+        """The scenario is the same after any test, so it follows only the first test that has passed."""
+        if place != REFUSED_VOTES_PLACE or not schedules.REFUSED_VOTES_RUN.is_in(self._spec.mode.schedule):
+            return False
+        for number, planned in enumerate(self._spec.tests[: test + 1]):
+            if self._ledger.before(planned.name, place).has_passed:
+                return number == test
+        return False
 
     def _gets_crash_run(self, test: int, place: int) -> bool:
         """Whether a test is the first to restart servers, or the first to do that with snapshots.

@@ -54,8 +54,8 @@ class FailedRunsReporter(BatchReporter):
                 fail_on_remarks=spec.mode.fail_on_remarks and not spec.is_gotest,
             )
             result = finding.record.result
-            if finding.needs_crash:
-                self._outcomes.add_finding(result.id, result.seed, crash_mode(spec.mode))
+            if finding.is_from_suite:
+                self._outcomes.add_finding(result.id, result.seed, crash_mode(spec.mode, result.id))
             else:
                 self._outcomes.add_finding(self._names[result.id], result.seed, mode)
         if (side := progress.side_failure) and not spec.is_gotest:

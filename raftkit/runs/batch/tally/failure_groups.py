@@ -91,6 +91,9 @@ class Tally:
         self.all.add(entry)
         self.unjudged.add(entry.not_judged)
         self.remarks.add(entry.remarks)
+        for check in entry.checks:
+            if check.remark is not None:
+                self.remarks.add_further(check.remark)
         if entry.broke is None:
             return None
         if entry.has_failed:

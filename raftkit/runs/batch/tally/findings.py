@@ -17,6 +17,7 @@ from raftkit.report.defects import find_defects
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.plan.crash_tests import (
     CRASH_TESTS,
+    REFUSED_VOTES,
     planned_crash_test,
     spec_of_run,
 )
@@ -107,6 +108,13 @@ class Findings:
 
     def _count(self, check: CheckedRun) -> None:
         old, rules = self._extent, check.rules or 0
+        if check.crash_test == REFUSED_VOTES:
+            self._extent = replace(
+                old,
+                with_refused_votes=old.with_refused_votes + (not check.blind_spot),
+                why_no_refused_votes=max(old.why_no_refused_votes, check.blind_spot),
+            )
+            return
         if check.crash_test:
             self._extent = replace(
                 old,
@@ -201,6 +209,8 @@ class Findings:
         extent = self._extent
         if self._spec.is_gotest and all(entry.test in CRASH_TESTS for entry in entries):
             return extent.with_crashes
+        if self._spec.is_gotest and all(entry.test == REFUSED_VOTES for entry in entries):
+            return extent.with_refused_votes
         needs_fields = all(entry.broke and entry.broke.kind == WRONG_STEP for entry in entries)
         return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.harsh_unchecked
 

@@ -1,9 +1,12 @@
-"""A hunt's runs with a crash after each kind of save.
+"""The runs of raftkit's own tests in ``gotest``: with a crash after each kind of save, and with refused votes.
 
 The course's tester cannot crash a server there, so raftkit's own tester runs the lab's Raft. That tester is stricter in
 other ways, too. So a failure is a finding only if it needs the crashes.
 
 Such a finding is stored as a failure of the suite ``saves``.
+
+``TestRefusedVotesChaos`` shows an election timer that restarts too often. Raft's safety does not depend on that, so the
+result is a remark. Only ``--fail-on-remarks`` makes it a finding.
 """
 
 import os
@@ -11,8 +14,10 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+import msgspec
+
 from raftkit.errors import ContractError
-from raftkit.model import Limits, Result, RunMode
+from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.model.evidence import CRASHES_CUT_SHORT, PERSISTER_REPLACED
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, prestarted
@@ -22,21 +27,26 @@ from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.plan.crash_tests import (
+    REFUSED_VOTES,
     WITH_SNAPSHOTS,
     WITHOUT_SNAPSHOTS,
     crash_limits,
     crash_mode,
     planned_crash_test,
 )
-from raftkit.runs.batch.plan.further_runs import CrashRun
+from raftkit.runs.batch.plan.further_runs import CrashRun, RefusedVotesRun
 from raftkit.runs.batch.plan.second_runs import LONGEST_SECONDS
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.support.paths import TRACE_FILE
 
+_OF_STEP = "CheckFailed"
+"""The kind of the remark that a step of a suite makes."""
+_TIMER_RULE = "a server with an up-to-date log can win an election (Raft §5.2, Figure 2)"
 
-class SaveCrashes:
+
+class SuiteRuns:
     """Makes these runs for one worker, in a runner child that starts with the first of them."""
 
     def __init__(self, package: Package, should_stop: Callable[[], bool]) -> None:
@@ -72,9 +82,37 @@ class SaveCrashes:
             else:
                 reason = f"`raftkit test {test} --seed {seed}` fails, perhaps for another reason"
         except ContractError as error:
-            reason = f"`raftkit test` cannot run this Raft: {error.message}"
+            reason = _cannot_run(error)
         seconds = round(time.monotonic() - began, 6)
         return CheckedRun(seed=seed, crash_test=test, broke=broke, blind_spot=reason, wall_seconds=seconds)
+
+    def check_refused_votes(self, run: RefusedVotesRun, limits: Limits, mode: RunMode) -> CheckedRun:
+        """Return the remark of the scenario, or why it says nothing."""
+        began = time.monotonic()
+        record = CheckedRun(seed=run.seed, crash_test=REFUSED_VOTES)
+        try:
+            record = self._with_refused_votes(record, self._request(REFUSED_VOTES, run.seed, limits, mode))
+        except ContractError as error:
+            record = msgspec.structs.replace(record, blind_spot=_cannot_run(error))
+        return msgspec.structs.replace(record, wall_seconds=round(time.monotonic() - began, 6))
+
+    def _with_refused_votes(self, record: CheckedRun, request: RunRequest) -> CheckedRun:
+        result = self._run(replace(request, mode=replace(request.mode, fail_on_remarks=False)))
+        command = f"`raftkit test {REFUSED_VOTES} --seed {request.seed}`"
+        if result.verdict is not Verdict.PASSED:
+            # An unfinished lab ends here, and so may one that relies on its own tester.
+            return msgspec.structs.replace(record, blind_spot=f"{command} does not pass: {result.reason}")
+
+        # The oracles' remarks, as on the number of heartbeats, are not what this run is for.
+        remark = next((remark for remark in result.remarks if remark.kind == _OF_STEP), None)
+        if remark is None:
+            return record
+        if request.mode.fail_on_remarks:
+            broke = failure_signature(self._run(request), request.implementation)
+            return msgspec.structs.replace(record, broke=broke)
+        observed = f"in one of raftkit's own tests, which {command} repeats"
+        remark = replace(remark, expected=_TIMER_RULE, observed=observed)
+        return msgspec.structs.replace(record, remark=remark)
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make the run of a finding, with its trace and its cause."""
@@ -107,7 +145,7 @@ class SaveCrashes:
             implementation=self._raft,
             seed=seed,
             limits=crash_limits(limits),
-            mode=crash_mode(mode),
+            mode=crash_mode(mode, test),
         )
 
     def _run(self, request: RunRequest) -> Result:
@@ -115,9 +153,13 @@ class SaveCrashes:
         return self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
 
 
-def left_out(reason: str) -> CheckedRun:
+def left_out(reason: str, test: str = WITHOUT_SNAPSHOTS) -> CheckedRun:
     """Return the record of a run that was due, and was not made."""
-    return CheckedRun(crash_test=WITHOUT_SNAPSHOTS, blind_spot=reason)
+    return CheckedRun(crash_test=test, blind_spot=reason)
+
+
+def _cannot_run(error: ContractError) -> str:
+    return f"`raftkit test` cannot run this Raft: {error.message}"
 
 
 def _cut_short(result: Result) -> str:
