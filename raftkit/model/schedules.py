@@ -230,8 +230,6 @@ LOG_PACKAGES = ScheduleChange(9, is_in_learning=True)
 have a dot in its name."""
 OWN_LEVELS = ScheduleChange(9)
 """A record keeps its message and level beside fields that are called ``msg`` or ``level``."""
-UNCOUNTED_LOGS = ScheduleChange(9)
-"""Log lines do not count towards the limits of the side runs that learn names, or whether an app saves its state."""
 REFUSED_VOTES_RUN = ScheduleChange(9)
 """``gotest`` with many seeds runs ``TestRefusedVotesChaos`` once."""
 FEWER_REPEATED_FINDINGS = ScheduleChange(9)
