@@ -9,6 +9,8 @@ Its own name stands first. Traces then show the paper's. In a Go lab a line of i
 
     //raftkit:names Ask=RequestVote Before=PrevLogIndex
 
+A dot names a field inside a record: ``"batch.items": "entries"``.
+
 Where a reply says yes by a value of an enum, the value follows the field: ``"status:ok": "success"`` or
 ``Err:1=Success``. All other values then mean no.
 

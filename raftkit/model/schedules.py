@@ -16,6 +16,7 @@ FIRST_SCHEDULE = 1
 LEARNING_SCHEDULE = 0
 """For the runs that learn the names in messages. They are as plain as the first, whatever the command's schedule is."""
 _LAST_WITH_SHARED_LEARNING = 7
+_LAST_WITH_NEWEST_GOTEST_NAMES = 8
 KNOWN_SCHEDULES = range(FIRST_SCHEDULE, SCHEDULE + 1)
 
 
@@ -41,6 +42,14 @@ def learning_schedule(schedule: int) -> int:
     if schedule <= LEARNING_SCHEDULE:
         return schedule
     return LEARNING_SCHEDULE if schedule <= _LAST_WITH_SHARED_LEARNING else -schedule
+
+
+def schedule_of_gotest_names(schedule: int) -> int:
+    """Return the schedule under which ``gotest`` learns and translates names, for a run of this one.
+
+    Up to 1.6.0, it always used the newest schedule. The runs recorded until then must keep the names of that release.
+    """
+    return max(schedule, _LAST_WITH_NEWEST_GOTEST_NAMES)
 
 
 FIRST_ORACLES = ScheduleChange(1)
@@ -234,3 +243,7 @@ REFUSED_VOTES_RUN = ScheduleChange(9)
 """``gotest`` with many seeds runs ``TestRefusedVotesChaos`` once."""
 FEWER_REPEATED_FINDINGS = ScheduleChange(9)
 """In ``gotest`` with many seeds, a kind of further run gets less work if its runs only repeat known findings."""
+BOUNDED_EXCUSES = ScheduleChange(9)
+"""The oracles go on after a message that they cannot read, and it excuses only what it could explain."""
+MORE_DIALECTS = ScheduleChange(9, is_in_learning=True)
+"""Long names are read, and entries inside a record and the type of a real vote request are learned."""

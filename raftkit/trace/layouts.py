@@ -85,6 +85,9 @@ class Layout:
             left, found = {}, {names[()]: message}
         else:
             left = _move(message, (), names, found)
+        if "entries" in found and "entries" in left:
+            # The entries were inside a record of that name. Its other fields may matter, such as a snapshot.
+            left["beside_entries"] = left.pop("entries")
         return left | found | {name: not found[name] for name in self.opposites if name in found}
 
 
@@ -178,6 +181,14 @@ class MethodLayouts(msgspec.Struct, frozen=True):
     def of_reply(self, kind: MessageKind | None) -> Layouts | None:
         """The layouts for an answer to a request that was taken for one of Raft's messages."""
         return next((found for mark, found in self.kinds if mark is None or found.kind is kind), None)
+
+
+def moved_up(message: Any, names: Mapping[Place, str]) -> Any:
+    """Return a record in which the values at some inner places have become fields with these names."""
+    if type(message) is not dict:
+        return message
+    present = {name: place for place, name in names.items() if type(value_at(message, place[:-1])) is dict}
+    return Layout(present, frozenset({shape_of(message)})).explain(message)
 
 
 def shape_of(message: Any) -> Any:

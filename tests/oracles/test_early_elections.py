@@ -1,6 +1,7 @@
 """``early_elections`` remarks on who stands before its leader's next heartbeat was due, and on nobody else."""
 
 import pytest
+from history import show
 
 from raftkit.model import MS, Remark
 from raftkit.oracles import NoEarlyElections
@@ -70,3 +71,10 @@ def test_who_stands_again_just_after_a_heartbeat_is_remarked_on() -> None:
 )  # fmt: skip
 def test_others_are_not(events: list[Event]) -> None:
     assert judge(*events) == []
+
+
+@pytest.mark.parametrize(("events", "is_skipped"), [(HASTY, True), (HASTY[:-1], False)])
+def test_the_check_is_skipped_if_only_an_unknown_message_excuses_the_elections(events, is_skipped):
+    oracle = NoEarlyElections()
+    show(oracle, [RpcSent(9, 9, 0, 1, "ping", 9, {}), *events])
+    assert bool(oracle.record.unknown.not_judged(["early_elections"])) == is_skipped

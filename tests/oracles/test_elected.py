@@ -75,7 +75,7 @@ def a_vote_has_no_name_that_we_know():
 
 def votes_come_by_a_message_of_their_own():
     history = History().vote(0, 1, 1).leads(0, 1)
-    history.send(1, 2, "take_my_vote", term=2)
+    history.deliver(history.send(1, 2, "take_my_vote", term=2))
     return history.leads(2, 2)
 
 

@@ -15,6 +15,7 @@ from raftkit.oracles import (
     offers,
 )
 from raftkit.oracles.shared.by_kind import GivesUp
+from raftkit.oracles.shared.record import Record
 
 OFFERS = (
     ChecksRetainedEntries,
@@ -37,6 +38,7 @@ def test_what_an_oracle_offers_depends_on_its_class_alone(what: type) -> None:
 def test_who_has_given_up_is_shown_nothing_more() -> None:
     """Leaders without a majority would be a breach, but one of the replies could not be read."""
     oracle = ORACLES["elected"]()
+    oracle.record = Record(schedule=8)  # later ones go on
     assert isinstance(oracle, GivesUp)
     calls = []
     oracle.on_done = lambda: calls.append(oracle.gave_up)

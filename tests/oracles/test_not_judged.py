@@ -108,7 +108,7 @@ def test_a_bug_is_seen_once_the_names_are_told(tmp_path: Path) -> None:
 
 
 def test_who_gives_up_at_a_message_says_so(tmp_path: Path) -> None:
-    """It may have brought entries, for all that can be known of it."""
+    """Under old schedules, any unknown reply ends the check of commits."""
     text = REFERENCE.replace(
         "log.vote(",
         "threading.Thread(target=self._peers[self._others[0]].call, args=('share', 1)).start()\n        log.vote(",
@@ -219,7 +219,8 @@ def test_messages_that_are_not_understood_get_one_paragraph() -> None:
         "  seen    methods named ask, tell, move",
         "  seen    Heartbeat has Id",
         "  wanted  w",
-        '  try     add this line to the class: rpc_names = {"your_name": "success"}',
+        "  try     no name was found for success; to declare one, add this line to the class: "
+        'rpc_names = {"your_name": "success"}',
         '  try     if a reply has an enum, name the value that means yes: "your_field:ok": "success"',
     ]
 

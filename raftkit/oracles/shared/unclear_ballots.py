@@ -5,11 +5,20 @@ it, no vote of the run is judged, and a pass must say so.
 """
 
 from collections.abc import Callable, Mapping
+from typing import Any
 
 from raftkit.model import NotJudged
+from raftkit.oracles.shared.name_hints import likely_keys, wrong_types
 from raftkit.oracles.shared.unreadable_messages import MessageView
 from raftkit.trace import Event, RpcSent, Started
-from raftkit.trace.messages import MessageKind, kind_of, number, parse_vote_request, pre_vote_mark
+from raftkit.trace.messages import (
+    REQUEST_FIELDS,
+    MessageKind,
+    kind_of,
+    number,
+    parse_vote_request,
+    pre_vote_mark,
+)
 
 _LOG_END = ("last_log_index", "last_log_term")
 
@@ -27,6 +36,7 @@ class UnclearBallots:
         self._oracles = tuple(name for name, views in needs.items() if MessageView.BALLOT in views)
         self._doubt = ""
         self._lacking: tuple[str, ...] | None = None  # in the last ballot; None before the first
+        self._last_ballot: Any = None
         self._has_leader = self._has_entries = False
         self.on_done: Callable[[], None] = lambda: None
 
@@ -42,6 +52,7 @@ class UnclearBallots:
             return
         if parse_vote_request(event):
             self._lacking = tuple(name for name in _LOG_END if number(event.args, name) is None)
+            self._last_ballot = event.args
             if not self._lacking:
                 self.on_done()
         elif (mark := pre_vote_mark(event)) is not None:
@@ -59,5 +70,14 @@ class UnclearBallots:
         if self._lacking and self._has_entries and "up_to_date" in self._oracles:
             what = f"a RequestVote with {' and '.join(_LOG_END)}"
             instead = f"RequestVote has no number that is known to be {' or '.join(self._lacking)}"
-            return (NotJudged(what=what, instead=instead, oracles=("up_to_date",), missing=self._lacking),)
+            likely_names = likely_keys(self._last_ballot, REQUEST_FIELDS[MessageKind.REQUEST_VOTE])
+            skipped = NotJudged(
+                what=what,
+                instead=instead,
+                oracles=("up_to_date",),
+                missing=self._lacking,
+                likely_names=tuple(likely_names.items()),
+                wrong_types=wrong_types(self._last_ballot, self._lacking),
+            )
+            return (skipped,)
         return ()

@@ -6,9 +6,11 @@ Unlike an unreadable AppendEntries, it casts no doubt on what the oracles conclu
 from collections.abc import Callable, Collection
 
 from raftkit.model import NotJudged
+from raftkit.oracles.shared.name_hints import likely_keys
 from raftkit.oracles.shared.record import Record
+from raftkit.oracles.shared.unknown_messages import READERS_OF_ENTRIES
 from raftkit.trace import Event, RpcSent
-from raftkit.trace.messages import MessageKind, key_of, kind_of, number, unplaced_payload
+from raftkit.trace.messages import REQUEST_FIELDS, MessageKind, key_of, kind_of, number, unplaced_payload
 
 _OF_MEMBERS = ("one_change", "members_from_log")
 _OF_LOGS = ("commit_safety", "promises_kept", *_OF_MEMBERS)
@@ -27,7 +29,6 @@ _READERS = {
     "last_included_term": _OF_MEMBERS,
 }
 """The oracles that conclude less without each field."""
-_READERS_OF_ENTRIES = (*_OF_HELD_ENTRIES, "leader_completeness", *_OF_LOGS)
 
 
 class UnreadableSnapshots:
@@ -66,6 +67,7 @@ class UnreadableSnapshots:
             instead=f"InstallSnapshot has no number that is known to be {' or '.join(self._unread)}",
             oracles=tuple(name for name in self._oracles if name in readers),
             missing=tuple(name for name in self._unread if type(args) is dict and key_of(args, name) is None),
+            likely_names=tuple(likely_keys(args, REQUEST_FIELDS[MessageKind.INSTALL_SNAPSHOT]).items()),
         )
         return (skipped,)
 
@@ -76,7 +78,7 @@ class UnplacedPayloads:
     reads = (RpcSent,)
 
     def __init__(self, oracles: Collection[str], record: Record) -> None:
-        self._oracles = tuple(name for name in oracles if name in _READERS_OF_ENTRIES)
+        self._oracles = tuple(name for name in oracles if name in READERS_OF_ENTRIES)
         self._record = record
         self._key: object = None
         self.on_done: Callable[[], None] = lambda: None

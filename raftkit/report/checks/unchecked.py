@@ -1,5 +1,7 @@
 """Sums up what the oracles could not judge. It is said once for many runs, because a pass says nothing about it."""
 
+import json
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
@@ -9,8 +11,6 @@ from raftkit.support.text import pluralize, sanitize_line
 
 MOST_TOLD = 8
 """Different things seen instead; an implementation could say another one in every run."""
-MOST_SHOWN = 2
-"""Names in the line to write, which shows how it is done: all that is wanted stands above it."""
 
 
 @dataclass(slots=True)
@@ -28,8 +28,12 @@ class _Blind:
 
     @property
     def own_names(self) -> dict[str, str]:
-        """The implementation's likely name for each of the paper's that is missing."""
-        return {papers: own for papers, own in self.likely_names if papers in self.missing}
+        """The paper's name that each of the implementation's probably means.
+
+        A declaration holds for all messages, so a name that means two things cannot be declared.
+        """
+        meanings = Counter(own for _, own in self.likely_names)
+        return {own: papers for papers, own in self.likely_names if meanings[own] == 1}
 
     @property
     def type_advice(self) -> str:
@@ -42,28 +46,35 @@ class _Blind:
 
     @property
     def advice(self) -> str:
-        """What its author can write, and where; empty when no name would help."""
-        if not self.missing:
+        """A line that the author can paste as it is; empty if raftkit has no guess for any name."""
+        if not self.own_names:
             return ""
-        own = self.own_names
-        unknown = [name for name in self.missing if name not in own]
-        names = [*own, *unknown[:MOST_SHOWN]]
-        more = "…" if unknown[MOST_SHOWN:] else ""
+        return f"if these names are guessed right, {self._declaration(self.own_names)}"
+
+    @property
+    def advice_without_guess(self) -> str:
+        """How to declare the missing names for which raftkit has no guess; empty if there are none."""
+        unknown = [name for name in self.missing if name not in self.own_names.values()]
+        if not unknown:
+            return ""
+        placeholder = "YourName" if self.language == "Go" else "your_name"
+        example = self._declaration({placeholder: unknown[0]})
+        return f"no name was found for {', '.join(unknown)}; to declare one, {example}"
+
+    def _declaration(self, own_names: dict[str, str]) -> str:
+        """Say where to write which line, to declare the implementation's names."""
         if self.language == "Go":
-            pairs = [f"{own.get(name, 'YourName')}={name.title().replace('_', '')}" for name in names]
-            return (
-                f"add this line above `type Raft struct`: //raftkit:names {' '.join(pairs)} {more}".rstrip()
-            )
-        pairs = [f'"{own.get(name, "your_name")}": "{name}"' for name in names]
+            pairs = [f"{own}={name.title().replace('_', '')}" for own, name in own_names.items()]
+            return f"add this line above `type Raft struct`: //raftkit:names {' '.join(pairs)}"
+        names = json.dumps(own_names)
         if self.language == "program":
-            line = f'{{"type": "names", "names": {{{", ".join([*pairs, *more])}}}}}'
-            return f"when the program gets `init`, write this line to stdout: {line}"
-        return f"add this line to the class: rpc_names = {{{', '.join([*pairs, *more])}}}"
+            return f'when the program gets `init`, write this line to stdout: {{"type": "names", "names": {names}}}'
+        return f"add this line to the class: rpc_names = {names}"
 
     @property
     def enum_advice(self) -> str:
         """How to name a value, where a reply's flag is missing."""
-        flags = {"success", "vote_granted"}.difference(self.own_names)
+        flags = {"success", "vote_granted"}.difference(self.own_names.values())
         name = next((name for name in self.missing if name in flags), "")
         if not name:
             return ""
@@ -110,8 +121,7 @@ class UncheckedSummary:
             whole.likely_names |= blind.likely_names
             whole.wrong_types |= blind.wrong_types
             whole.language = blind.language
-        naming = ("if these names are guessed right, " if whole.own_names else "") + whole.advice
-        advice = [whole.type_advice, naming, whole.enum_advice]
+        advice = [whole.type_advice, whole.advice, whole.advice_without_guess, whole.enum_advice]
         if all(blind.methods == (APP_UNDECODED,) for blind in self._known.values()):
             advice = ["add a method `decode` to the adapter, since these messages have no names yet"]
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""

@@ -18,11 +18,12 @@ class MessageNames(Instrument):
 
     def __init__(self, request: RunRequest, test: Test, lessons: Lessons) -> None:
         self._request = request
+        self._schedule = test.schedule_in(request.mode.schedule)
         learns = is_judged_in_full(request, test) and not request.conditions.is_trial
         self._lessons = lessons if learns else None
 
     def listen(self, group: RaftGroup, record: Record) -> None:
-        group.cluster.network.names = names_of(self._request, self._lessons)
+        group.cluster.network.names = names_of(self._request, self._schedule, self._lessons)
 
 
 class LearningInstrument(Instrument):

@@ -1,12 +1,13 @@
 """The one reader of calls: it follows each request through delivery, reply and loss, and says what it means.
 
 Oracles, explanations and views all read calls here, so they cannot disagree about a PreVote, a probe or a vote. The
-names that implementations give their methods and fields are in ``raftkit/trace/messages.py``, and nowhere else.
+names that implementations give their methods and fields are in ``raftkit/trace/messages.py``.
 
 ``CallReader`` reads event by event, and forgets calls that are over. ``raftkit.trace.history`` keeps a whole run.
 """
 
 from raftkit.trace.calls._call import Call, Handling, SentEntry
+from raftkit.trace.calls._contents import may_hold_entries, plain_values
 from raftkit.trace.calls._outline import outline_of
 from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
 from raftkit.trace.calls._reader import MOST_CALLS, CallReader
@@ -21,6 +22,8 @@ __all__ = [
     "PaperCall",
     "SentEntry",
     "as_paper_call",
+    "may_hold_entries",
     "outline_of",
+    "plain_values",
     "read_request",
 ]

@@ -31,7 +31,7 @@ class Call(msgspec.Struct, eq=False, weakref=True):
         last_index: The index at which an AppendEntries or an InstallSnapshot ends; ``prev_index`` for a heartbeat.
         snapshot_index: The last index of the snapshot in an InstallSnapshot, or in front of an AppendEntries' entries.
         ballot: The term and the candidate of a RequestVote, if its sender is surely a candidate. A PreVote has none.
-        may_bring_data: Whether a request that cannot be read holds more than numbers: perhaps entries, or a snapshot.
+        may_bring_data: Whether a request that cannot be read has room for entries or a snapshot.
         is_probe: Whether a server sends it to itself, in a term in which it neither stands nor leads.
         is_duplicated: Whether the network has made a copy of the request.
         copies_under_way: How many copies of the request may still arrive, or are being handled.
@@ -93,6 +93,19 @@ class Call(msgspec.Struct, eq=False, weakref=True):
         if self.kind is None:
             return messages.names_a_pre_vote(self.request.method)
         return self.is_vote_request and not self.ballot and messages.pre_vote_mark(self.request) is not None
+
+    @property
+    def is_surely_pre_vote(self) -> bool:
+        """Whether its method or a field calls it a PreVote. Another mark, such as ``type``, may mean anything."""
+        if not self.is_pre_vote:
+            return False
+        if self.kind is None:
+            return True
+        mark = messages.pre_vote_mark(self.request)
+        value = self.request.args[mark]
+        if value is True:
+            return messages.names_a_pre_vote(str(mark)) or messages.normalize_name(mark) in ("pre", "ispre")
+        return type(value) is str and value.lower().startswith("pre")
 
     @property
     def proves_nothing(self) -> bool:

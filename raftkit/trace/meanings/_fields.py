@@ -61,6 +61,10 @@ class Fields(Generic[About]):
         }
         return [place for place in places if all(type(row.get(place)) in (list, NoneType) for row in rows)]
 
+    def flags(self) -> list[Place]:
+        """Return the places that are true or false in every message."""
+        return [place for place, values in self._values.items() if set(map(type, values)) == {bool}]
+
     def say(self, name: str, message: Any) -> Any:
         """Return a message's value of one of the paper's fields; None if the field's place is unknown."""
         place = self.places.get(name)
@@ -76,6 +80,11 @@ class Fields(Generic[About]):
         if name not in self.places and len(places) == 1:
             self.places[name] = self._learned[name] = places[0]
 
+    def forget(self, name: str) -> None:
+        """Take back the place of a field, because later evidence contradicts it."""
+        self.places.pop(name, None)
+        self._learned.pop(name, None)
+
     def learn_flag(self, name: str, truth: Truth[About]) -> None:
         """Learn where a flag is; a message's only flag may as well say the opposite, like ``reject``."""
         self.learn(name, self.find(truth, bool))
@@ -86,9 +95,7 @@ class Fields(Generic[About]):
             said = truth(about)
             return None if said is None else {not value for value in said}
 
-        flags = [
-            place for place, values in self._values.items() if {type(value) for value in values} == {bool}
-        ]
+        flags = self.flags()
         if len(flags) == 1 and self.find(opposite, bool) == flags:
             self.learn(name, flags)
             self._opposites.add(name)

@@ -77,11 +77,18 @@ def test_entries_that_cannot_be_read_cause_no_objection():
     assert (judge.wrong_message, bool(judge.not_judged)) == (None, True)
 
 
-def test_no_rule_of_messages_is_called_broken_while_some_cannot_be_read():
-    """A server may record a leader as its vote, and only AppendEntries shows who leads."""
+def test_entries_that_cannot_be_read_do_not_excuse_a_second_vote():
     twice = [*vote(8, 0, 1, term=2), *vote(9, 2, 1, term=2)]
     assert judged(*twice).wrong_message.failure.kind == "VotedTwice"
-    assert judged(*committed({"A": 1, "B": 7}, True), *twice).wrong_message is None
+    assert judged(*committed({"A": 1, "B": 7}, True), *twice).wrong_message.failure.kind == "VotedTwice"
+
+
+def test_a_second_vote_may_go_to_a_leader_whose_requests_cannot_be_read():
+    """A server may record a leader as its vote, and only that leader's requests show who leads."""
+    news = call(3, 0, 1, "Tell", {"Epoch": 1}, {"Epoch": 1})
+    judge = judged(*vote(1, 1, 2)[:1], *vote(2, 0, 2), *news, *vote(4, 0, 1))
+    assert judge.wrong_message is None
+    assert ("one_vote",) in [skipped.oracles for skipped in judge.not_judged]
 
 
 FIRST = Applied(0, 0, 1, 1, "a")

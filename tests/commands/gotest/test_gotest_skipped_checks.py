@@ -33,10 +33,11 @@ def test_what_the_taps_cannot_see_is_skipped(what, expected):
     assert skipped_in(taps.Unseen(0, what, "it has another name"), *election(1, 0, 1)) == expected
 
 
-def test_messages_that_are_never_read_skip_all_oracles_of_messages():
+def test_messages_that_are_never_read_skip_the_oracles_that_need_them():
     args = msgspec.Raw(msgspec.msgpack.encode({"Blob": b"x"}))
     run = *election(1, 0, 1), taps.Sent(0, 2, 0, 0, 1, "Raft.AppendEntries", args)
-    assert skipped_in(*run) == message_checks()
+    of_votes_and_terms = {"election_safety", "elected", "one_vote", "terms_never_go_back"}
+    assert skipped_in(*run) == message_checks() - of_votes_and_terms
 
 
 @pytest.mark.parametrize("error", [NoTrace("the run is too long for a trace"), KeyError("forged")])

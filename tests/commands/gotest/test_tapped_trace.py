@@ -303,3 +303,11 @@ def test_a_service_must_not_skip_a_command(before, kind, is_blind):
     starts = [taps.StartReturned(0, 1, 0, index, index, index, True) for index in (1, 2, 3)]
     run = tapped(*starts, *before, *took(1, 3), is_loose=True, has_service=True)
     assert (objection(run), bool(run.judge_groups().blind_spot)) == (kind, is_blind)
+
+
+@pytest.mark.parametrize(("schedule", "kind"), [(SCHEDULE, "ElectedWithoutMajority"), (8, None)])
+def test_an_unreadable_kind_of_message_does_not_silence_the_check_of_votes(schedule, kind):
+    unreadable = msgspec.Raw(msgspec.msgpack.encode({"Epoch": 1}))
+    request = taps.Sent(0, 9, 0, 0, 1, "Raft.AppendEntries", unreadable)
+    run = tapped(*election(1, 0, 1), request, *election(2, 1, 2, arrives=False), schedule=schedule)
+    assert objection(run) == kind

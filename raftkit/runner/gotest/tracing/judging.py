@@ -110,9 +110,14 @@ class Judge:
         return self._oracles.has_unreadable_messages
 
     @property
+    def is_silenced(self) -> bool:
+        """Whether no oracle of messages counts. Under old schedules, one unreadable kind of message excuses all."""
+        return self.has_unreadable_messages and not self.record.bounds_excuses
+
+    @property
     def wrong_message(self) -> Objection | None:
-        """The objection of the oracles of messages. If some messages cannot be read, those may justify what it saw."""
-        return None if self.has_unreadable_messages else self._wrong_message
+        """The objection of the oracles of messages."""
+        return None if self.is_silenced else self._wrong_message
 
     def take_killed_answer(self, event: RpcAnswered) -> None:
         """A killed leader may still commit what it has saved. But no vote counts for a killed candidate."""

@@ -326,9 +326,8 @@ class TappedRun:
     def _blind_spot(self, judge: Judge, writer: EventWriter, blindness: Blindness | None) -> str:
         reasons = [self.unseen.reason]
         if unread := judge.blind_spots:
-            # See Judge.wrong_message: one kind of message that cannot be read silences them all.
             names = dict.fromkeys(name for each in unread for name in each.oracles)
-            checks = "all checks of messages" if judge.has_unreadable_messages else ", ".join(names)
+            checks = "all checks of messages" if judge.is_silenced else ", ".join(names)
             reasons += [
                 f"raftkit cannot read all messages of this Raft ({unread[0].instead}), so it leaves out {checks}",
                 self._setting.learning_error(),
@@ -353,7 +352,7 @@ class TappedRun:
             return all_checks()
         names = skipped_checks_of(judge.not_judged) | self.unseen.skipped_checks
         has_stopped_early = blindness is not None and blindness.line <= writer.last_active_line
-        if judge.has_unreadable_messages or has_stopped_early:
+        if judge.is_silenced or has_stopped_early:
             names |= message_checks()
         if writer.has_unshown_offer or judge.has_unchecked_gap:
             names |= {APPLIED_IN_ORDER}

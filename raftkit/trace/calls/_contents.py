@@ -1,0 +1,63 @@
+"""Decides whether a message that raftkit cannot read has room for log entries or a snapshot.
+
+Bytes, arbitrary strings and lists of records can hold anything. Numbers, flags and labels such as "follower" or
+"node-2" cannot, except that one of them may itself be a command. The caller checks that with ``plain_values``.
+"""
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+LONGEST_PLAIN_LIST = 16
+"""A short list may have one number for each server. A longer one may be an array of bytes."""
+DEEPEST = 4
+"""Records inside records. Anything deeper counts as data."""
+
+_LABEL = re.compile(r"[A-Za-z_. -]{0,32}(:?\d{1,5})?|(\d{1,3}\.){3}\d{1,3}(:\d{1,5})?")
+"""Words with an optional number at the end, or an IPv4 address."""
+_NAMES_OF_DATA = re.compile("snap|data|entr|payload|command|cmd|^logs?$", re.IGNORECASE)
+"""Under such a name, even a short string may be an entry, for example in base64."""
+_NAMES_OF_COMMANDS = ("command", "cmd")
+
+
+def may_hold_entries(value: Any, name: object = "", depth: int = 0) -> bool:
+    """Return whether a message, or its field ``name``, may contain entries or a snapshot in any encoding."""
+    if depth > DEEPEST:
+        return True
+    if str(name).lower() in _NAMES_OF_COMMANDS:
+        return True  # whatever its value is: the command of a no-op is None
+    if type(value) is dict:
+        return any(may_hold_entries(part, key, depth + 1) for key, part in value.items())
+    if type(value) in (list, tuple):
+        return _list_may_hold_entries(value, name, depth)
+    if type(value) is str:
+        return bool(value) and (_is_named_as_data(name) or _LABEL.fullmatch(value) is None)
+    if value is None or type(value) in (bool, int, float):
+        return False
+    return bool(value)
+
+
+def _list_may_hold_entries(items: list[Any] | tuple[Any, ...], name: object, depth: int) -> bool:
+    if not items:
+        return False
+    if len(items) > LONGEST_PLAIN_LIST or _is_named_as_data(name):
+        return True
+    if any(type(item) in (dict, list, tuple) for item in items):
+        return True
+    return any(may_hold_entries(item, name, depth + 1) for item in items)
+
+
+def _is_named_as_data(name: object) -> bool:
+    return _NAMES_OF_DATA.search(str(name)) is not None
+
+
+def plain_values(value: Any) -> Iterator[int | float | str]:
+    """Yield the numbers and labels of a message for which ``may_hold_entries`` is false."""
+    if type(value) in (int, float, str):
+        yield value
+    elif type(value) is dict:
+        for part in value.values():
+            yield from plain_values(part)
+    elif type(value) in (list, tuple):
+        for item in value:
+            yield from plain_values(item)
