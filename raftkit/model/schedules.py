@@ -246,4 +246,5 @@ FEWER_REPEATED_FINDINGS = ScheduleChange(9)
 BOUNDED_EXCUSES = ScheduleChange(9)
 """The oracles go on after a message that they cannot read, and it excuses only what it could explain."""
 MORE_DIALECTS = ScheduleChange(9, is_in_learning=True)
-"""Long names are read, and entries inside a record and the type of a real vote request are learned."""
+"""Long names and no-ops with any command are read. Entries inside a record, the type of a real vote request, and the
+vote of a candidate that asks twice are learned."""

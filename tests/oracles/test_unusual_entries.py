@@ -1,5 +1,7 @@
 """The oracles follow entries that are packed, fetched, or mixed with a leader's own."""
 
+from contextlib import nullcontext
+
 import pytest
 from history import History, judge, show
 
@@ -30,3 +32,11 @@ def test_a_command_that_was_sent_before_the_first_no_op_must_not_be_lost_either(
     with pytest.raises(RunFailed) as lost:
         judge(LeaderCompleteness(), next_leader_sends((3, "b")))
     assert (lost.value.failure.kind, lost.value.failure.index) == ("LeaderCompletenessViolated", 1)
+
+
+@pytest.mark.parametrize(("command", "is_lost"), [(101, False), (102, True)])
+def test_a_command_is_found_behind_a_no_op_with_a_placeholder(command, is_lost):
+    history = History().append(0, 1, 1, (0, 0), [(1, -1), (1, 101)]).apply(0, 1, 101)
+    history.send_append(2, 1, 2, (1, 1), [(1 + is_lost, command)])
+    with pytest.raises(RunFailed, match="LeaderCompletenessViolated") if is_lost else nullcontext():
+        judge(LeaderCompleteness(), history)

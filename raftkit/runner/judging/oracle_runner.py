@@ -94,7 +94,7 @@ class OracleRunner:
             if offers(oracle, MakesRemarks):
                 oracle.remarks.listener = partial(self._note, is_traced=oracle.remarks.is_traced)
         needs = {name: oracle.needs for name, oracle in self._oracles.items()}
-        self._unreadable, self._unclear = UnreadableMessages(needs), UnclearBallots(needs)
+        self._unreadable, self._unclear = UnreadableMessages(needs, schedule), UnclearBallots(needs)
         if schedules.UNCLEAR_BALLOTS.is_in(schedule):
             self._subscribe(self._unclear)
         self._snapshots = UnreadableSnapshots(needs)
