@@ -83,6 +83,8 @@ def _layout(fields: tuple[str, ...], keys: tuple[object, ...], outline: _Outline
         if name not in _FIELDS or key_of(dict.fromkeys(keys), name) is not None:
             continue
         wanted_type, pattern = _FIELDS[name]
+        if wanted_type is bool and [found_type for _, found_type in outline].count(bool) > 1:
+            continue  # IsSuccess beside LogMatched may only say that the term is current, so that must be learned
         fitting = []
         for place, found_type in outline:
             whole_name = "".join(normalize_name(key) for key in place)

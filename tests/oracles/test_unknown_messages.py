@@ -96,6 +96,16 @@ def entry_in_numbers():
     return call(entry_without_answer().start(0, 101, 1, 1), 0, 2, "push", at=1, value=101).apply(0, 1, 101)
 
 
+def entry_in_a_label():
+    return call(entry_without_answer().start(0, 101, 1, 1), 0, 2, "push", value="101").apply(0, 1, 101)
+
+
+def follower_counts_for_itself():
+    history = History(5).append(0, 1, 1, (0, 0), [(1, 101)], answered=False)
+    history.append(0, 2, 1, (0, 0), [(1, 101)], answered=False)
+    return call(history, 2, 1, "stored", upto=1).apply(1, 1, 101)
+
+
 def entry_in_a_reply():
     history = call(entry_without_answer(), 2, 0, "pull", {"records": [{"t": 1, "c": 101}]})
     return call(history, 2, 0, "pull", {"records": []}).apply(0, 1, 101)
@@ -139,7 +149,9 @@ def unreadable_entries():
         (old_term_that_all_may_have, "skipped"),
         (entry_in_bytes, "skipped"),
         (entry_in_numbers, "skipped"),
+        (entry_in_a_label, "skipped"),
         (entry_in_a_reply, "skipped"),
+        (follower_counts_for_itself, "skipped"),
         (follower_may_have_been_told, "skipped"),
         (unreadable_entries, "skipped"),
         (reply_of_another_server, "CommittedWithoutMajority"),
@@ -217,10 +229,25 @@ def test_a_pre_vote_does_not_hide_a_candidate_that_votes_for_another():
     assert outcome("one_vote", history.vote(1, 0, 1)) == "VotedTwice"
 
 
-def test_a_granted_pre_vote_elects_nobody():
+@pytest.mark.parametrize(
+    ("flag", "expected"), [("pre_vote", "ElectedWithoutMajority"), ("skip_pre_vote", "passed")]
+)
+def test_a_granted_pre_vote_elects_nobody(flag, expected):
     history = History().vote(0, 1, 1).leads(0, 1)
-    call(history, 2, 1, "request_vote", {"vote_granted": True}, term=2, candidate_id=2, pre_vote=True)
-    assert outcome("elected", history.vote(2, 1, 2, granted=False).leads(2, 2)) == "ElectedWithoutMajority"
+    call(history, 2, 1, "request_vote", {"vote_granted": True}, term=2, candidate_id=2, **{flag: True})
+    assert outcome("elected", history.vote(2, 0, 2, granted=False).leads(2, 2)) == expected
+
+
+@pytest.mark.parametrize(("is_granted", "expected"), [(True, "skipped"), (False, "ElectedWithoutMajority")])
+def test_a_vote_that_also_comes_by_a_call(is_granted, expected):
+    history = History().vote(0, 1, 1).leads(0, 1)
+    history.reply(history.deliver(history.stand(2, 1, 2)), term=2, vote_granted=is_granted)
+    assert outcome("elected", call(history, 1, 2, "voted", term=2).leads(2, 2)) == expected
+
+
+def test_a_heartbeat_without_a_term_does_not_hide_a_vote_for_an_outdated_log():
+    history = call(History().vote(0, 1, 1), 0, 1, "heartbeat", sender=0).append(0, 1, 1, (0, 0), [(1, 101)])
+    assert outcome("up_to_date", history.vote(2, 1, 2)) == "VotedForOutdatedLog"
 
 
 @pytest.mark.parametrize(

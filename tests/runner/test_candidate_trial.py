@@ -10,6 +10,7 @@ import pytest
 from raftkit.model import SCHEDULE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.side_runs import restart_check
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 
@@ -97,8 +98,15 @@ def test_a_candidate_that_votes_for_another_fails(tmp_path, design):
 @pytest.mark.parametrize("asks", [ASKS_BEFORE_REPLY, ASKS_AFTER_REPLY], ids=["before-reply", "after-reply"])
 def test_a_follower_with_a_late_request_passes_with_a_remark_that_has_only_facts(tmp_path, asks):
     result = run(tmp_path, votes_twice=False, after=asks)
-    assert result.verdict is Verdict.PASSED
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
     (remark,) = result.remarks
     assert remark.kind == "AskedAfterVoting"
     assert "learned" not in remark.observed
     assert "candidate" not in remark.observed
+
+
+def test_the_check_is_skipped_if_the_copy_never_becomes_a_candidate(tmp_path, monkeypatch):
+    monkeypatch.setattr(restart_check, "votes_as_candidate", lambda *_: None)
+    result = run(tmp_path, votes_twice=True, before=STANDS)
+    assert result.verdict is Verdict.PASSED
+    assert [skipped.oracles for skipped in result.not_judged] == [("one_vote",)]

@@ -5,18 +5,29 @@ A follower can acknowledge only what had reached it when it sent such a message.
 
 from raftkit.oracles.shared.record import Record
 
+_ALWAYS = 1 << 62
+"""A server knows its own log at any time."""
 
-def possible_matches(record: Record, term: int, index: int, *, counts_old_entries: bool) -> dict[int, int]:
+
+def possible_matches(
+    record: Record, term: int, index: int, knower: int, *, counts_old_entries: bool
+) -> dict[int, int]:
     """Return, by follower, an index that it may have acknowledged and that helps the leader to commit ``index``.
 
     Args:
         term: The leader's term.
+        knower: The server that takes ``index`` for committed. A follower may be told so, or count for itself.
         counts_old_entries: Whether to include followers that have ``index`` but no entry of the leader's term.
     """
     reign = record.reigns[term]
     own_index = _first_own_index(record, term, index)
+    heard = dict(record.unknown.heard_by(reign.leader))
+    for server, heard_ns in record.unknown.heard_by(knower).items():
+        heard[server] = max(heard_ns, heard.get(server, heard_ns))
+    heard[knower] = _ALWAYS
+
     matches = {}
-    for server, heard_ns in record.unknown.heard_by(reign.leader).items():
+    for server, heard_ns in heard.items():
         if server == reign.leader:
             continue
         if _may_have_got_from_leader(record, server, own_index, term, heard_ns):

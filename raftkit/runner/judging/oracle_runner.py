@@ -225,7 +225,19 @@ class OracleRunner:
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
         """The messages that oracles could not read, and the oracles that gave up."""
-        return self.blind_spots + self._snapshots.not_judged + self._untried_saves
+        return self.blind_spots + self._snapshots.not_judged + self._untried_saves + self._untried_votes
+
+    @property
+    def _untried_votes(self) -> tuple[NotJudged, ...]:
+        record = self.record
+        if not record.doubtful_votes or record.candidates_refuse or not record.bounds_excuses:
+            return ()
+        skipped = NotJudged(
+            what="a copy of the server that becomes a candidate on its own, and then answers a RequestVote",
+            instead="a server asked for votes and granted one in the same term, and may have voted twice",
+            oracles=("one_vote",),
+        )
+        return (skipped,)
 
     @property
     def _untried_saves(self) -> tuple[NotJudged, ...]:

@@ -38,13 +38,11 @@ class GrantedVote:
     args: bytes
 
 
-def find_double_vote(vote: GrantedVote, asked_ns: int, side_run: RestartedCopy) -> Failure | None:
-    """Return a failure if a copy of the voter grants this request while it is a candidate.
+def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
+    """Return the failure of a voter whose copy has granted this request while it was a candidate.
 
     ``asked_ns`` is when the voter itself first asked for votes in that term.
     """
-    if not _votes_as_candidate(vote, side_run):
-        return None
     voter = vote.call.target
     candidate = vote.call.source
     return Failure(
@@ -60,8 +58,8 @@ def find_double_vote(vote: GrantedVote, asked_ns: int, side_run: RestartedCopy) 
     )
 
 
-def _votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool:
-    """Return True only if the copy asks for votes, and then grants the request in the same term."""
+def votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool | None:
+    """Return whether a copy that asks for votes grants the request in the same term; None if that does not show."""
     voter = vote.call.target
     own_terms: list[int] = []
     replies: list[object] = []
@@ -91,5 +89,8 @@ def _votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool:
     side_run.trace.subscribe(on_replied, RpcReplied)
     side_run.run(begin)
     if not (own_terms and replies):
-        return False  # for example, a lone server with PreVote never becomes a candidate
-    return bool(side_run.reader.read_side_reply(replace(vote.call, term=own_terms[0]), replies[0]))
+        return None  # for example, a lone server with PreVote never becomes a candidate
+    is_granted = side_run.reader.read_side_reply(replace(vote.call, term=own_terms[0]), replies[0])
+    if not is_granted and own_terms[0] != vote.term and side_run.cluster.network.names.renames_terms:
+        return None  # the real request has its term under another name, so it may have kept the old one
+    return is_granted

@@ -16,7 +16,7 @@ from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Failure, seconds
 from raftkit.oracles import Record, TakesByKind
 from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.candidate_trial import GrantedVote, find_double_vote
+from raftkit.runner.side_runs.candidate_trial import GrantedVote, double_vote, votes_as_candidate
 from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
 from raftkit.suite import Test
@@ -137,8 +137,12 @@ class Promises(TakesByKind):
         if self._record.configurations is None:
             for key, asked_ns in islice(self._record.doubtful_votes.items(), TRIED):
                 granted = self._granted.get(key)
-                if granted and (broken := find_double_vote(granted, asked_ns, new_side_run())):
-                    return broken
+                if granted is None:
+                    continue
+                votes_twice = votes_as_candidate(granted, new_side_run())
+                if votes_twice:
+                    return double_vote(granted, asked_ns)
+                self._record.candidates_refuse |= votes_twice is False
         if not self._record.servers.has_restarts:
             return None
 

@@ -100,12 +100,10 @@ class Call(msgspec.Struct, eq=False, weakref=True):
         if not self.is_pre_vote:
             return False
         if self.kind is None:
-            return True
+            return messages.means_pre_vote(self.request.method.rpartition(".")[2])
         mark = messages.pre_vote_mark(self.request)
         value = self.request.args[mark]
-        if value is True:
-            return messages.names_a_pre_vote(str(mark)) or messages.normalize_name(mark) in ("pre", "ispre")
-        return type(value) is str and value.lower().startswith("pre")
+        return messages.means_pre_vote(mark if value is True else value)
 
     @property
     def proves_nothing(self) -> bool:

@@ -53,8 +53,13 @@ def _is_named_as_data(name: object) -> bool:
 
 def plain_values(value: Any) -> Iterator[int | float | str]:
     """Yield the numbers and labels of a message for which ``may_hold_entries`` is false."""
-    if type(value) in (int, float, str):
+    if type(value) in (int, float):
         yield value
+    elif type(value) is str:
+        yield value
+        if digits := re.search(r"-?\d+$", value):  # a command may be written out, as in "101" or "put 101"
+            yield int(digits[0])
+            yield abs(int(digits[0]))
     elif type(value) is dict:
         for part in value.values():
             yield from plain_values(part)

@@ -48,6 +48,19 @@ def test_a_doubtful_name_is_left_alone(args):
     assert NameTranslator(schedule=SCHEDULE).request("AppendEntries", args) == ("AppendEntries", args)
 
 
+@pytest.mark.parametrize(("other", "is_read"), [({"Hint": 3}, True), ({"LogMatched": False}, False)])
+def test_a_long_name_counts_only_for_the_sole_flag_of_a_reply(other, is_read):
+    reply = NameTranslator(schedule=SCHEDULE).reply("AppendEntries", {"Term": 1, "IsSuccess": True} | other)
+    assert ("success" in reply) == is_read
+
+
+@pytest.mark.parametrize(("key", "is_renamed"), [("CurrTerm", True), ("Term", False)])
+def test_the_translator_knows_whether_it_has_renamed_a_term(key, is_renamed):
+    names = NameTranslator(schedule=SCHEDULE)
+    names.request("RequestVote", {key: 1, "LastEntryIndex": 0})
+    assert names.renames_terms == is_renamed
+
+
 @pytest.mark.parametrize(
     ("method", "title"),
     [
@@ -146,6 +159,7 @@ def test_a_record_whose_list_begins_with_a_placeholder_is_named_and_not_misread(
     result = run(file, SCHEDULE)
     assert result.verdict is Verdict.PASSED, result.reason
     assert ("entries is a record, not a list",) in [skipped.wrong_types for skipped in result.not_judged]
+    assert not any(skipped.likely_names for skipped in result.not_judged)
 
 
 ASKS_TWICE = """
