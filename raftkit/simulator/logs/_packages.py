@@ -1,11 +1,12 @@
-"""Recognises the installed packages that exist to log or to print, by their source and not by their names.
+"""Recognises the installed packages that exist to log or to print, by their description and source, and not by name.
 
 An installed package usually runs like the Raft's own code: its locks draw pauses, its loops use up the thread's slice,
 and ``--race`` watches and interrupts it. That is right for a Raft library or a reader/writer lock. But in a package
 such as rich, each of these would let one log line change the run.
 
-Only a package whose job is output cares about terminals, or extends ``logging``. To call ``print`` or a logger is no
-such sign, since any library may do that.
+A mistake here would hide a race or invent one, so two signs must agree. The summary in the package's metadata must say
+that it logs or prints, and its source must care about terminals or extend ``logging``. The second alone also fits
+cloudpickle, or somebody's helper with a lock and a coloured ``dprint``.
 """
 
 import re
@@ -16,6 +17,10 @@ from pathlib import Path
 from raftkit.simulator._installed_packages import NETWORK_PACKAGES, package_sources
 from raftkit.support.processes.own_work import own_work
 
+_DESCRIBES_OUTPUT = re.compile(
+    rb"(?im)^Summary:.*\b(logging|loggers?|log formatter|print\w*"
+    rb"|terminals?|console|colou?r\w*|progress|command.line|CLIs?)\b"
+)
 _FORMATS_OUTPUT = re.compile(
     rb"\bisatty\b"  # asks whether it writes to a terminal
     rb"|\\(?:x1[bB]|033)\["  # colours its text, or moves the cursor
@@ -40,11 +45,28 @@ def log_package_place(name: str) -> Path | None:
     if name in NETWORK_PACKAGES - OUTPUT_OF_NETWORK_PACKAGES:
         return None
     package = package_sources(name)
-    if package is None:
+    if package is None or not _DESCRIBES_OUTPUT.search(_metadata(name, package.place)):
         return None
     if not any(_FORMATS_OUTPUT.search(file.read_bytes()) for file in package.files):
         return None
     return None if runs_tested_code(name) else package.place
+
+
+def _metadata(name: str, place: Path) -> bytes:
+    """Return the metadata of the distribution that has a package's name; empty if there is none beside it."""
+    from importlib import metadata  # slow to import, and most Rafts use no installed package
+
+    for distribution in metadata.distributions(path=[str(place)]):
+        text = distribution.read_text("METADATA") or distribution.read_text("PKG-INFO") or ""
+        headers = text.partition("\n\n")[0]
+        found = re.search(r"(?m)^Name: *(\S+)", headers)
+        if found and _letters(found[1]) == _letters(name):  # pythonjsonlogger comes from python-json-logger
+            return headers.encode()
+    return b""
+
+
+def _letters(name: str) -> str:
+    return re.sub(r"[-_.]", "", name).lower()
 
 
 @cache

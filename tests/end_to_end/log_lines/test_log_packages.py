@@ -60,8 +60,17 @@ PACKAGES = {
     "counting_dependency": "import threading\nlock = threading.Lock()\ndef count():\n    with lock: return 1\n",
     "terminal_printer": BUSY_PRINTER + TERMINAL,
     "plain_helper": BUSY_PRINTER,
+    "helper_with_colours": BUSY_PRINTER + "is_terminal = sys.stdout.isatty()\n",
+    "pickler_with_colours": BUSY_PRINTER + "is_terminal = sys.stdout.isatty()\n",
     "server_with_colours": BUSY_PRINTER + "is_terminal = sys.stdout.isatty()\ndef run(at): at.listen()\n",
     "raft_with_colours": BUSY_PRINTER + "is_terminal = sys.stdout.isatty()\ndef append_entries(): pass\n",
+}
+SUMMARIES = {
+    "terminal_printer": "Pretty output for the terminal",
+    "plain_helper": "Logging made easy",
+    "pickler_with_colours": "Serializes a write-ahead log",
+    "server_with_colours": "A server with colourful logging",
+    "raft_with_colours": "Consensus with colourful logging",
 }
 LINES = {
     "unknown": ("from terminal_printer import Shown\nprinter = Shown()", "printer.show('marker')"),
@@ -76,6 +85,9 @@ def installed_packages(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Non
     folder = tmp_path_factory.mktemp("packages")
     for name, source in PACKAGES.items():
         (folder / f"{name}.py").write_text(source)
+    for name, summary in SUMMARIES.items():
+        (info := folder / f"{name}-1.0.dist-info").mkdir()
+        (info / "METADATA").write_text(f"Name: {name.replace('_', '-')}\nVersion: 1.0\nSummary: {summary}\n")
     sys.path.append(str(folder))
     yield
     sys.path.remove(str(folder))
@@ -107,7 +119,7 @@ def test_a_line_of_a_package_changes_no_run(tmp_path: Path, package: str, way: s
     assert run(tmp_path, *LINES[package], way) == run(tmp_path, "", "# nothing", way)
 
 
-@pytest.mark.parametrize("package", ["plain_helper", "server_with_colours", "raft_with_colours"])
+@pytest.mark.parametrize("package", [*PACKAGES][2:])
 def test_the_code_of_another_package_still_takes_time(tmp_path: Path, package: str) -> None:
     set_up = f"import {package}\nprinter = {package}.Printer()"
     assert run(tmp_path, set_up, "printer.show('marker')") != run(tmp_path, set_up, "# nothing")
