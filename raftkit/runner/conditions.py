@@ -23,9 +23,11 @@ class Conditions:
             neighbour of the seed.
         most_events: The number of events, without log lines, at which the run is given up; 0 for no limit.
         is_trial: Whether no side run learns the names in its messages, and nothing explains its failure.
+        has_no_lessons: Whether no side run learns those names, because that run has exceeded the limits.
     """
 
     pauses: PauseChoice | LastPause = PauseChoice.AS_DRAWN
     network_salt: int = 0
     most_events: int = 0
     is_trial: bool = False
+    has_no_lessons: bool = False

@@ -7,9 +7,9 @@ from unittest.mock import Mock
 import pytest
 
 from raftkit.errors import MachineFault
-from raftkit.model import Limits, Result, RunMode, Verdict
+from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.abnormal_result import IN_SIDE_RUN, RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import HarnessUse
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
@@ -176,3 +176,19 @@ def test_the_wait_for_a_suspended_build_ends(tmp_path, monkeypatch):
         fcntl.flock(holder, fcntl.LOCK_EX)
         with _go_command.locked(tmp_path / "lock"):
             pass
+
+
+@pytest.mark.parametrize("is_second_try", [False, True])
+def test_a_test_runs_without_learning_if_that_exceeds_the_limits(tmp_path, monkeypatch, is_second_try):
+    """Otherwise a memory leak would be graded with the paper's names, and be an error with other names."""
+    request = request_for(tmp_path, with_unknown_names(REFERENCE), Limits())
+    failure = Failure(kind="HarnessLimit", variant=IN_SIDE_RUN, summary="no result")
+    spent = Result(id="TestMini", part="mini", title="mini", verdict=Verdict.ERROR, seed=1, failure=failure)
+
+    def run(_, asked, *others):
+        return run_and_explain(asked) if asked.conditions.has_no_lessons and not is_second_try else spent
+
+    monkeypatch.setattr(RunnerClient, "_run", run)
+    result = run_in_child(request)
+    assert result.verdict is (Verdict.ERROR if is_second_try else Verdict.PASSED)
+    assert (len(result.warnings), result.failure is None) == (1, not is_second_try)

@@ -23,6 +23,9 @@ from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stacks import python_stacks
 from raftkit.support.text import describe_exit_code
 
+IN_SIDE_RUN = "side_run"
+"""The variant of a ``HarnessLimit`` that was hit while the implementation ran beside the test."""
+
 
 class RunInfo(msgspec.Struct, frozen=True, kw_only=True):
     """What a result says about its test when the child can no longer say it."""
@@ -134,6 +137,7 @@ class AbnormalResult:
         limits = limits_text(harness_limits(self.request.limits))
         return Failure(
             kind="HarnessLimit",
+            variant=IN_SIDE_RUN,
             summary=f"raftkit's extra runs of this code needed more than {limits}, so the test has no result",
             expected="short runs, such as the one that learns the names in messages, stay within these limits",
             observed="still running; the stack below shows where",

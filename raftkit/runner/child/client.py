@@ -195,7 +195,18 @@ class RunnerClient:
             ContractError: The implementation cannot be plugged in.
             RunCancelled: ``should_stop`` said so.
         """
-        return run_with_machine_check(lambda: self._run(request, about, on_log, on_failure), request.limits)
+        result = run_with_machine_check(lambda: self._run(request, about, on_log, on_failure), request.limits)
+        is_side_run_spent = (
+            result.failure is not None and result.failure.variant == abnormal_result.IN_SIDE_RUN
+        )
+        if not is_side_run_spent or request.conditions.has_no_lessons:
+            return result
+        # With the paper's names there is no such run. So that the names decide no verdict, the test itself must.
+        result = self.run(request.under(has_no_lessons=True), about, on_log, on_failure)
+        warning = (
+            "the run that learns the names in messages has exceeded its limits, so the test ran without it"
+        )
+        return replace(result, warnings=(*result.warnings, warning))
 
     def _run(
         self,

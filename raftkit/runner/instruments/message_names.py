@@ -19,7 +19,8 @@ class MessageNames(Instrument):
     def __init__(self, request: RunRequest, test: Test, lessons: Lessons) -> None:
         self._request = request
         self._schedule = test.schedule_in(request.mode.schedule)
-        learns = is_judged_in_full(request, test) and not request.conditions.is_trial
+        conditions = request.conditions
+        learns = is_judged_in_full(request, test) and not (conditions.is_trial or conditions.has_no_lessons)
         self._lessons = lessons if learns else None
 
     def listen(self, group: RaftGroup, record: Record) -> None:
