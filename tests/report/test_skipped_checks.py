@@ -111,7 +111,8 @@ def test_all_reports_of_a_command_have_the_same_count(tmp_path, command):
     assert f", {count} · " in (tmp_path / "summary.md").read_text()
     junit_property = ElementTree.parse(tmp_path / "junit.xml").find(".//property[@name='skipped_checks']")
     assert junit_property.get("value") == str(len(names))
-    assert f"{count}\nskipped  {', '.join(names)}\n" in run_raftkit("runs", "show", cwd=tmp_path).stdout
+    shown = " ".join(run_raftkit("runs", "show", cwd=tmp_path).stdout.split())
+    assert f"{count} skipped {', '.join(names)} " in shown
     assert count in run_raftkit("runs", cwd=tmp_path).stdout
 
 

@@ -10,6 +10,7 @@ result is a remark. Only ``--fail-on-remarks`` makes it a finding.
 """
 
 import os
+import shlex
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -39,7 +40,7 @@ from raftkit.runs.batch.plan.second_runs import LONGEST_SECONDS
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
-from raftkit.support.paths import TRACE_FILE
+from raftkit.support.paths import TRACE_FILE, relative_path
 
 _OF_STEP = "CheckFailed"
 """The kind of the remark that a step of a suite makes."""
@@ -98,7 +99,8 @@ class SuiteRuns:
 
     def _with_refused_votes(self, record: CheckedRun, request: RunRequest) -> CheckedRun:
         result = self._run(replace(request, mode=replace(request.mode, fail_on_remarks=False)))
-        command = f"`raftkit test {REFUSED_VOTES} --seed {request.seed}`"
+        implementation = shlex.quote(relative_path(request.implementation))
+        command = f"`raftkit test {REFUSED_VOTES} --impl {implementation} --seed {request.seed}`"
         if result.verdict is not Verdict.PASSED:
             # An unfinished lab ends here, and so may one that relies on its own tester.
             return msgspec.structs.replace(record, blind_spot=f"{command} does not pass: {result.reason}")

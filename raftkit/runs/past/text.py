@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
+from textwrap import wrap
 
 import msgspec
 
@@ -21,7 +22,7 @@ from raftkit.report.failure.needs import load_needs
 from raftkit.report.failure.server_logs import server_logs
 from raftkit.report.failure.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.report.reported_result import ReportedResult, repeat_stored
-from raftkit.report.screen.last_screen import shrunk
+from raftkit.report.screen.last_screen import COLUMNS, shrunk
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
@@ -138,7 +139,8 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     counts += skipped_texts(skipped_checks)
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
     if skipped_checks:
-        yield f"skipped  {sanitize_line(', '.join(skipped_checks))}"
+        names = sanitize_line(", ".join(skipped_checks))
+        yield from wrap(names, COLUMNS, initial_indent="skipped  ", subsequent_indent=" " * len("skipped  "))
     if report.checked and report.checked.rules:
         is_clean = not (report.findings or report.failed)
         yield from (f"checked  {line}" for line in report.checked.lines(is_clean=is_clean))

@@ -36,7 +36,9 @@ def check_of(root, seed=1):
 
 
 def test_a_timer_that_a_refused_vote_restarts_gets_a_remark(restless_raft):
-    done = run_raftkit(*HUNT, cwd=restless_raft, timeout=600)
+    done = run_raftkit(*HUNT, "--json", "report.json", cwd=restless_raft, timeout=600)
+    (remark,) = json.loads((restless_raft / "report.json").read_text())["remarks"]
+    assert "TestRefusedVotesChaos --impl " in remark["observed"]
 
     assert done.returncode == 0, done.stdout
     assert "a candidate that could not win" in " ".join(done.stdout.split())
