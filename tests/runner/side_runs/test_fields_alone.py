@@ -14,7 +14,7 @@ from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.purpose import ForCheck, ForExplanation
 from raftkit.runner.side_runs.instrumented_run import record_passed
 from raftkit.support.paths import impls_dir, suites_dir
-from raftkit.trace import read_trace
+from raftkit.trace import Logged, read_trace
 from raftkit.trace.run_history import RunHistory
 
 EVENTS = 1_200
@@ -61,7 +61,10 @@ def test_the_rules_see_the_same_beginning_of_the_same_run(tmp_path, implementati
     request = request.under(most_events=EVENTS)
     recording, events = record_passed(request, passed, ForCheck())
 
-    assert events[:-1] == list(read_trace(passed.trace_file))[:-1][: EVENTS + 1]
+    whole = list(read_trace(passed.trace_file))[:-1]
+    counted = [position for position, event in enumerate(whole) if type(event) is not Logged]
+    end = counted[EVENTS] + 1 if len(counted) > EVENTS else len(whole)
+    assert events[:-1] == whole[:end]
     assert Ran not in map(type, recording.records)
     seen = as_rules_see(recording, events)
     assert all(seen.values())
