@@ -192,6 +192,12 @@ def test_an_entry_that_is_not_saved(args, saves, expected):
     assert outcome("saved_first", history.append(0, 1, 1, (0, 0), [(1, 101)], saves=saves)) == expected
 
 
+@pytest.mark.parametrize(("crashes", "expected"), [(False, "passed"), (True, "skipped")])
+def test_a_raft_that_does_not_save_yet_needs_no_excuse_until_a_crash(crashes, expected):
+    history = call(History(), 0, 1, **DATA).append(0, 1, 1, (0, 0), [(1, 101)], saves=False)
+    assert outcome("saved_first", history.crash(1) if crashes else history) == expected
+
+
 @pytest.mark.parametrize(("args", "expected"), [(LABELS, "ImpossibleLog"), (DATA, "skipped")])
 def test_an_entry_that_no_leader_has_sent(args, expected):
     history = History().vote(0, 1, 1).append(0, 1, 1, (0, 0), [(1, 101)]).vote(2, 1, 2).vote(1, 0, 3)
