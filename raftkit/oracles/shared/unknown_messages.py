@@ -47,9 +47,8 @@ class UnknownMessages:
         # By receiver and server: the latest time, in ns, as of which the receiver may know that server's state.
         self._heard: dict[int, dict[int, int]] = {}
         self._got_data: set[int] = set()  # the receivers of messages that have room for entries
-        self._values: dict[int, set[Any]] = defaultdict(
-            set
-        )  # the numbers and labels that each server has got
+        # The numbers and labels that each server has got.
+        self._values: dict[int, set[Any]] = defaultdict(set)
         self._commands: dict[tuple[int, int], Any] = {}  # by index and term, from readable requests
         self._started: dict[int, list[Any]] = defaultdict(list)  # the accepted commands, by term
         self._has_read_entries = False

@@ -257,19 +257,15 @@ class OracleRunner:
         unseen = self._unreadable.not_judged + self._unclear.not_judged + self._payloads.not_judged
         known = {name for one in unseen for name in one.oracles}
         assumed: tuple[NotJudged, ...] = ()
-        if (
-            self.record.bounds_excuses
-        ):  # a grading compares the result of a recorded run with that of its repeat
+        # Older schedules list no assumption: an audit compares a recorded result with that of its repeat.
+        if self.record.bounds_excuses:
             assumed = self.record.unknown.not_judged([name for name in self._oracles if name not in known])
-        return (
-            unseen
-            + assumed
-            + tuple(
-                NotJudged(what="only messages that raftkit can read", instead=oracle.gave_up, oracles=(name,))
-                for name, oracle in self._oracles.items()
-                if offers(oracle, MayAbstain)
-                and oracle.gave_up
-                and name not in known
-                and self._unreadable.has_work(name)
-            )
+        given_up = tuple(
+            NotJudged(what="only messages that raftkit can read", instead=oracle.gave_up, oracles=(name,))
+            for name, oracle in self._oracles.items()
+            if offers(oracle, MayAbstain)
+            and oracle.gave_up
+            and name not in known
+            and self._unreadable.has_work(name)
         )
+        return unseen + assumed + given_up
