@@ -185,7 +185,7 @@ def test_a_safe_way_with_snapshots_is_not_even_suspected(design):
         step.text for rule in (logs.wrong_entries, snapshots.wrong_compactions) for step in rule(history)
     ] == []
     is_skipped = any("log_matching" in each.oracles for each in run.result.not_judged)
-    assert is_skipped == (design != "compacts_in_a_thread")  # the others send entries that cannot be read
+    assert is_skipped == (design == "sends_snapshots_in_append_entries")
 
 
 @slow
