@@ -115,6 +115,16 @@ class Program:
         writes = any(self.sets_own(each, part.name) for each in sites for part in each.assigns)
         return len(sites) <= LONGEST_ACCESSOR and has_result and not writes
 
+    def only_checks(self, site: Site) -> bool:
+        """Whether a statement's function neither returns a value nor writes a field, as ``checkIndex`` does."""
+        for number in self.functions[site.function]:
+            statement = self.sites[number]
+            if statement.kind is SiteKind.RETURN and statement.syntax.parts:
+                return False
+            if any(self.sets_own(statement, part.name) for part in statement.assigns):
+                return False
+        return True
+
     def fields_in(self, site: Site, node: SyntaxNode) -> list[SyntaxNode]:
         """Return the fields of the server in a part of a statement: ``rf.term``, but not ``args.Term``."""
         return [

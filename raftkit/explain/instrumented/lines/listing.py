@@ -1,6 +1,6 @@
 """Chooses the lines that are shown, and writes their values beside them."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import filterfalse
@@ -236,8 +236,20 @@ class Origin:
     def _caller_of_accessor(self) -> list[ValueUse]:
         """For a crash in ``termAt(index)``, the line that has asked for that index."""
         stack = self.flow.stack if self.step.flaw is Flaw.CRASH else []
+        is_rejection = stack and _raises(stack[0].site) and self.flow.program.only_checks(stack[0].site)
+        if is_rejection and (caller := self._caller_of_class(stack)):
+            return [caller]
         outside = [each for each in stack if not self.flow.program.is_accessor(each.site)] or stack[-1:]
         return [each for each in outside[:1] if each is not stack[0]]
+
+    def _caller_of_class(self, stack: Sequence[ValueUse]) -> ValueUse | None:
+        """Return the call into the class of the innermost frame, such as a ``Log`` that has rejected an index."""
+        outline = self.flow.program.outline
+        classes = [outline.declaration_around(use.site.file, use.site.line).first.first.name for use in stack]
+        for use, name in zip(stack, classes, strict=True):
+            if name != classes[0]:
+                return use
+        return None
 
     def _way_from_step(self) -> list[ValueUse]:
         """The statements between the step and the blamed one: those at the step, then the rest from the far end."""
