@@ -1,6 +1,8 @@
 """Words that several rules share."""
 
+from raftkit.trace import Applied
 from raftkit.trace.calls import Call
+from raftkit.trace.run_history import RunHistory
 
 
 def field_text(call: Call, key: object) -> str:
@@ -16,3 +18,18 @@ def log_text(end: tuple[int, int]) -> str:
     """Describe a log by the term and the index of its last entry."""
     term, index = end
     return f"a log that ends at index {index} of term {term}" if index else "an empty log"
+
+
+def skipped_no_op_text(history: RunHistory, applied: Applied) -> str:
+    """Say that the entry before an applied one looks like a no-op (Raft §8); empty if the requests do not show that."""
+    sent = {index: entry for call in history.appends for index, entry in call.entries().items()}
+    skipped_index = applied.index - 1
+    for index in (applied.index, applied.index - 1):  # messages may number the entries from 0
+        if index not in sent or index - 1 not in sent or sent[index].command != applied.command:
+            continue
+        term, command = sent[index - 1]
+        for start in history.starts:
+            if (start.index, start.term) == (skipped_index, term) or start.command == command:
+                return ""
+        return f"Index {skipped_index} looks like a no-op of term {term}: no call of start() has returned that entry"
+    return ""

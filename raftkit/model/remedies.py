@@ -29,6 +29,7 @@ UNLOCK_FOR_CALL = (
     "build the request, release the lock before call(), and take it again afterwards. Then ignore the reply unless "
     "the term of its request is still current_term, but first adopt a higher term in it"
 )
+NO_NO_OP = "append only the commands of start(): the lab's tests allow no no-op entry"
 AFTER_SUCCESS = "after a success for a request of current_term"
 """A reply to a request of an earlier term says nothing about the present leader's log."""
 GO_BACK = (

@@ -35,7 +35,7 @@ def test_a_long_pause_between_candidates_is_told():
     events = [vote(1, 1 * SECOND, 0, 1, 1), vote(2, 5 * SECOND, 2, 1, 2), vote(3, 6 * SECOND, 0, 1, 3)]
     assert no_leader(*events)[0] == "Since t=0.000s, there were elections in 3 terms: 1 to 3."
     cause = told_of(Failure(kind="NoLeader", summary=""), *events).broken_by
-    assert cause.startswith("From t=1.000s to t=5.000s, no server became a candidate in a new term")
+    assert cause.startswith("From t=1.000s to t=5.000s, no server asked for votes in a new term")
     moments = told_of(Failure(kind="NoLeader", summary=""), *events).moments
     assert [(m.line, m.at_ns, m.text) for m in moments if m.line][-1] == (
         4, 6 * SECOND, "S0 became a candidate in term 3; votes from S0",

@@ -3,6 +3,7 @@
 import pytest
 from stories import Story, replicated
 
+from raftkit.model import remedies
 from raftkit.model.evidence import Evidence, GrownEntries, LateIndex
 from raftkit.trace import Applied, Restored, SaveFailed, SnapshotApplied
 
@@ -253,6 +254,23 @@ def test_a_snapshot_that_a_restart_has_lost_is_named(saved: int | None, fact: st
 
 
 # -- Applying
+
+
+@pytest.mark.parametrize("placeholder", [None, "noop"])
+@pytest.mark.parametrize("prev", [(0, 0), (-1, 0)], ids=["from 1", "from 0"])
+def test_a_skipped_entry_that_start_never_returned_is_called_a_no_op(
+    placeholder: str | None, prev: tuple[int, int]
+) -> None:
+    story = Story().start(0, 12, 2, 1).append(0, 1, 1, prev, [(1, placeholder), (1, 12)]).apply(0, 2, 12)
+    failure = story.explained("AppliedOutOfOrder")
+    assert "Index 1 looks like a no-op" in failure.explanation.broken_by
+    assert failure.advice == remedies.NO_NO_OP
+
+
+def test_a_skipped_command_is_not_called_a_no_op() -> None:
+    told = replicated().apply(0, 2, 12).cause("AppliedOutOfOrder")
+    assert told.cause == "index_skipped"
+    assert "no-op" not in told.broken_by
 
 
 @pytest.mark.parametrize(("delay_ns", "name"), [(None, "index_skipped"), (5, "applied_too_early")])

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from raftkit.explain.cause import Absence, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
-from raftkit.model import MS
+from raftkit.field_rules.texts import skipped_no_op_text
+from raftkit.model import MS, remedies
 from raftkit.model.paper_rules import SNAPSHOT
 from raftkit.support.text import short_repr
 from raftkit.trace import (
@@ -237,19 +238,22 @@ def _index_skipped_cause(history: RunHistory, step: Applied, previous: _Given | 
     """Say that a server left an index out, and name the request that may have moved last_applied past it.
 
     That is a snapshot which the service never got, or else a leader_commit beyond what the request vouches for.
+    A no-op at that index explains the gap without either.
     """
     applied_index = previous.index if previous else 0
     text = (
         f"it applied index {step.index} after index {applied_index}, and left out index {applied_index + 1}"
     )
-    suspects = []
+    suspects, advice = [], ""
     if snapshot := _undelivered_snapshot(history, step, applied_index + 1):
         arrival, call = snapshot
         fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not got"
         suspects.append(Suspect(arrival, fact))
+    elif no_op := skipped_no_op_text(history, step):
+        text, advice = f"{text}. {no_op}", remedies.NO_NO_OP
     elif beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step):
         suspects.append(beyond)
-    return with_suspects("index_skipped", step, text, suspects, "", [previous] if previous else [])
+    return with_suspects("index_skipped", step, text, suspects, advice, [previous] if previous else [])
 
 
 def _index_returned_twice_cause(first: Started, second: Started) -> Cause:

@@ -238,10 +238,10 @@ def _has_lost_its_majority(history: RunHistory, leader: int, term: int | None, u
 
 
 def _no_election(context: FailureContext) -> Iterator[Cause]:
-    """For longer than any election timeout, no server became a candidate in a new term."""
+    """For longer than any election timeout, no server asked for votes in a new term."""
     history = context.history
     pause = find_long_pause(history)
-    if pause is None:
+    if pause is None or history.size == 1:  # a single server holds its elections without a message
         return
     start_ns, end_ns = pause
     earlier = [each for each in candidacies(history) if each.request.at_ns <= start_ns]
@@ -311,7 +311,7 @@ def _win_ignored_cause(
         "win_ignored",
         (server,),
         f"{who(deciding_vote)}: it had {len({server, *votes})} of {history.size} votes in term {term}, its own "
-        "included, but never acted as leader of that term",
+        "included, but sent no request as the leader of that term",
         f"become leader at {history.quorum.majority} votes of current_term, the server's own included, and "
         "send heartbeats at once",
         step=deciding_vote,
@@ -331,7 +331,7 @@ def _vote_refused_cause(history: RunHistory, refusal: _Refusal, count: int) -> C
     return Cause(
         "vote_refused",
         (call.target, call.source),
-        f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and voted for no other server in "
+        f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and granted it to no other server in "
         f"that term. S{call.source} has {log_text(refusal.candidate_end)}, and S{call.target} has {voter_log}. "
         f"There were {count} such refusals",
         "in each new term, vote for the first candidate whose log is at least as up-to-date",
@@ -365,7 +365,7 @@ def _no_election_cause(
     began = last.request if last else None
     ended = next((event for event in history.events if event.at_ns >= end_ns), None)
     start_ns = began.at_ns if began else 0
-    text = f"From t={seconds(start_ns)} to t={seconds(end_ns)}, no server became a candidate in a new term"
+    text = f"From t={seconds(start_ns)} to t={seconds(end_ns)}, no server asked for votes in a new term"
     excuse = _excuse_for_pause(history, during)
     return Cause(
         "no_election",

@@ -12,6 +12,7 @@ from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Writ
 from raftkit.field_rules.recording.program import Program, mentions
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
+from raftkit.field_rules.texts import skipped_no_op_text
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import remedies
 from raftkit.trace import Applied, SnapshotApplied, SnapshotTaken
@@ -40,7 +41,7 @@ def wrong_applies(history: History) -> Iterator[WrongStep]:
                 elif event.index < reached:
                     yield _snapshot_went_back(history, place, event.index, reached)
             elif event.index != reached + 1:
-                for wrong in _out_of_order(history, place, event.index, reached, snapshot):
+                for wrong in _out_of_order(history, place, event, reached, snapshot):
                     yield replace(wrong, entries=range(reached + 1, reached + 2))
             else:
                 yield from _wrong_entry(history, place, event, is_commit_field_late=is_commit_field_late)
@@ -141,15 +142,19 @@ def _wrong_entry(
 
 
 def _out_of_order(
-    history: History, place: TraceMark, index: int, reached: int, snapshot: TraceMark | None
+    history: History, place: TraceMark, event: Applied, reached: int, snapshot: TraceMark | None
 ) -> Iterator[WrongStep]:
     """Describe an entry that does not follow ``reached``: first by a deeper cause, if one is known, then as it is.
 
     ``snapshot`` is where the service has got a snapshot, if that is the last that it got.
     """
+    index = event.index
     text = f"{place.who} applied index {index} {place.when}, but its service is at index {reached}"
     if index > reached:
         yield from _cause_of_gap(history, place, index - 1, text)
+        if no_op := skipped_no_op_text(history.trace, event):
+            step = Taken(place, "index$", Flaw.DROPPED)
+            yield WrongStep(Breach.WRONG_APPLY, f"{text}. {no_op}", step, advice=remedies.NO_NO_OP)
     elif snapshot and _has_never_counted(place, reached):
         text += f". {history.name(Field.APPLIED)} has not followed the snapshot that the service got {snapshot.when}"
         yield WrongStep(

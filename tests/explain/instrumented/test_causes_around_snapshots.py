@@ -11,7 +11,7 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.rules.logs import wrong_entries
 from raftkit.field_rules.rules.snapshots import wrong_compactions
 from raftkit.field_rules.rules.tester import wrong_answer
-from raftkit.model import CodeBasis
+from raftkit.model import CodeBasis, remedies
 
 pytestmark = pytest.mark.slow
 
@@ -101,3 +101,13 @@ def test_a_snapshot_index_that_is_lost_at_a_restart_is_named_where_entries_carry
     source = wrong_input(history, origin_of(history, wrong_index.step))
     assert source.breach is Breach.NOT_RESTORED
     assert "with last_included_index = 0, but it was 9 before" in source.text
+
+
+def test_a_gap_at_a_skipped_no_op_is_explained_by_that_entry(tmp_path: Path) -> None:
+    appends = "self.role = LEADER\n            self.log.append([Entry(self.current_term, None)])"
+    skips = "enumerate(entries, first) if entry.command is not None]"
+    raft = edited(tmp_path, ("self.role = LEADER", appends), ("enumerate(entries, first)]", skips))
+    failure = watch(raft, "TestAgree", tmp_path).blamed()
+    assert failure.kind == "AppliedOutOfOrder"
+    assert "Index 1 looks like a no-op" in failure.explanation.broken_by
+    assert failure.advice == remedies.NO_NO_OP

@@ -1,10 +1,11 @@
-"""A server that begins no election is told of requests of an old term, but only if such requests kept coming."""
+"""A report says that a server began no election only if that is true, and names the requests that held it back."""
 
 from pathlib import Path
 
 import pytest
-from watching import edited, marked, watch
+from watching import REFERENCE, accusations, edited, marked, watch
 
+from raftkit.explain.instrumented.delays.timers import no_election
 from raftkit.support.paths import suites_dir
 
 pytestmark = pytest.mark.slow
@@ -25,6 +26,25 @@ tests:
       - agree: {command: 1, servers: 2, retry: true}
       - connect: 0
       - sleep: 1s
+      - check_one_leader
+"""
+ADOPTS_TERM = "            self.voted_for = None  # a vote belongs to its term\n"
+SLOW_CLOCK = """
+part: slow
+tests:
+  TestSlowClock:
+    servers: 3
+    steps:
+      - clock: {servers: 0, slow: 95%}
+      - disconnect: 0
+      - sleep: 4s
+"""
+ALONE = """
+part: alone
+tests:
+  TestAlone:
+    servers: 1
+    steps:
       - check_one_leader
 """
 
@@ -53,3 +73,40 @@ def test_refused_candidates_of_new_terms_are_not_called_old(tmp_path: Path) -> N
     assert "kept refusing votes" in failure.explanation.broken_by
     assert "old term" not in failure.explanation.broken_by + failure.advice
     assert marked(failure) == "self._postpone_election()"
+
+
+def test_a_timer_that_each_new_term_restarts_is_marked_beside_servers_with_fast_clocks(
+    tmp_path: Path,
+) -> None:
+    raft = edited(tmp_path, (ADOPTS_TERM, f"{ADOPTS_TERM}            self._postpone_election()\n"))
+    failure = watch(raft, "chaos/partitions::TestRefusedCandidatesChaos", tmp_path).blamed()
+    assert failure.explanation.cause == "no_election"
+    assert "restarted its timer for a refused vote" in failure.explanation.broken_by
+    assert (marked(failure), failure.code.function) == ("self._postpone_election()", "_observe_term")
+
+
+def test_a_server_with_a_slow_clock_may_wait_long(tmp_path: Path) -> None:
+    (tmp_path / "slow.yaml").write_text(SLOW_CLOCK)
+    run = watch(REFERENCE, f"{tmp_path}/slow::TestSlowClock", tmp_path)
+    assert not [*no_election(run.history())]
+
+
+def test_a_single_server_that_never_counts_its_vote_has_held_elections(tmp_path: Path) -> None:
+    (tmp_path / "alone.yaml").write_text(ALONE)
+    raft = edited(tmp_path, ("self._count_vote(self._me)", "self._votes.add(self._me)"))
+    run = watch(raft, f"{tmp_path}/alone::TestAlone", tmp_path)
+    assert (
+        run.result.failure.explanation.cause != "no_election"
+    )  # the trace has no message that could show one
+    assert run.blamed().explanation.cause == "win_ignored"
+
+
+def test_a_single_server_that_wins_is_not_accused(tmp_path: Path) -> None:
+    (tmp_path / "alone.yaml").write_text(ALONE)
+    assert accusations(watch(REFERENCE, f"{tmp_path}/alone::TestAlone", tmp_path).history()) == []
+
+
+def test_a_candidate_that_sends_nothing_has_begun_an_election(tmp_path: Path) -> None:
+    gives_up = "time.sleep(0.01)\n        self.role = FOLLOWER"
+    raft = edited(tmp_path, ("self._count_vote(self._me)", gives_up))
+    assert not [*no_election(watch(raft, "TestAgree", tmp_path).history())]

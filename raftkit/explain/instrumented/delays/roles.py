@@ -13,6 +13,8 @@ from raftkit.field_rules.wrong_step import ONCE_NS, Omitted, WrongStep, overdue_
 @rule(Field.TERM)
 def win_ignored(history: History) -> Iterator[WrongStep]:
     """Yield the candidates that get the votes of a majority, and do not become the leader of that term."""
+    if history.quorum.size == 1:
+        yield from _own_vote_ignored(history)
     counted: dict[tuple[Life, int], set[int]] = {}
     for got, call in history.answers(VOTE):
         voters = counted.setdefault((got.life, call.term), {got.server})
@@ -30,9 +32,25 @@ def win_ignored(history: History) -> Iterator[WrongStep]:
             # A candidate may wait for all replies before it counts, as with ``gather``.
             asked = (each for each in history.trace.sent_by(got.server) if each.term == call.term)
             if silent := {each.target for each in asked if each.is_vote_request and each.answer is None}:
-                text += f". {servers_text(silent)} never answered its request"
+                text += f". It got no reply from {servers_text(silent)}"
             step = Omitted(got, (Field.ROLE,), "lead", within_ns=delay_ns)
             yield WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
+
+
+def _own_vote_ignored(history: History) -> Iterator[WrongStep]:
+    """Yield the elections that a single server does not win. It gets no reply at which it could count its votes."""
+    for life in history.lives:
+        for change in life.changes:
+            if change.after.role != CANDIDATE or change.after.term == change.before.term:
+                continue
+            began = change.write_of(Field.ROLE, Field.TERM)
+            if delay_ns := overdue_ns(began, lambda state: state.role == LEADER):
+                text = (
+                    f"{began.who} became a candidate in term {change.after.term} {began.when}, and did not become "
+                    "the leader. As the only server, it has a majority with its own vote"
+                )
+                step = Omitted(began, (Field.ROLE,), "lead", within_ns=delay_ns)
+                yield WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
 
 
 @rule(Field.TERM)

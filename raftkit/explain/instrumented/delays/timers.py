@@ -16,7 +16,7 @@ from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.wrong_step import SENDS, STALL_NS, Flaw, Omitted, Taken, WrongStep
 from raftkit.model import MS, SECOND, seconds
-from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
+from raftkit.trace import FaultBegan, FaultEnded, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.messages import kind_of, names_a_vote
 
 SHORTEST_TIMEOUT_NS = 140 * MS
@@ -25,12 +25,24 @@ RACE_NS = 10 * MS
 """A timer that has just run out may begin an election although a request has arrived since."""
 LONGEST_TIMEOUT_NS = 3 * SECOND
 """The lab allows five seconds for a new leader."""
+MOST_HANDLERS = 8
+"""How many handlers are searched for a restart of the timer. Each search reads the recording."""
+_TIME_FAULTS = ("freeze", "clock")
 
 
 def _lives_with_true_clocks(history: History) -> list[Life]:
     """Return all lives; none if a fault stops a server or changes its clock, as their timeouts then prove nothing."""
-    is_disturbed = any(fault.kind in ("freeze", "clock") for fault in history.trace.all(FaultBegan))
+    is_disturbed = any(fault.kind in _TIME_FAULTS for fault in history.trace.all(FaultBegan))
     return [] if is_disturbed else history.lives
+
+
+def _has_true_clock_since(history: History, place: Place) -> bool:
+    """Whether no fault has stopped a server or changed its clock from a place on. Its peers' clocks do not count."""
+    ended = {end.fault for end in history.trace.all(FaultEnded) if end.at_ns <= place.at_ns}
+    for fault in history.trace.all(FaultBegan):
+        if fault.kind in _TIME_FAULTS and place.server in fault.servers and fault.fault not in ended:
+            return False
+    return True
 
 
 def _roles(life: Life) -> Iterator[tuple[Write, int]]:
@@ -199,14 +211,15 @@ def _may_be_told_to_campaign(election: Write) -> bool:
 @rule(Field.TERM)
 def no_election(history: History) -> Iterator[WrongStep]:
     """Yield the servers that have had no reason to wait for seconds at the end, and have begun no election."""
-    for life in _lives_with_true_clocks(history):
+    for life in history.lives:
         role = life.state_at(END).role
         was_elected = role == LEADER and (history.quorum.size == 1 or not life.is_unchanged(Field.ROLE, END))
         if role is None or was_elected or (reset := _last_timer_reset(life)) is None:
             continue
         since = life.emitted_between(reset.at_ns, life.end_ns)
         may_try_pre_vote = any(mark.shows(RpcSent) and not mark.call for mark in since)
-        if life.end_ns - reset.at_ns > LONGEST_TIMEOUT_NS and not may_try_pre_vote:
+        is_overdue = life.end_ns - reset.at_ns > LONGEST_TIMEOUT_NS
+        if is_overdue and not may_try_pre_vote and _has_true_clock_since(history, reset):
             yield _no_election(history, reset)
 
 
@@ -214,7 +227,12 @@ def _last_timer_reset(life: Life) -> Place | None:
     """Return the last place at which a server could rightly restart its election timer."""
     if life.state_at(END).role == CANDIDATE:
         return life.last_write(Field.TERM, END)
-    return next((mark for mark in reversed(life.emitted) if _may_reset_timer(mark)), life.born)
+    message = next((mark for mark in reversed(life.emitted) if _may_reset_timer(mark)), life.born)
+    # A candidate that sends no request leaves no message, but it has begun an election all the same.
+    elections = [began for began, _ in _roles(life) if began.state.role == CANDIDATE]
+    if elections and (message is None or message.position < elections[-1].position):
+        return elections[-1]
+    return message
 
 
 def _may_reset_timer(place: TraceMark) -> bool:
@@ -231,25 +249,25 @@ def _no_election(history: History, reset: Place) -> WrongStep:
     """Describe a server that has begun no election from its last reason to wait up to its end."""
     end_ns, role = reset.life.end_ns, reset.life.state_at(END).role
     text = (
-        f"{reset.who} has heard no leader since t={seconds(reset.at_ns)}, "
-        f"and began no election for {seconds(end_ns - reset.at_ns)}"
+        f"{reset.who} began no election in the {seconds(end_ns - reset.at_ns)} after t={seconds(reset.at_ns)}"
     )
+    if role != CANDIDATE:  # a candidate may have answered a leader, and failed to become its follower
+        text += ", in which it answered no leader of its term"
     step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
     wrong = WrongStep(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
     if role == LEADER:
         text += f". Its {history.name(Field.ROLE)} has been leader since it started"
         return replace(wrong, text=text, advice="")
-    old = _last_of_steady_replies(reset, _answers_old_term)
-    if old and (restart := _timer_restart(history, old)):
-        text += f". Requests of an old term kept restarting its timer, the last one {restart.place.when}"
+    old = _steady_replies(reset, _answers_old_term)
+    if restart := _last_timer_restart(history, old):
+        text += f". Requests of an old term kept coming, and one restarted its timer {restart.place.when}"
         advice = "do not restart the election timer for a request of an old term"
         return replace(wrong, text=text, step=restart, advice=advice)
-    refusal = _last_of_steady_replies(reset, _refuses_vote)
-    if refusal and (restart := _timer_restart(history, refusal)):
-        text += f". It kept refusing votes, and the last refusal restarted its timer {restart.place.when}"
-        advice = "restart the election timer for a RequestVote only if the vote is granted"
+    if restart := _last_timer_restart(history, _steady_replies(reset, _refuses_vote)):
+        text += f". It kept refusing votes, and restarted its timer for a refused vote {restart.place.when}"
+        advice = "restart the election timer for a RequestVote only if the vote is granted, and not for its new term"
         return replace(wrong, text=text, step=restart, advice=advice)
-    return replace(wrong, text=f"{text}, while requests of an old term kept coming") if old else wrong
+    return replace(wrong, text=f"{text}. Requests of an old term kept coming") if old else wrong
 
 
 def _answers_old_term(place: TraceMark) -> bool:
@@ -261,13 +279,24 @@ def _refuses_vote(place: TraceMark) -> bool:
     return place.replied is not None and place.replied.is_vote_request and not _may_reset_timer(place)
 
 
-def _last_of_steady_replies(since: Place, is_of_kind: Callable[[TraceMark], bool]) -> TraceMark | None:
-    """Return a server's last reply of a kind, if such requests came often enough to hold its timer back."""
+def _steady_replies(since: Place, is_of_kind: Callable[[TraceMark], bool]) -> list[TraceMark]:
+    """Return a server's replies of a kind, if such requests came often enough to hold its timer back."""
     life = since.life
     replies = [mark for mark in life.emitted_between(since.at_ns, life.end_ns) if is_of_kind(mark)]
     times_ns = [since.at_ns, *(mark.at_ns for mark in replies), life.end_ns]
     is_steady = all(later - earlier < LONGEST_TIMEOUT_NS for earlier, later in pairwise(times_ns))
-    return replies[-1] if replies and is_steady else None
+    return replies if is_steady else []
+
+
+def _last_timer_restart(history: History, replies: list[TraceMark]) -> Taken | None:
+    """Return the last restart of the election timer in the handlers of these replies.
+
+    The very last handler may have none: if each new term restarts the timer, a term's second candidate does not.
+    """
+    for reply in reversed(replies[-MOST_HANDLERS:]):
+        if restart := _timer_restart(history, reply):
+            return restart
+    return None
 
 
 def _timer_restart(history: History, reply: TraceMark) -> Taken | None:
