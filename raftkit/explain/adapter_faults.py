@@ -1,6 +1,6 @@
 """Finds an adapter that raises, or passes no messages on: the usual state of one at its first run."""
 
-from raftkit.explain.cause import MANY, Cause
+from raftkit.explain.cause import MANY, Cause, Grounds
 from raftkit.explain.failed_run import FailedRun
 from raftkit.model import SECOND, Verdict
 from raftkit.model.failure_kinds import is_overdue
@@ -21,13 +21,15 @@ def raising_adapter(run: FailedRun) -> Cause | None:
         exception and frames and variations.adapter.endswith(frames[-1].file)
     ):  # the failure is that very error
         text = ", with ".join(filter(None, (failure.summary, exception.values)))
-        return Cause("adapter_raised", (), text, headline=headline)
+        return Cause("adapter_raised", (), text, headline=headline, grounds=Grounds.FACT)
     caught = variations.adapter_error()
     if caught is None:
         return None
     error, code = caught
     text = f"The adapter raised {error}. Other code caught that error"
-    return Cause("adapter_raised", (), text, headline=headline, code=code, is_final=True)
+    return Cause(
+        "adapter_raised", (), text, headline=headline, code=code, is_final=True, grounds=Grounds.FACT
+    )
 
 
 def _may_follow_from_error(run: FailedRun) -> bool:
@@ -56,14 +58,18 @@ def silent_adapter(run: FailedRun) -> Cause | None:
         text = f"In {history.end_ns / SECOND:.1f} s, the adapter gave raftkit no message to send"
         advice = "check that the library runs, and that its messages reach self.send or self.call"
         headline = "the adapter sent nothing"
-        return Cause("adapter_sends_nothing", (), text, advice, headline=headline, is_final=True)
+        return Cause(
+            "adapter_sends_nothing", (), text, advice, headline=headline, is_final=True, grounds=Grounds.FACT
+        )
     replies = history.all(RpcReplied)
     if len(replies) < MANY or any(map(_may_be_from_library, replies)):
         return None
     text = f"{len(replies)} messages {methods.pop()!r} arrived; the adapter sent no other kind, and no reply"
     advice = "check that step gives each message to the library, and that its answer reaches self.send"
     headline = "the adapter answered no message"
-    return Cause("adapter_answers_nothing", (), text, advice, headline=headline, is_final=True)
+    return Cause(
+        "adapter_answers_nothing", (), text, advice, headline=headline, is_final=True, grounds=Grounds.FACT
+    )
 
 
 def _should_have_talked(run: FailedRun) -> bool:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from itertools import islice
 
-from raftkit.explain.cause import Cause, FailureContext, Finder
+from raftkit.explain.cause import Cause, FailureContext, Finder, Grounds
 from raftkit.explain.from_trace import (
     applying,
     commits,
@@ -153,7 +153,6 @@ HARMS = {
 
 _CONVICTING = Trait.SAFETY | Trait.AT_EVENT | Trait.OWN_STEP | Trait.RAISED
 _PLAIN_FACTS = (
-    *_MISPLACED,
     applying.never_applied,
     reads.index_of_entry,
     threads.lock_over_call,
@@ -178,17 +177,23 @@ def harm_of(failure: Failure) -> Harm:
 
 
 def find_cause(context: FailureContext) -> Cause:
-    """Return the first cause whose events the trace has.
-
-    If a check has convicted a step, the finders trace that very step. Otherwise they look for patterns, and give hints.
-    """
-    kind = context.failure.kind
-    is_convicted = has_trait(kind, _CONVICTING) and not has_trait(kind, Trait.TRAFFIC)
+    """Return the first cause whose events the trace has."""
     for finder in _finders_for(context):
         for cause in islice(finder(context), MOST_PROPOSALS):
             if cause.is_proved(context.history):
-                return replace(cause, is_hint=not (is_convicted or cause.is_bare or finder in _PLAIN_FACTS))
+                return replace(cause, grounds=_grounds(context.failure, finder, cause))
     return NO_CAUSE
+
+
+def _grounds(failure: Failure, finder: Finder, cause: Cause) -> Grounds:
+    """If a check has convicted a step, the finders trace that very step. Otherwise they look for patterns."""
+    if cause.is_bare or finder in _PLAIN_FACTS:
+        return Grounds.FACT
+    if finder in _MISPLACED:  # these search the whole trace, and may find another command than the test's
+        is_same_entry = any(getattr(event, "index", -1) == failure.index for event in cause.events)
+        return Grounds.VIOLATION if is_same_entry else Grounds.INFERENCE
+    is_convicted = has_trait(failure.kind, _CONVICTING) and not has_trait(failure.kind, Trait.TRAFFIC)
+    return Grounds.VIOLATION if is_convicted else Grounds.INFERENCE
 
 
 def _finders_for(context: FailureContext) -> list[Finder]:

@@ -2,6 +2,8 @@
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from enum import Enum, auto
+from pathlib import PurePosixPath
 from typing import TYPE_CHECKING, NamedTuple
 
 from raftkit.model import (
@@ -70,12 +72,30 @@ def no_request(
     return Absence(server, is_such, after, before)
 
 
+class Grounds(Enum):
+    """What a finder has shown. ``analysis.py`` decides from this whether its result is a cause or a hint."""
+
+    FACT = auto()
+    """raftkit saw it itself, such as a cycle of locks, an empty stub, or a repeat that passes with faster clocks."""
+    VIOLATION = auto()
+    """A rule of Raft is proved broken, and the recording leads from there to the failure's entry, term or value."""
+    INFERENCE = auto()
+    """Anything else, such as a long silence, a stale check, or a violation that may not have caused this failure."""
+
+
+class Hint(NamedTuple):
+    """An observation that goes with a cause, and may explain how it came about."""
+
+    text: str
+    advice: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """What went wrong, with the events that prove it.
+    """A finder's result: what went wrong, with the events that show it.
 
     Attributes:
-        name: The kind of cause. Failures are grouped by it. Without one, it only adds to an earlier cause.
+        name: The kind of cause. Failures are grouped by it. Without one, it only adds a story or a line.
         servers: The servers that it is about, the one to look at first; none if it is about all of them.
         text: Which server did what, and when.
         advice: The rule that its step has broken, as an action. It is never a repair that is guessed from a symptom.
@@ -88,13 +108,13 @@ class Cause:
         thread: The thread that did it, with its stack.
         is_bare: Whether the text names only the server and the moment of the step.
         step_ns: The time of a wrong step that is no event. Then ``step`` is the event before it.
+        with_crash: The excerpt of the failure's crash, with the line of ``code`` in it. A hint shows this instead.
         place: Where in a recording the lines of ``code`` have run.
         fields: The changes of fields that are a part of it. Without any, the usual facts are chosen.
         moments: What led to the failure; None keeps what an earlier finder has told. The same holds for ``key_lines``.
         evidence: Lines of the trace by which the failure shows.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 if that is not the trouble.
         is_final: Whether no later finder is asked.
-        is_hint: Whether it is concluded from a pattern, such as a long silence, and so need not be why the test failed.
         witness: As in ``Failure``.
     """
 
@@ -112,6 +132,7 @@ class Cause:
     is_bare: bool = False
     step_ns: int | None = None
     code: Code | None = None
+    with_crash: Code | None = None
     place: "Place | None" = None
     fields: tuple[FieldFact, ...] = ()
     moments: Sequence[ExplanationStep] | None = None
@@ -124,12 +145,21 @@ class Cause:
     findings: Sequence[UnrelatedStep] = ()
     is_final: bool = False
     clock_factor: int = 0
-    is_hint: bool = False
+    grounds: Grounds = Grounds.INFERENCE
+    hint: Hint | None = None
     witness: str = ""
 
     @property
     def events(self) -> list[Event]:
         return [*([self.step] if self.step else []), *self.proofs]
+
+    def text_beside(self, shown: Code | None) -> str:
+        """Return the text for a report with this excerpt. If that marks another line, the text names its own."""
+        code = self.code
+        if code is None or (shown and (shown.file, shown.line) == (code.file, code.line)):
+            return self.text
+        file, line = code.line_to_mend
+        return f"{self.text} ({PurePosixPath(file).name}:{line})"
 
     def is_proved(self, history: RunHistory) -> bool:
         """Whether all events are in the trace, all absences hold, and each server has a part in one of them.

@@ -1,4 +1,4 @@
-"""The entry of the explainer: the finders in their order, and the one way from a cause to a failure's texts."""
+"""The entry of the explainer, with the finders in their order."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -6,20 +6,17 @@ from typing import TYPE_CHECKING
 
 from raftkit.course.forks import fork_of
 from raftkit.course.go.syntax import GoFile
-from raftkit.explain._subject import context_of
 from raftkit.explain.adapter_faults import raising_adapter, silent_adapter
-from raftkit.explain.by_kind import NO_CAUSE
+from raftkit.explain.analysis import add_cause, analysis_of, with_analysis
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
-from raftkit.explain.from_trace.votes import vote_of_copy
 from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, unsent_field
 from raftkit.explain.go_words import result_in_go
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
-from raftkit.model import NO_STATEMENT, WRONG_STEP, BareCause, Code, Explanation, Failure, Result, Verdict
-from raftkit.model.failure_kinds import Trait, has_trait, rule_of
+from raftkit.model import NO_STATEMENT, WRONG_STEP, Failure, Result, Verdict
 from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
 
@@ -28,15 +25,6 @@ if TYPE_CHECKING:
     from raftkit.field_rules.recording.history import History
     from raftkit.field_rules.recording.records import Recording
     from raftkit.trace.copies import Copies
-
-
-def _wrong_step(run: FailedRun) -> Cause | None:
-    """Ask the field rules, if the run was examined."""
-    if run.recorded is None:
-        return None
-    from raftkit.explain.instrumented.conclusion import wrong_step  # only an instrumented run needs the rules
-
-    return wrong_step(run.failure, run.recorded, run.copies)
 
 
 FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
@@ -48,9 +36,8 @@ FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
     empty_ticker,
     copied_timer,
     unsent_field,
-    _wrong_step,
 )
-"""Each knows more than those before it, so its cause replaces theirs, unless one of them is final."""
+"""Each knows more than those before it, and a recording more than all. ``analysis.py`` weighs their results."""
 
 
 def explain(
@@ -104,19 +91,36 @@ def _unseen(recorded: "History", failure: Failure) -> str:
 
 def _explained(run: FailedRun) -> Result:
     """Ask the finders in their order, until one has a final cause."""
-    if run.failure.kind == WRONG_STEP:
+    facts = run.failure
+    if facts.kind == WRONG_STEP:
         return replace(run.result, failure=_with_line_of_step(run))
-    last = NO_CAUSE
+    if facts.explanation is None and follows_service(facts):
+        size = run.history.size
+        facts = replace(
+            facts, summary=with_clerks(facts.summary, size), details=with_clerks(facts.details, size)
+        )
+
+    analysis = analysis_of(facts)
     for finder in FINDERS:
-        if run.failure.explanation and run.failure.explanation.is_final:
+        if analysis.explanation.is_final:
             break
         if cause := finder(run):
-            run = replace(run, failure=_with_cause(run.failure, run.history, cause))
-            last = cause
+            analysis = add_cause(analysis, cause, run.failure, run.history)
+            run = replace(run, failure=with_analysis(facts, analysis))
+    failure = run.failure
     if run.recorded:
-        run = replace(run, failure=_with_facts(run.failure, run.recorded, last))
-    result = replace(run.result, failure=run.failure)
-    if run.failure.explanation and run.failure.explanation.cause == UNSENT_FIELD:
+        from raftkit.explain.instrumented.conclusion import (
+            causes_in_recording,
+        )  # the rules are slow to import
+
+        if not analysis.explanation.is_final:
+            for cause in causes_in_recording(failure, run.recorded, run.copies):
+                analysis = add_cause(analysis, cause, run.failure, run.history)
+                failure = with_analysis(facts, analysis)
+        failure = _with_facts(failure, run.recorded, analysis.shown)
+
+    result = replace(run.result, failure=failure)
+    if analysis.explanation.cause == UNSENT_FIELD:
         # The usual advice for a field that messages lack is to declare its name. That cannot help here.
         result = replace(result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged))
     return result
@@ -128,20 +132,23 @@ def _with_line_of_step(run: FailedRun) -> Failure:
 
     failure = replace(run.failure, explanation=None)
     if run.recorded is None or (cause := find_step_again(failure, run.recorded)) is None:
-        return run.failure if run.failure.explanation else _with_cause(failure, run.history, NO_CAUSE)
-    evidence = [run.history.line(cause.step)] if cause.step else []
-    failure = _with_cause(replace(failure, observed=""), run.history, replace(cause, evidence=evidence))
-    return _with_facts(failure, run.recorded, cause)
+        return with_analysis(run.failure, analysis_of(run.failure))
+    cause = replace(cause, evidence=[run.history.line(cause.step)] if cause.step else [])
+    analysis = add_cause(analysis_of(failure), cause, failure, run.history)
+    failure = replace(failure, observed="")  # the cause has the same sentence
+    return _with_facts(with_analysis(failure, analysis), run.recorded, cause)
 
 
-def _with_facts(failure: Failure, recorded: "History", cause: Cause) -> Failure:
+def _with_facts(failure: Failure, recorded: "History", shown: Cause | None) -> Failure:
     """Add what an instrumented run shows beside the cause: who waits for whom, and the last changes of fields."""
     from raftkit.explain.instrumented.facts import field_facts  # only an instrumented run needs these
     from raftkit.explain.instrumented.stuck import stuck_threads
 
     if (told := failure.explanation) and not told.waits:
         failure = replace(failure, explanation=replace(told, waits=stuck_threads(recorded, failure)))
-    return replace(failure, fields=cause.fields or field_facts(recorded, failure, cause.place))
+    if shown and shown.fields:
+        return failure
+    return replace(failure, fields=field_facts(recorded, failure, shown.place if shown else None))
 
 
 def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
@@ -149,102 +156,3 @@ def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
     failure = replace(failure, explanation=None)
     result = Result(id="", part="", title="", verdict=Verdict.FAILED, seed=0, failure=failure)
     return explain(result, events)[0].failure or failure
-
-
-def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
-    """Return a failure with a finder's cause. One with a name replaces an earlier cause; one without adds to it."""
-    known = failure.explanation
-    if known is None:
-        return _with_first_cause(failure, history, cause)
-    if cause.name:
-        return _with_new_cause(failure, history, cause, known, look="")
-    text = ". ".join(filter(None, (known.broken_by, cause.text)))
-    known = _with_other_steps(replace(known, broken_by=text), cause)
-    if cause.text and (known.is_hint or not known.cause):  # a function on the way is not written yet
-        known = replace(known, is_proved=not cause.is_hint)
-    code = _as_shown(cause.code, is_hint=known.is_hint)
-    return replace(failure, code=code, advice=cause.advice or failure.advice, explanation=known)
-
-
-def _as_shown(code: Code | None, *, is_hint: bool) -> Code | None:
-    """A hint keeps its excerpt, but gives the defect no name."""
-    return replace(code, headline="", is_hint=True) if code and is_hint else code
-
-
-def _with_first_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
-    """Return a failure with its first explanation. Where the cause has no advice, that of the check stays."""
-    blank = Explanation(source="", rule="", copy_reply=vote_of_copy(failure) if cause.step else None)
-    # The rule's general hint where to look is left out beside advice: the two may point to different places.
-    look = "" if cause.advice else (cause.rule or rule_of(failure.kind)).look
-    if follows_service(failure):
-        summary, details = (
-            with_clerks(failure.summary, history.size),
-            with_clerks(failure.details, history.size),
-        )
-        failure = replace(failure, summary=summary, details=details)
-    return _with_new_cause(
-        failure, history, replace(cause, advice=cause.advice or failure.advice), blank, look
-    )
-
-
-def _with_new_cause(
-    failure: Failure, history: RunHistory, cause: Cause, known: Explanation, look: str
-) -> Failure:
-    """Write a cause into a failure. The story and the key lines stay as they are known, unless it has its own."""
-    rule = cause.rule or rule_of(failure.kind)
-    explanation = Explanation(
-        source=rule.source,
-        rule=rule.text,
-        broken_by=cause.text,
-        moments=known.moments if cause.moments is None else tuple(cause.moments),
-        evidence=tuple(sorted({*known.evidence, *cause.evidence})),
-        look=look,
-        cause_line=history.line(cause.step) if cause.step else 0,
-        cause_ns=cause.step_ns,
-        key_lines=known.key_lines if cause.key_lines is None else tuple(cause.key_lines),
-        copy_reply=None if cause.is_final else known.copy_reply,
-        bare_cause=_bare_cause(failure, cause),
-        cause=cause.name,
-        servers=cause.servers,
-        call=cause.call or known.call,
-        waits=cause.waits,
-        is_final=cause.is_final,
-        clock_factor=cause.clock_factor,
-        is_proved=not cause.is_hint if cause.name else None,
-    )
-    return replace(
-        failure,
-        # Where the check has seen only that nothing happens, the summary begins with what went wrong.
-        summary="; ".join(filter(None, (cause.headline, _summary(failure, history, cause)))),
-        advice=cause.advice,
-        details="\n".join(filter(None, (cause.thread, failure.details))),
-        explanation=_with_other_steps(explanation, cause),
-        code=_as_shown(cause.code, is_hint=cause.is_hint),
-        witness=cause.witness or failure.witness,
-    )
-
-
-def _with_other_steps(told: Explanation, cause: Cause) -> Explanation:
-    return replace(told, also_seen=tuple(cause.also_seen), hints=tuple(cause.hints)).with_findings(
-        cause.findings
-    )
-
-
-def _summary(failure: Failure, history: RunHistory, cause: Cause) -> str:
-    """Return what has failed. A check takes a request at its word, so one wrong field makes its sentence false.
-
-    For example, "server 1 leads term 0" becomes "server 1 sends AppendEntries with Term = 0". The trace keeps the
-    check's own sentence.
-    """
-    if not (cause.wrong_field and cause.step and has_trait(failure.kind, Trait.IN_MESSAGES)):
-        return failure.summary
-    calls = map(history.call_of, context_of(failure, history).ends)
-    return cause.wrong_field if history.call_of(cause.step) in calls else failure.summary
-
-
-def _bare_cause(failure: Failure, cause: Cause) -> BareCause | None:
-    """Return the server and the moment of a cause that names no more. An exception's moment is when it was raised."""
-    if not cause.is_bare or cause.step is None:
-        return None
-    raised = failure.where if has_trait(failure.kind, Trait.RAISED) else None
-    return BareCause(cause.servers[0], (raised or cause.step).at_ns)

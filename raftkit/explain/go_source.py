@@ -7,7 +7,7 @@ from pathlib import Path
 from raftkit.course.go.syntax import GoDeclaration, GoFile, GoName, OpenLoop
 from raftkit.course.go.unsent_fields import UnsentField, unsent_fields
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.cause import Cause
+from raftkit.explain.cause import Cause, Grounds
 from raftkit.explain.failed_run import FailedRun
 from raftkit.explain.unwritten import ELECTIONS
 from raftkit.model import Code, CodeBasis, Result, SourceLine, Verdict
@@ -135,7 +135,16 @@ def _empty_ticker_cause(file: GoFile, loop: OpenLoop, function: GoDeclaration) -
         headline=f"{name} {ELECTIONS.words}",
     )
     text = f"No server has sent a request. The loop in {name} is empty, so it never waits either"
-    return Cause(ELECTIONS.name, (), text, ELECTIONS.task, rule=ELECTIONS.rule, code=code, moments=())
+    return Cause(
+        ELECTIONS.name,
+        (),
+        text,
+        ELECTIONS.task,
+        rule=ELECTIONS.rule,
+        code=code,
+        moments=(),
+        grounds=Grounds.FACT,
+    )
 
 
 def _copied_timer_cause(file: GoFile, maker: GoName) -> Cause:
@@ -151,6 +160,7 @@ def _copied_timer_cause(file: GoFile, maker: GoName) -> Cause:
         rule=_TIMERS,
         code=_code_at(_line(file, file.line_at(maker.start), function), f"a {what} is copied"),
         is_final=True,
+        grounds=Grounds.FACT,
     )
 
 
@@ -167,4 +177,5 @@ def _unsent_field_cause(field: UnsentField, unsent: Sequence[UnsentField], earli
         key_lines=(),
         also_seen=[*others, earlier_cause] if earlier_cause else others,
         is_final=True,
+        grounds=Grounds.FACT,
     )

@@ -77,6 +77,8 @@ def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanatio
         hints=tuple(go_text(text, fork) for text in explanation.hints),
         rule=go_text(explanation.rule, fork),
         broken_by=go_text(explanation.broken_by, fork),
+        added_hint=go_text(explanation.added_hint, fork),
+        own_advice=go_text(explanation.own_advice, fork),
         moments=tuple(replace(moment, text=go_text(moment.text, fork)) for moment in explanation.moments),
         look=go_text(explanation.look, fork),
         also_seen=tuple(go_text(text, fork) for text in explanation.also_seen),

@@ -4,7 +4,7 @@ The trace shows only that no server asked for votes: a timer may be slow, or may
 apart. The first measures the timeouts, and the second repeats the test with clocks that are fast enough for them.
 """
 
-from raftkit.explain.cause import Cause
+from raftkit.explain.cause import Cause, Grounds
 from raftkit.explain.failed_run import FailedRun
 from raftkit.explain.from_trace.candidacies import candidacies, find_long_pause
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Failure, Result
@@ -64,4 +64,4 @@ def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> C
     advice = (
         f"add --clock-factor {factor} to test this Raft as it is, or choose election timeouts of 0.5 to 1 s"
     )
-    return Cause("slow_timers", (), text, advice, is_final=True, clock_factor=factor)
+    return Cause("slow_timers", (), text, advice, is_final=True, grounds=Grounds.FACT, clock_factor=factor)

@@ -48,7 +48,6 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
     return replace(
         cause,
         text=cause.text + observed + duplicates,
-        headline=cause.headline or _hung_call_text(failure),
         is_bare=cause.is_bare and not duplicates,
         moments=moments,
         key_lines=keys,
@@ -85,12 +84,6 @@ def _cause_of(context: FailureContext) -> Cause:
         if requirement.name != RESTORE:  # only the source shows whether that one is met
             return unmet
     return cause
-
-
-def _hung_call_text(failure: Failure) -> str:
-    """Say which call of the tester has not returned, if that is why the test ran out of time."""
-    call = failure.any_evidence.unreturned_call
-    return f"{call} has not returned" if call and failure.kind == "TestLimitExceeded" else ""
 
 
 def _duplicates_text(history: RunHistory, cause: Cause) -> str:

@@ -28,4 +28,4 @@ def failure_of_step(wrong: WrongStep) -> Failure:
 def find_step_again(failure: Failure, history: History) -> Cause | None:
     """Return the step of such a failure as its cause, with its line."""
     wrong = find_reported_step(history, failure)
-    return cause_of_step(failure, history, replace(wrong, witness=failure.witness), ()) if wrong else None
+    return cause_of_step(failure, history, replace(wrong, witness=failure.witness)) if wrong else None

@@ -158,6 +158,8 @@ class Explanation:
         is_final: Whether each wrong step that an instrumented run could find would only follow from this cause.
         is_proved: False if ``cause`` and ``broken_by`` are concluded from a pattern, such as a long silence. A report
             calls that a hint. It is None without a cause, and in results up to version 1.5.0.
+        added_hint: A hint beside a proved cause, such as a check that went stale; mostly empty.
+        own_advice: The advice for the failure itself. A later search puts it before the advice for its own hint.
     """
 
     source: str
@@ -182,6 +184,8 @@ class Explanation:
     hints: tuple[str, ...] = ()
     findings: "tuple[UnrelatedStep, ...]" = ()
     is_proved: bool | None = None
+    added_hint: str = ""
+    own_advice: str = ""
 
     @property
     def is_hint(self) -> bool:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.explain.cause import Cause, at
+from raftkit.explain.cause import Cause, Grounds, at
 from raftkit.explain.file_text import change_done, change_text, path_text
 from raftkit.explain.files.losses import Loss, classify, crash_event, next_append, promise
 from raftkit.model import NEVER_SYNCS, Code, ExplanationStep, Failure, SourceLine, seconds
@@ -197,7 +197,10 @@ def unproved(failure: Failure, history: RunHistory) -> Cause:
         "a power loss has lost changes that were not synced, but no single one is proved to be the cause. "
         "Try other seeds, and mend the failures of --disk kill first"
     )
-    cause, known = Cause("file_unproved", (), "", advice, is_final=True), failure.explanation
+    cause, known = (
+        Cause("file_unproved", (), "", advice, is_final=True, grounds=Grounds.FACT),
+        failure.explanation,
+    )
     if not (known and known.cause_line and has_trait(failure.kind, Trait.RAISED)):
         return cause
     step, is_bare = history.events[known.cause_line - 1], known.bare_cause is not None
@@ -213,7 +216,16 @@ def _cause(
         ExplanationStep(text=_step(history, server, each), at_ns=each.at_ns, line=history.line(each))
         for each in sorted(shown, key=history.line)
     ]
-    cause = Cause(name, (server,), text, advice, next(iter(shown), None), rule=PERSISTENCE, is_final=True)
+    cause = Cause(
+        name,
+        (server,),
+        text,
+        advice,
+        next(iter(shown), None),
+        rule=PERSISTENCE,
+        is_final=True,
+        grounds=Grounds.FACT,
+    )
     return replace(cause, code=code, moments=moments, key_lines=lines, evidence=lines)
 
 

@@ -31,6 +31,7 @@ class WrongSteps:
 
     Attributes:
         cause: The step at which the chain from the failure ends.
+        is_linked: Whether each link of that chain is about the same entry, term or value.
         others: Those of other kinds that can do such harm, and the mistakes with exceptions and coroutines.
         mistakes: For each kind and statement, the first step that no safe design takes, unless it follows from one
             that is told.
@@ -38,6 +39,7 @@ class WrongSteps:
 
     chains: Chains
     cause: WrongStep | None
+    is_linked: bool
     others: list[WrongStep]
     mistakes: list[WrongStep]
 
@@ -53,7 +55,8 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof:
     errors = [each for each in by_rule.pop(swallowed_errors) if each.harm & harm]
     chains = Chains(history, failure, [*by_rule.values()], proof.may_be_blamed)
 
-    step = next(reversed(chains.from_failure(shown)), None)
+    link = chains.from_failure(shown)
+    step = link.step if link else None
     cause = step and (find_error_behind(history, step, errors) or find_await_behind(history, step) or step)
     if cause is step:
         cause = find_block_behind(history, failure, step, lately_ns(history.events)) or step
@@ -69,7 +72,11 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof:
         each for each in by_rule[held_locks] if each.delay_ns and each.breach is Breach.LOCK_NOT_RELEASED
     )
     return WrongSteps(
-        chains, cause and proof.as_cause(cause), _in_order(others), _own_mistakes(chains, proved, step)
+        chains=chains,
+        cause=cause and proof.as_cause(cause),
+        is_linked=link is not None and link.is_exact,
+        others=_in_order(others),
+        mistakes=_own_mistakes(chains, proved, step),
     )
 
 
@@ -99,7 +106,7 @@ def _own_mistakes(chains: Chains, steps: list[WrongStep], cause: WrongStep | Non
     return [
         each
         for each in _in_order([*firsts.values()])
-        if told.isdisjoint(source.breach for source in chains.back_from(each)[1:])
+        if told.isdisjoint(source.breach for source in chains.steps_before(each))
     ]
 
 

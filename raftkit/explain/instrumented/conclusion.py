@@ -1,18 +1,19 @@
-"""Chooses the cause among what an instrumented run has found. It is the first of these that exists:
+"""Finds the failure's own line in an instrumented run, and then the first of these that exists:
 
 1. a function that is not written yet, unless a forbidden step leads to the failure before that function is due;
 2. the wrong step at which a chain from the failure ends;
-3. the write of a wrong value that the failure's own step depends on;
-4. the cause from the trace, with the line of the failure's own step.
+3. the write of a suspicious value that the failure's own step depends on;
+4. a check that went stale before that step.
 
-It is only a hint unless ``proof.py`` says otherwise. Each other proved mistake of the run is a finding, with its own
-line and advice.
+``analysis.py`` decides whether that is the cause or a hint. Each other proved mistake of the run is a finding, with
+its own line and advice.
 """
 
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from raftkit.explain.cause import Cause
+from raftkit.explain.by_kind import NO_CAUSE
+from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
 from raftkit.explain.instrumented.chain import Chains
 from raftkit.explain.instrumented.deposed_leader import deposed_text, request_of_two_terms
@@ -21,7 +22,7 @@ from raftkit.explain.instrumented.inputs import wrong_input
 from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.explain.instrumented.missing_await import find_leading_to, missing_awaits
 from raftkit.explain.instrumented.own_step import SHORT_TIMEOUT, own_step
-from raftkit.explain.instrumented.proof import StepProof, is_hint
+from raftkit.explain.instrumented.proof import StepProof, grounds_of
 from raftkit.explain.instrumented.snapshot_sender import with_remedy
 from raftkit.explain.instrumented.stale import find_stale_read, with_stale_read
 from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
@@ -33,23 +34,31 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import TraceMark, Write
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.applying import refused_snapshot
-from raftkit.field_rules.witnesses import is_suspicion
 from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
-from raftkit.model import WRONG_STEP, BugPattern, Code, CodeBasis, Failure, UnrelatedStep, remedies
+from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep, remedies
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
 from raftkit.trace.copies import Copies
 
+STUB = "stub"
+"""The name of a cause that is only an empty function or an open To do."""
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
 MOST_MISTAKES = 50
 """Each excerpt searches the recording. A lab has a few wrong statements, but a forged recording can have hundreds."""
 
 
-def wrong_step(failure: Failure, history: History, copies: Copies | None) -> Cause:
-    """Return the cause, the line and the advice that an instrumented run shows."""
+def causes_in_recording(failure: Failure, history: History, copies: Copies | None) -> Iterator[Cause]:
+    """Yield the statement at which the failure itself has shown, and then what may have led there."""
     own = own_step(history, failure)
-    shown = origin_of(history, own) if own else None  # the statement at which the failure itself has shown
+    shown = origin_of(history, own) if own else None
+    if shown:
+        yield Cause("", (), "", code=shown.code(""), place=shown.step.place)
+    yield _wrong_step(failure, history, shown, copies)
+
+
+def _wrong_step(failure: Failure, history: History, shown: Origin | None, copies: Copies | None) -> Cause:
+    """Return the most likely reason for a failure, together with the other mistakes of the run."""
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     proof = StepProof(history, failure, copies)
     steps = wrong_steps(history, failure, shown, proof)
@@ -62,7 +71,7 @@ def wrong_step(failure: Failure, history: History, copies: Copies | None) -> Cau
     if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
         # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
         finding = UnrelatedStep(cause="open_to_do", text=to_do.text, advice=to_do.advice, code=to_do.code)
-        cause = Cause("", (), "", code=shown.code(""), place=shown.step.place, findings=[finding])
+        cause = Cause("", (), "", findings=[finding])
     else:
         cause = _best_cause(failure, history, steps, shown, uses, proof)
     others = _not_told_yet(steps.others, cause, failure)[:MOST_OTHERS]
@@ -83,7 +92,7 @@ def _unless_never_run(failure: Failure, history: History, unwritten: Cause, wron
         statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
         wrong = find_leading_to(program, calls, statements)
     if wrong:
-        return cause_of_step(failure, history, wrong, ())
+        return cause_of_step(failure, history, wrong)
     return replace(unwritten, also_seen=[each.text for each in calls[:1]])
 
 
@@ -112,16 +121,17 @@ def _findings(
         is_part_of_cause = (place.server,) == cause.servers and place.at_ns == cause_ns
         if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, wrong)):
             continue
-        own = cause_of_step(failure, history, wrong, ())
+        own = cause_of_step(failure, history, wrong)
         if own.code and not any(_is_same_mistake(own, each) for each in told):
             told.append(own)
             fields = own.fields or field_facts(
                 history, Failure(kind=WRONG_STEP, summary="", code=own.code), own.place
             )
+            hint = own.hint or Hint("")
             yield UnrelatedStep(
                 cause=own.name,
-                text=own.text,
-                advice=own.advice,
+                text=". ".join(filter(None, (own.text, hint.text))),
+                advice=". ".join(filter(None, (own.advice, hint.advice))),
                 code=own.code,
                 fields=fields,
                 witness=own.witness,
@@ -155,18 +165,18 @@ def _best_cause(
     proof: StepProof,
 ) -> Cause:
     """Return the cause for a rule's step; or else for a wrong input of the failure's own step; or only that line."""
-    wrong = steps.cause
+    wrong, is_linked = steps.cause, steps.is_linked
     has_short_timeout = failure.explanation is not None and failure.explanation.cause == SHORT_TIMEOUT
     if wrong and wrong.delay_ns and has_short_timeout:
         wrong = None  # the delays follow from the timeout, which the trace has proved too short
     if wrong is None and failure.kind == "SnapshotMismatch" and failure.servers and failure.index is not None:
-        wrong = refused_snapshot(history, failure.servers[0], failure.index)
+        wrong, is_linked = refused_snapshot(history, failure.servers[0], failure.index), True
     if wrong is None and shown and (wrong := wrong_input(history, shown, failure.kind)):
         wrong = _with_source(steps.chains, history, wrong)
-        if not uses:  # only a crash at that value shows that it has done harm
-            wrong = proof.as_cause(replace(wrong, may_be_safe=True))
+        # The value only looks wrong, unless the test has failed at its very entry or term.
+        wrong, is_linked = proof.as_cause(replace(wrong, may_be_safe=True)), True
     if wrong:
-        return cause_of_step(failure, history, wrong, uses)
+        return cause_of_step(failure, history, wrong, uses, is_linked=is_linked)
     if (
         shown
         and shown.basis is CodeBasis.CRASH
@@ -180,13 +190,23 @@ def _best_cause(
             text=text,
             code=code,
             place=shown.step.place,
-            is_hint=True,
         )
         return _as_pattern(cause, pattern, remedies.BUILD_AS_LEADER)
     if shown and (stale := find_stale_read(history, shown, None)):
-        cause = with_stale_read(history, _at_step(failure, history, shown.step), stale)
-        return replace(cause, is_hint=not has_trait(failure.kind, Trait.SAFETY | Trait.RAISED))
-    return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
+        return with_stale_read(history, _at_step(failure, history, shown.step), stale)
+    return _stub_alone(failure, history, shown)
+
+
+def _stub_alone(failure: Failure, history: History, shown: Origin | None) -> Cause:
+    """Return the stub on the way to the failure, after what the trace has shown; ``NO_CAUSE`` if there is none."""
+    stub, known = _with_stub(NO_CAUSE, history, shown), failure.explanation
+    if not stub.name or known is None or not known.broken_by or known.bare_cause:
+        return stub
+    if not known.is_hint and stub.grounds is Grounds.INFERENCE:
+        return stub  # it becomes the hint beside the cause from the trace
+    step = history.events[known.cause_line - 1] if known.cause_line else None
+    text = f"{known.broken_by}. {stub.text}"
+    return replace(stub, name=known.cause, servers=known.servers, text=text, step=step)
 
 
 def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongStep:
@@ -210,12 +230,12 @@ def _unwritten(
         if wrong and is_forbidden and wrong.at.line < line:
             continue
         if found := unwritten_function(history, requirement):
-            code, text = found
-            if to_do := to_do_in(history, code.function):
-                code = replace(to_do.code, headline=code.headline)
-            return replace(
-                cause, text=f"{cause.text}. {text}", code=code, key_lines=_with_end(failure, {line})
-            )
+            cause = replace(cause, code=found.code, key_lines=_with_end(failure, {line}))
+            if to_do := to_do_in(history, found.code.function):
+                cause = replace(cause, code=replace(to_do.code, headline=found.code.headline))
+            elif not found.is_certain:
+                return cause
+            return replace(cause, text=f"{cause.text}. {found.text}", grounds=Grounds.FACT)
     return None
 
 
@@ -228,17 +248,29 @@ def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
     return is_known and history.name(Field.NEXT) not in crash_inputs
 
 
-def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tuple[Origin, ...]) -> Cause:
+def cause_of_step(
+    failure: Failure,
+    history: History,
+    wrong: WrongStep,
+    uses: tuple[Origin, ...] = (),
+    *,
+    is_linked: bool = True,
+) -> Cause:
     """Return a step as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
-    is_only_hint, witness = is_hint(wrong), wrong.witness
+    grounds, witness, hint = grounds_of(wrong, is_linked=is_linked), wrong.witness, None
     wrong = with_remedy(history, wrong)
     origin = origin_of(history, wrong.step, _inputs(wrong))
     if origin and (mixed := request_of_two_terms(wrong, origin.use.statement.position)):
         wrong, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
     stale = origin and find_stale_read(history, origin, wrong)
     earlier = wrong_input(history, origin) if origin and not (uses or stale or wrong.pattern) else None
-    if origin and earlier and earlier.at.position <= wrong.step.place.position:
-        # The step has only used a value that was wrong already, so the write of that value is the cause.
+    if earlier and earlier.at.position > wrong.step.place.position:
+        earlier = None
+    if origin and earlier and grounds is not Grounds.INFERENCE:
+        # The step has used a value that looks wrong. That is no proof, so the step itself stays the cause.
+        source = cause_of_step(failure, history, earlier, (origin,))
+        hint = Hint(source.text_beside(origin.code("")), source.advice)
+    elif origin and earlier:
         wrong, uses = (
             with_remedy(
                 history, replace(earlier, text=f"{earlier.text}. Then {wrong.text}{origin.step.remark}")
@@ -247,29 +279,34 @@ def cause_of_step(failure: Failure, history: History, wrong: WrongStep, uses: tu
         )
         origin = origin_of(history, wrong.step, _inputs(wrong))
         stale = origin and find_stale_read(history, origin, wrong)
+    remark = origin.remark if origin and not stale else ""
     cause = replace(
         _at_step(failure, history, wrong.step),
         name=wrong.name,
-        text=wrong.text + _lost_call_text(wrong.step) + (origin.remark if origin and not stale else ""),
+        text=wrong.text + _lost_call_text(wrong.step) + remark + _never_set_text(history, wrong.step),
         advice=_advice(wrong, origin),
         rule=wrong.rule or wrong.breach.rule,
         wrong_field=wrong.wrong_field,
-        code=_excerpt(history, wrong, origin, uses) if origin else None,
-        is_hint=is_only_hint,
+        code=origin.code(f"{wrong.at.who} {wrong.breach.words}", uses) if origin else None,
+        with_crash=uses[0].code("", (origin,)) if origin and _is_crash(uses) else None,
+        grounds=grounds,
+        hint=hint,
         witness=witness,
     )
-    # The source has no statement for that step. But a suspicion may have taken an unused field for the variable.
-    if cause.code and cause.code.basis is CodeBasis.UNWRITTEN and not is_suspicion(wrong):
-        cause = replace(cause, is_hint=False)
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
     return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
+
+
+def _is_crash(uses: tuple[Origin, ...]) -> bool:
+    return any(use.basis is CodeBasis.CRASH for use in uses)
 
 
 def _as_pattern(cause: Cause, pattern: BugPattern, remedy: str) -> Cause:
     """Give a cause the remedy for all forms of its bug. A check at the marked line would leave the others."""
     if cause.code and cause.code.basis is CodeBasis.UNWRITTEN:
         return cause
-    return replace(cause, advice=remedy, code=cause.code and replace(cause.code, pattern=pattern))
+    hint = cause.hint and Hint(cause.hint.text)
+    return replace(cause, advice=remedy, hint=hint, code=cause.code and replace(cause.code, pattern=pattern))
 
 
 def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause:
@@ -303,24 +340,29 @@ def _lost_call_text(step: Taken | Omitted) -> str:
     return f". That thread's last call, to S{got.event.target}, got no reply"
 
 
-def _excerpt(history: History, wrong: WrongStep, origin: Origin, uses: tuple[Origin, ...]) -> Code:
-    """Return the lines to show for a wrong step. A missing write that no statement could make is called unwritten."""
-    code = origin.code(f"{wrong.at.who} {wrong.breach.words}", uses)
-    if isinstance(wrong.step, Omitted) and (name := never_set(history, wrong.step)):
-        return replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
-    return code
+def _never_set_text(history: History, step: Taken | Omitted) -> str:
+    """Say so if a write is missing, and the source has no statement that could make it."""
+    name = never_set(history, step) if isinstance(step, Omitted) else ""
+    return f". Only the constructor assigns {name}" if name else ""
 
 
 def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
     """Point a cause at an empty function or an open To do on its way. A crash is shown where it is, all the same."""
+    if origin:
+        cause = replace(cause, place=origin.step.place)
     if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
-        return replace(cause, place=origin.step.place) if origin else cause
-    text = ". ".join(filter(None, (cause.text, stub.text)))
-    if origin and cause.name and not (cause.is_hint or stub.is_due):
-        return replace(
-            cause, text=text, place=origin.step.place
-        )  # a guess must not take a proved step's excerpt
-    return replace(cause, text=text, advice=stub.advice, code=stub.code, is_hint=not stub.is_due)
+        return cause
+    if cause.grounds is not Grounds.INFERENCE and not stub.is_due:
+        return replace(cause, hint=cause.hint or Hint(stub.text))
+    return replace(
+        cause,
+        name=cause.name or STUB,
+        text=". ".join(filter(None, (cause.text, stub.text))),
+        advice=stub.advice,
+        code=stub.code,
+        place=None,
+        grounds=Grounds.FACT if stub.is_due else Grounds.INFERENCE,
+    )
 
 
 def _inputs(wrong: WrongStep) -> Inputs:

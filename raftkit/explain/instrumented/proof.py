@@ -1,7 +1,8 @@
-"""How much a failed run proves about a wrong step: a cause, a hint, or only a suspicion."""
+"""How much a failed run proves about a wrong step."""
 
 from dataclasses import replace
 
+from raftkit.explain.cause import Grounds
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.witnesses import Witnesses, is_suspicion
@@ -48,6 +49,8 @@ class StepProof:
         return confirmed or replace(wrong, may_be_safe=True)
 
 
-def is_hint(wrong: WrongStep) -> bool:
-    """Whether a step would be no finding: it only delays, or a safe design could take it."""
-    return not (wrong.is_sure or wrong.breach in PLAIN_FACTS)
+def grounds_of(wrong: WrongStep, *, is_linked: bool) -> Grounds:
+    """Return what a step shows. ``is_linked`` says whether it is about the failure's own entry, term or value."""
+    if wrong.breach in PLAIN_FACTS:
+        return Grounds.FACT
+    return Grounds.VIOLATION if wrong.is_sure and is_linked else Grounds.INFERENCE

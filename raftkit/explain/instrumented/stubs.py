@@ -50,7 +50,7 @@ def find_stub(history: History, origin: Origin | None) -> Stub | None:
     """Return the stub that lies on the way to a step. Where no line is proved, any To do that is due comes next."""
     program, due = history.program, _due_to_dos(history)
     # A To do that no statement leads to may have nothing to do with the failure.
-    unconnected = [stub._replace(is_due=False) for stub in due]
+    unconnected = [stub._replace(is_due=False) for stub in due] if _part_of_test(history) else []
     if origin is None:
         return next(iter(unconnected), None)
     is_proved = origin.basis is CodeBasis.RULE
@@ -78,10 +78,15 @@ def to_do_in(history: History, function: str) -> Stub | None:
 
 def _due_to_dos(history: History) -> list[Stub]:
     """The open To dos of the test's part and of earlier parts, the earliest part first."""
-    began = (each for each in history.events[:1] if type(each) is TestBegan and each.part[:1].isdigit())
-    last_part = next((each.part[-1] for each in began), "D")
+    last_part = _part_of_test(history) or "D"
     to_dos = sorted(_open_to_dos(history.program), key=lambda each: each[0])
     return [stub for part, stub in to_dos if part <= last_part]
+
+
+def _part_of_test(history: History) -> str:
+    """Return the letter of the lab's part, such as "B"; empty for a test that belongs to none."""
+    began = (each for each in history.events[:1] if type(each) is TestBegan and each.part[:1].isdigit())
+    return next((each.part[-1] for each in began), "")
 
 
 def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import replace
+from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines import origin_of
@@ -21,8 +22,20 @@ MOST_LINES = 4
 """Of a function that is not written, the head says all."""
 
 
-def unwritten_function(history: History, requirement: Requirement) -> tuple[Code, str] | None:
-    """Return the head of the function that has to meet a requirement, and a sentence about it; None if it is written.
+class Unwritten(NamedTuple):
+    """The head of a function that does not meet a requirement, and a sentence about it.
+
+    Attributes:
+        is_certain: False if only a usual name, such as "InstallSnapshot", is missing from the source.
+    """
+
+    code: Code
+    text: str
+    is_certain: bool
+
+
+def unwritten_function(history: History, requirement: Requirement) -> Unwritten | None:
+    """Return the function that has to meet a requirement; None if it is written.
 
     A requirement has a pattern for the statement that meets it, such as a call of RequestVote. One without a pattern is
     met by any function that uses the server's fields.
@@ -34,7 +47,7 @@ def unwritten_function(history: History, requirement: Requirement) -> tuple[Code
     sender = "" if requirement.functions else _sender(history)
     # A follower's handler speaks of entries, too. So for sending them, only the leader's code counts.
     is_about_sender = requirement.name == NO_ENTRIES and sender
-    if doing & ({sender, *_called_by(program, sender)} if is_about_sender else reachable):
+    if doing & (_senders_of_appends(program, sender, reachable) if is_about_sender else reachable):
         return None
     due = _due_function(program, requirement, reachable, sender)
     if due is None or _is_written(history, requirement, due[0]):
@@ -46,8 +59,26 @@ def unwritten_function(history: History, requirement: Requirement) -> tuple[Code
             name in program.functions and LooseEnds(program).is_never_started(name)
         ):
             code = with_end_of_constructor(history, code)
-        return code, f"No code that ran calls {name}"
-    return _head_of(program, *due, f"{name} {requirement.words}"), _missing_text(requirement, name)
+        return Unwritten(code, f"No code that ran calls {name}", is_certain=True)
+    # The names of the contract are fixed. A lab chooses those of its own RPCs and their fields.
+    is_certain = bool(requirement.contract_call) or not requirement.statement or name not in program.functions
+    code = _head_of(program, *due, f"{name} {requirement.words}")
+    return Unwritten(code, _missing_text(requirement, name), is_certain)
+
+
+def _senders_of_appends(program: Program, sender: str, reachable: set[str]) -> set[str]:
+    """Return the functions that build AppendEntries, and their helpers. ``sender`` has built one in this run."""
+    # Heartbeats and entries may have a function each, and a failed run may have used only the first.
+    senders = {sender}
+    for site in program.sites:
+        is_handler = mentions("^appendentries$", [site.function])
+        if (
+            site.function in reachable
+            and not is_handler
+            and mentions("^appendentriesargs$", program.words(site))
+        ):
+            senders.add(site.function)
+    return senders.union(*(_called_by(program, name) for name in senders))
 
 
 def _is_written(history: History, requirement: Requirement, function: str) -> bool:

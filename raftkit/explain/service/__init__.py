@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE, find_cause
-from raftkit.explain.cause import Cause, FailureContext, at
+from raftkit.explain.cause import Cause, FailureContext, Grounds, at
 from raftkit.explain.from_trace.threads import misuse
 from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._calls import deciding_request, describe_call
@@ -87,6 +87,7 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     else:
         cause, followed = wrong_answer(blocked, shown, list(operations.values()))
         followed = list(dict.fromkeys(followed))
+    cause = replace(cause, grounds=Grounds.FACT)  # each tells only what has happened to the failed call
     moments = _story(context, cause, followed, list(operations.values()))
     if failure.blame.layer is Layer.RAFT:
         cause = _in_raft(context, cause)

@@ -97,6 +97,7 @@ def cause_rows(record: ReportedResult) -> list[tuple[str, str]]:
         *call_rows(failure),
         ("blame", blame_text(record)),
         ("seen" if is_bare else cause_label(failure), cause),
+        ("hint", added_hint(failure)),
         ("witness", failure.witness),
         ("crash", failure.crash),
         ("pause", failure.pause.text if failure.pause else ""),
@@ -109,6 +110,11 @@ def cause_label(failure: Failure) -> str:
     if is_symptom(failure):
         return "seen"
     return "hint" if failure.explanation and failure.explanation.is_hint else "cause"
+
+
+def added_hint(failure: Failure) -> str:
+    """Return the hint beside a proved cause; mostly there is none."""
+    return failure.explanation.added_hint if failure.explanation else ""
 
 
 def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
@@ -127,7 +133,7 @@ def other_steps(failure: Failure) -> list[str]:
     """Return the other wrong steps of a run, without those that are told as its cause or as findings."""
     if (known := failure.explanation) is None:
         return []
-    told = [known.broken_by, *(step.text for step in known.all_findings)]
+    told = [known.broken_by, known.added_hint, *(step.text for step in known.all_findings)]
     return [text for text in known.also_seen if not any(text in each for each in told)]
 
 

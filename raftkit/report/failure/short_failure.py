@@ -32,6 +32,7 @@ from raftkit.report.failure.advised_commands import with_argument
 from raftkit.report.failure.crash_rows import code_of, last_words, own_frames, stack_beside_code
 from raftkit.report.failure.failure_layout import (
     NOT_IN_COURSE,
+    added_hint,
     blame_text,
     cause_label,
     code_lines,
@@ -197,7 +198,9 @@ class _Rows:
         for name, text in _call_rows(failure, detail):
             yield from self.text(name, text, detail.prose)
         yield from self.text("cause", NO_CAUSE if says_if_none and lacks_cause(failure) else "")
+        yield from self.text("seen", seen_before_hint(failure), min(detail.prose, LONGEST_HEAD))
         yield from self.text(*cause_of(failure), detail.cause)
+        yield from self.text("hint", added_hint(failure), detail.cause)
         yield from self.text("witness", failure.witness, detail.prose)
         yield from self.text("crash", failure.crash, detail.prose)
         yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)
@@ -346,9 +349,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
             return "cause", failure.observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
             return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
-        if (exception := failure.any_evidence.exception) and exception.values:
-            return "seen", f"{blamed}: {failure.observed}, with {exception.values}"
-        return "seen", f"{blamed}: {failure.observed}" if failure.observed else ""
+        return "seen", _observed_at(blamed, failure)
     if explanation and explanation.call:  # its own row says more than the story's summary of it
         return "seen", "" if failure.code else failure.observed
     if general := _general(failure):
@@ -358,6 +359,24 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
     if where is None or not seen or is_dated:
         return "seen", seen
     return "seen", f"{seen} (t={seconds(where.at_ns)})"
+
+
+def seen_before_hint(failure: Failure) -> str:
+    """Return the wrong value or the error that the check has seen, if the report would otherwise have only a hint."""
+    if cause_of(failure)[0] != "hint":
+        return ""
+    if is_crash(failure.kind) and failure.servers and failure.where:
+        return _observed_at(f"S{failure.servers[0]} at t={seconds(failure.where.at_ns)}", failure)
+    if has_trait(failure.kind, Trait.SAFETY | Trait.AT_EVENT):
+        return short_server_names(failure.observed.strip().replace("\n", "; "))
+    return ""
+
+
+def _observed_at(who: str, failure: Failure) -> str:
+    """Return what a server did at some moment. For an exception, add the values in the expression that raised."""
+    if (exception := failure.any_evidence.exception) and exception.values:
+        return f"{who}: {failure.observed}, with {exception.values}"
+    return f"{who}: {failure.observed}" if failure.observed else ""
 
 
 def _general(failure: Failure) -> str:

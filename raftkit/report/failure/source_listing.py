@@ -29,7 +29,7 @@ KEY_LINES = 2
 """The values of so many lines of an excerpt are worth a row of their own."""
 BASIS_WORDS = {
     CodeBasis.RULE: "the wrong step happened here",
-    CodeBasis.STALE: "it goes on here unchecked",
+    CodeBasis.STALE: "the wrong step happened here",
     CodeBasis.UNWRITTEN: "a part is not written yet",
     CodeBasis.CRASH: "it stopped here; the bug may be earlier",
     CodeBasis.WAIT: "it waits here",
@@ -67,6 +67,8 @@ def code_place(code: Code) -> str:
     """Return ``raft.py:212 in on_reply (the wrong step happened here)``."""
     function = f" in {shorten(code.function, LONGEST_TEXT)}" if code.function else ""
     words = HINT_WORDS if _mark(code) == "?" else code.basis and BASIS_WORDS[code.basis]
+    if code.is_hint and code.basis is CodeBasis.UNWRITTEN:
+        words = "code for this may belong here"
     basis = f" ({words})" if words else ""
     return sanitize_line(f"{code.file}:{code.line}{function}{basis}")
 

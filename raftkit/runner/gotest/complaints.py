@@ -92,6 +92,12 @@ def server_meant(failure: Failure) -> int | None:
     return int(found[1]) if found else None
 
 
+def term_meant(failure: Failure) -> int | None:
+    """Return the term that a complaint names, as in ``term 9 has 2 (>1) leaders``."""
+    found = re.search(r"\bterm (\d{1,9})\b", failure.summary)
+    return int(found[1]) if found else None
+
+
 def service_kind_meant(failure: Failure) -> str:
     """The same for the tester of a lab above Raft. Its clerks' wrong answers are found in the trace instead."""
     return next((kind for kind, _ in _meanings(failure) if kind in _OF_SERVICES), UNKNOWN)

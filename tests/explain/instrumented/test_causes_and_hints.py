@@ -53,7 +53,8 @@ def test_a_delay_is_a_hint_with_an_excerpt_but_no_headline_and_no_wrong_step(tmp
     assert "wrong step" not in failure_text(record)
 
 
-def test_a_to_do_that_nothing_calls_proves_no_cause(tmp_path):
+@pytest.mark.parametrize(("test", "is_shown"), [("2B::TestBasicAgree2B", True), ("TestAgree", False)])
+def test_a_to_do_that_nothing_calls_is_a_hint_and_only_in_a_part_of_the_lab(tmp_path, test, is_shown):
     unused = """    def unused(self):
         with self._lock:
             is_leader = False
@@ -63,11 +64,11 @@ def test_a_to_do_that_nothing_calls_proves_no_cause(tmp_path):
 """
     failure = reported(
         tmp_path,
-        "TestAgree",
+        test,
         ("        self.match_index[peer] = max(self.match_index[peer], index)", "        pass"),
         ("    def kill(self)", f"{unused}    def kill(self)"),
     ).failure
-    assert (failure.code.function, failure.explanation.is_proved) == ("unused", False)
+    assert (failure.code.function == "unused", failure.explanation.is_proved) == (is_shown, False)
 
 
 def test_a_role_with_an_unknown_name_is_not_taken_for_the_leaders(tmp_path):

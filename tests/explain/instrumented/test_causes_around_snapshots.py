@@ -81,7 +81,8 @@ def test_an_unwritten_install_snapshot_explains_only_a_crash_at_a_next_index(
     failure = watch(edited(tmp_path, *without_install_snapshot(crash)), "TestSnapshot", tmp_path).blamed()
     assert failure.kind == "IndexError"
     assert (failure.explanation.cause == "no_install") is is_cause
-    assert failure.code.basis is (CodeBasis.UNWRITTEN if is_cause else CodeBasis.CRASH)
+    assert failure.explanation.is_hint is is_cause
+    assert failure.code.basis is CodeBasis.CRASH
 
 
 def test_a_snapshot_index_that_is_lost_at_a_restart_is_named_where_entries_carry_theirs(

@@ -4,7 +4,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from watching import edited, watch
+from watching import edited, hint_of, watch
 
 from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.field_rules.rules.applying import wrong_applies
@@ -102,8 +102,8 @@ def test_a_save_that_erases_the_snapshot_is_blamed_and_not_the_applier(tmp_path)
         "self.log.append(entries[index - prev - 1 :])\n                self._save()",
         f"{NO_SAVE[1]}; self._save(b'')",
     )
-    told = blamed(tmp_path, "TestSnapshot", erases).explanation
-    assert (told.cause, "saved an empty snapshot" in told.broken_by) == ("snapshot_not_saved", True)
+    failure = blamed(tmp_path, "TestSnapshot", erases)
+    assert (failure.code.function, "saved an empty snapshot" in hint_of(failure)) == ("_save", True)
 
 
 def test_a_gap_in_what_is_applied_leads_back_to_the_entry_that_was_due(tmp_path):

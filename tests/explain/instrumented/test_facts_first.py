@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from watching import edited, go_lab, watch
+from watching import edited, go_lab, hint_of, watch
 
 from raftkit.field_rules.recording.asides import without_asides
 from raftkit.field_rules.recording.program import Program
@@ -72,7 +72,7 @@ def test_a_vote_whose_request_names_no_entry_is_judged_by_both_logs(tmp_path):
         ("args.flavour", "99"),
     )
     failure = watch(raft, "2B::TestFailAgree2B", tmp_path, oracles=OracleSet.LAB).blamed()
-    assert failure.explanation.cause == "voted_for_outdated_log"
+    assert (failure.code.function, "but its own log ends at" in hint_of(failure)) == ("request_vote", True)
 
 
 @pytest.mark.nightly

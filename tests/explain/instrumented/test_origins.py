@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from watching import REFERENCE, edited, marked, watch
+from watching import REFERENCE, edited, hinted_line, marked, watch
 
 from raftkit.field_rules.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
@@ -54,8 +54,12 @@ def blamed(folder, test, *edits, seed=1):
 )
 def test_the_line_that_made_the_value_is_marked(old, new, test, tmp_path):
     failure = blamed(tmp_path, test, (old, new))
-    assert marked(failure).startswith(new)
-    assert failure.code.basis is CodeBasis.RULE
+    if failure.kind == "IndexError":  # the mark stays on the crash
+        assert failure.code.basis is CodeBasis.CRASH
+        assert hinted_line(failure).startswith(new)
+    else:
+        assert failure.code.basis is CodeBasis.RULE
+        assert marked(failure).startswith(new)
 
 
 @pytest.mark.parametrize(
@@ -74,7 +78,8 @@ def test_the_line_that_made_the_value_is_marked(old, new, test, tmp_path):
 def test_values_are_followed_in_an_event_loop(old, new, tmp_path):
     source = (REFERENCE.parents[1] / "reference_asyncio/raft.py").read_text()
     (tmp_path / "raft.py").write_text(source.replace(old, new))
-    assert new in marked(watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed())
+    failure = watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()
+    assert new in (hinted_line(failure) if failure.kind == "IndexError" else marked(failure))
 
 
 @pytest.mark.parametrize(

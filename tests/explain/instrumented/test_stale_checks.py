@@ -1,7 +1,7 @@
 """A thread that reads a field, lets others run, and acts on the old value is shown as that."""
 
 import pytest
-from watching import accusations, edited, go_lab, marked, watch
+from watching import accusations, edited, go_lab, hint_of, marked, watch
 
 from raftkit.model import CodeBasis, Failure
 from raftkit.report.failure.source_listing import around_marked
@@ -61,7 +61,8 @@ def test_each_form_of_a_gap_shows_the_check_and_the_change(tmp_path, start, chec
     failure = watch(edited(tmp_path, (START, start)), "TestDeposedInStart", tmp_path).blamed()
     assert (failure.code.basis, shown(failure)[0], marked(failure)) == (CodeBasis.STALE, check, APPEND)
     assert around_marked(failure.code, 2).lines[0].text.strip() == check
-    assert words in failure.explanation.broken_by
+    assert (words in hint_of(failure), words in failure.explanation.broken_by) == (True, False)
+    assert "stale" not in failure.code.headline
     assert ("role", "_observe_term") in [(fact.name, fact.function) for fact in failure.fields]
     assert failure.advice.endswith(f"again just before line {failure.code.line_to_mend[1]}")
 
@@ -75,7 +76,7 @@ def test_a_wrong_check_after_the_gap_is_not_called_stale(tmp_path):
 def test_a_crash_that_does_not_depend_on_the_changed_field_is_not_blamed_on_the_gap(tmp_path):
     start = f"{START}        {NAP}\n{LOCK}            self._others[9 if command == 7 else 0]\n"
     failure = watch(edited(tmp_path, (START, start)), "TestDeposedInStart", tmp_path).blamed()
-    assert failure.code.basis is CodeBasis.CRASH
+    assert (failure.code.basis, hint_of(failure)) == (CodeBasis.CRASH, "")
 
 
 def test_of_two_outdated_inputs_of_a_crash_the_checked_one_is_named(tmp_path):
@@ -84,7 +85,8 @@ def test_of_two_outdated_inputs_of_a_crash_the_checked_one_is_named(tmp_path):
 {LOCK}            self._others[0 * note + (0 if self.role == LEADER else 9)]
 """
     failure = watch(edited(tmp_path, (START, start)), "TestDeposedInStart", tmp_path).blamed()
-    assert (failure.code.basis, shown(failure)[0]) == (CodeBasis.STALE, "if self.role != LEADER:")
+    assert (failure.code.basis, failure.explanation.cause) == (CodeBasis.CRASH, "stale_check")
+    assert " read role at line " in hint_of(failure)
 
 
 def test_a_gap_before_a_new_term_is_marked_there_and_not_at_a_later_check(tmp_path):
@@ -110,7 +112,7 @@ def test_a_gap_before_a_new_term_is_marked_there_and_not_at_a_later_check(tmp_pa
 def test_a_stale_role_is_not_blamed_for_a_crash_on_a_term_that_was_read_anew(tmp_path):
     start = f"{START}        {NAP}\n{LOCK}            self._others[9 * self.current_term if command == 7 else 0]\n"
     failure = watch(edited(tmp_path, (START, start)), "TestDeposedInStart", tmp_path).blamed()
-    assert failure.code.basis is CodeBasis.CRASH
+    assert (failure.code.basis, hint_of(failure)) == (CodeBasis.CRASH, "")
 
 
 @pytest.mark.parametrize(("changed", "is_named"), [(0, True), (1, False)], ids=["own", "other"])
@@ -132,9 +134,9 @@ def test_only_the_next_index_of_the_threads_own_follower_goes_stale(tmp_path, ch
     )
     raft = edited(tmp_path, (START, start), ("def _note_match(", methods))
     failure = watch(raft, "TestOneCommand", tmp_path).blamed()
-    assert failure.code.basis is CodeBasis.STALE
-    assert "floor" in failure.explanation.broken_by
-    assert ("next_index" in failure.explanation.broken_by) == is_named
+    assert failure.code.basis is CodeBasis.CRASH
+    assert "floor" in hint_of(failure)
+    assert ("next_index" in hint_of(failure)) == is_named
 
 
 def test_an_answer_that_is_held_up_behind_its_unlock_is_not_wrong(tmp_path):

@@ -84,10 +84,8 @@ def test_a_field_that_only_the_constructor_sets_is_named(tmp_path):
     failure = watch(
         emptied(tmp_path, "_commit", "pass", ("self.commit_index = index", "pass")), "TestAgree", tmp_path
     ).blamed()
-    assert (failure.code.basis, failure.code.headline) == (
-        CodeBasis.UNWRITTEN,
-        "nothing sets commit_index yet",
-    )
+    assert failure.explanation.is_hint
+    assert failure.explanation.broken_by.endswith("Only the constructor assigns commit_index")
 
 
 @pytest.mark.slow

@@ -1,5 +1,6 @@
 """Makes instrumented runs of edited Rafts in this process."""
 
+import re
 import shutil
 from collections import Counter
 from dataclasses import dataclass
@@ -96,6 +97,18 @@ def marked(failure: Failure) -> str:
     """Return the source of the line to mend: the marked one, or the condition or computation that has led to it."""
     code = failure.code
     return next(each.text for each in code.lines if (each.file, each.line) == code.line_to_mend).strip()
+
+
+def hint_of(failure: Failure) -> str:
+    """Return the text of the row ``hint``, whether or not the report has a cause, too."""
+    told = failure.explanation
+    return told.broken_by if told.is_hint else told.added_hint
+
+
+def hinted_line(failure: Failure) -> str:
+    """Return the source of the line that a hint names beside a crash. The excerpt must have it."""
+    number = int(re.findall(r"\(\w+\.(?:py|go):(\d+)\)", hint_of(failure))[-1])
+    return next(each.text for each in failure.code.excerpt if each.line == number).strip()
 
 
 def _needs_copy(wrong) -> bool:

@@ -48,7 +48,8 @@ def read_by_crash(history: History, failure: Failure, place: Place, names: Colle
     reads = read_by_statement(history, place, names)
     is_about_range = failure.kind == "IndexError" or "out of range" in failure.summary  # Go's own words
     if not is_about_range or (log := place.state.log) is None:
-        return reads
+        # The statement names these fields, but it may have failed at any other of its operands.
+        return [read._replace(is_certain=False) for read in reads]
     if (
         history.name(Field.APPLIED) in names
         and place.state.applied is not None
@@ -58,12 +59,16 @@ def read_by_crash(history: History, failure: Failure, place: Place, names: Colle
             read for read in reads if read.value.part is not Part.LOG
         ]  # it has read before the first entry
     beyond = range(log.last + 1, END)
-    return [
-        StateUse(
-            value._replace(numbers=beyond) if value.part in (Part.COMMIT, Part.MATCH) else value, position
-        )
-        for value, position in reads
-    ]
+    narrowed = []
+    for read in reads:
+        beyond_log = read._replace(value=read.value._replace(numbers=beyond))
+        if read.value.part in (Part.COMMIT, Part.MATCH):
+            narrowed.append(beyond_log)
+        elif read.value.part is Part.LOG:  # only missing entries are sure to matter
+            narrowed += [beyond_log, read]
+        else:
+            narrowed.append(read)
+    return narrowed
 
 
 def read_by_check(history: History, failure: Failure) -> list[StateUse] | None:

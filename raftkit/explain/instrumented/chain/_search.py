@@ -1,6 +1,7 @@
 """Finds the wrong step nearest to a failure, and goes back from there."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from raftkit.explain.by_kind import WRONG_VALUE, harm_of
 from raftkit.explain.instrumented.chain._damage import damage_of
@@ -22,6 +23,17 @@ from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.wrong_step import Flaw, WrongStep
 from raftkit.model import Failure
 from raftkit.model.failure_kinds import Trait, has_trait
+
+
+class Link(NamedTuple):
+    """A step that leads to a later step, or to the failure.
+
+    Attributes:
+        is_exact: Whether both are about the same entry, term or value. Otherwise, the step only may have led there.
+    """
+
+    step: WrongStep
+    is_exact: bool
 
 
 class Chains:
@@ -59,38 +71,45 @@ class Chains:
         self._harmless = [each for each in self.forbidden if not each.harm & harm]
         self._damage: dict[int, list[Damage]] = {}
 
-    def from_failure(self, shown: Origin | None) -> list[WrongStep]:
-        """Return the steps that lead to the failure, its cause last. ``shown`` is the failure's own statement."""
-        chains = map(self.back_from, filter(self._may_be_blamed, self._nearest(shown)))
-        return next(filter(self._explains_traces_cause, chains), [])
+    def from_failure(self, shown: Origin | None) -> Link | None:
+        """Return the first step of the chain that leads to the failure. ``shown`` is the failure's own statement."""
+        for nearest in self._nearest(shown):
+            if not self._may_be_blamed(nearest.step):
+                continue
+            links = [nearest, *self._sources_of(nearest.step)]
+            if self._explains_traces_cause([link.step for link in links]):
+                return Link(links[-1].step, is_exact=all(link.is_exact for link in links))
+        return None
 
     def stalls(self) -> list[WrongStep]:
         """Return the first long delay of each rule, whether or not it explains the failure."""
         standstill = Standstill(self._history, self._failure)
         return [each for steps in self._by_rule for each in standstill.stalls(steps)[:1]]
 
-    def find_source(self, wrong: WrongStep) -> WrongStep | None:
+    def find_source_of_fields(self, place: Place, names: Collection[str]) -> WrongStep | None:
+        """Return the step that has spoiled one of the fields with these names, on which a statement depends."""
+        sources = self._spoiling(read_by_statement(self._history, place, names))
+        return next((link.step for link in sources if self._may_be_blamed(link.step)), None)
+
+    def steps_before(self, step: WrongStep) -> list[WrongStep]:
+        """Return the steps from which a step follows, the nearest first."""
+        return [link.step for link in self._sources_of(step)]
+
+    def _sources_of(self, step: WrongStep) -> Iterator[Link]:
+        while link := self._find_source(step):
+            yield link
+            step = link.step
+
+    def _find_source(self, wrong: WrongStep) -> Link | None:
         """Return the step that has spoiled something on which this one depends."""
         # Where two rules describe one mistake, the one that speaks of this failure's harm says it better.
         earlier = (each for each in (*self._suspects, *self._harmless) if _is_before(each, wrong))
-        sources = self._spoiling(read_by_step(self._history, wrong), earlier)
-        return next(
-            (each for each in sources if _can_mislead(each, wrong) and self._may_be_blamed(each)), None
-        )
+        for link in self._spoiling(read_by_step(self._history, wrong), earlier):
+            if _can_mislead(link.step, wrong) and self._may_be_blamed(link.step):
+                return link
+        return None
 
-    def find_source_of_fields(self, place: Place, names: Collection[str]) -> WrongStep | None:
-        """The same for a statement that depends on the fields with these names."""
-        sources = self._spoiling(read_by_statement(self._history, place, names))
-        return next(filter(self._may_be_blamed, sources), None)
-
-    def back_from(self, step: WrongStep) -> list[WrongStep]:
-        """Return a step, and those from which it follows."""
-        steps = [step]
-        while source := self.find_source(steps[-1]):
-            steps.append(source)
-        return steps
-
-    def _nearest(self, shown: Origin | None) -> Iterator[WrongStep]:
+    def _nearest(self, shown: Origin | None) -> Iterator[Link]:
         """Yield the steps with a direct link to the failure, the surest link first."""
         history, failure = self._history, self._failure
         is_at_one_moment = failure.variant == WRONG_VALUE or has_trait(
@@ -100,7 +119,7 @@ class Chains:
             return  # nothing shows what was still wrong at that moment
         if shown and shown.step.flaw is Flaw.CRASH:
             read = [each for each in self._suspects if _reads_wrong_part(shown, each)]
-            yield from (each for each in read if _is_request_at_hand(each, shown.step.place))
+            yield from (Link(each, True) for each in read if _is_request_at_hand(each, shown.step.place))
             yield from self._spoiling(read_by_crash(history, failure, shown.step.place, shown.inputs), read)
         if has_trait(failure.kind, Trait.RAISED):
             return
@@ -108,16 +127,17 @@ class Chains:
         if (reads := read_by_check(history, failure)) is None:
             standstill = Standstill(history, failure)
             for steps in self._by_rule:
-                yield from standstill.delays(steps)
+                yield from (Link(delay, False) for delay in standstill.delays(steps))
             reads = standstill.reads()
         else:
-            yield from self._at_lines(known.evidence[-1:] if known else ())
+            yield from (Link(each, True) for each in self._at_lines(known.evidence[-1:] if known else ()))
             if shown and isinstance(write := shown.step.place, Write):
-                yield from (each for each in self._suspects if each.step.place is write)
+                yield from (Link(each, True) for each in self._suspects if each.step.place is write)
         yield from self._spoiling(reads)
-        if known and known.cause:
-            yield from self._at_lines([known.cause_line])
-            yield from self._spoiling(read_by_vote(history, known.cause_line))
+        if known and known.cause:  # these links are as sure as the cause from the trace
+            yield from (Link(each, not known.is_hint) for each in self._at_lines([known.cause_line]))
+            for link in self._spoiling(read_by_vote(history, known.cause_line)):
+                yield Link(link.step, link.is_exact and not known.is_hint)
 
     def _at_lines(self, lines: Collection[int]) -> Iterator[WrongStep]:
         """Yield the steps that are these very events of the trace."""
@@ -125,21 +145,26 @@ class Chains:
             if isinstance(each.step.place, TraceMark) and each.step.place.line in lines:
                 yield each
 
-    def _spoiling(
-        self, reads: list[StateUse], among: Iterable[WrongStep] | None = None
-    ) -> Iterator[WrongStep]:
-        """Yield the steps because of which one of these reads has got a wrong value, the direct ones first."""
-        indirect = []
+    def _spoiling(self, reads: list[StateUse], among: Iterable[WrongStep] | None = None) -> Iterator[Link]:
+        """Yield the steps because of which one of these reads has got a wrong value: direct and exact links first."""
+        inexact, indirect = [], []
         for each in self._suspects if among is None else among:
             if id(each) not in self._damage:
                 self._damage[id(each)] = damage_of(self._history, each)
             later = (read for read in reads if each.at.position <= read.position)
-            reaching = [damage for read in later for damage in self._damage[id(each)] if damage.reaches(read)]
-            if any(damage.is_direct for damage in reaching):
-                yield each
-            elif reaching:
-                indirect.append(each)
-        yield from indirect
+            reaching = [
+                (damage, read) for read in later for damage in self._damage[id(each)] if damage.reaches(read)
+            ]
+            if not reaching:
+                continue
+            link = Link(each, any(damage.is_about_same_value(read) for damage, read in reaching))
+            if not any(damage.is_direct for damage, _ in reaching):
+                indirect.append(link)
+            elif link.is_exact:
+                yield link
+            else:
+                inexact.append(link)
+        yield from (*inexact, *indirect)
 
     def _explains_traces_cause(self, steps: list[WrongStep]) -> bool:
         """Whether a chain passes through a server that the trace's own cause is about. Otherwise that cause stays."""

@@ -51,10 +51,15 @@ class Value(NamedTuple):
 
 
 class StateUse(NamedTuple):
-    """Something depends on a value as it is at a position of the recording."""
+    """Something depends on a value as it is at a position of the recording.
+
+    Attributes:
+        is_certain: False if it may depend on it, as a standstill may on any entry.
+    """
 
     value: Value
     position: int = END
+    is_certain: bool = True
 
 
 class Damage(NamedTuple):
@@ -72,6 +77,16 @@ class Damage(NamedTuple):
     def reaches(self, read: StateUse) -> bool:
         """Whether the read gets this value while it is wrong."""
         return self.value.overlaps(read.value) and self.lasts(read.position)
+
+    def is_about_same_value(self, read: StateUse) -> bool:
+        """Whether a read that this damage reaches is certain to have used the very entry, term or variable."""
+        own, used = self.value, read.value
+        if not read.is_certain:
+            return False
+        if ALL not in (own.numbers, used.numbers):
+            return True
+        # Without numbers, it must be one variable of one server. A log is many values.
+        return own.part is not Part.LOG and own.server is not None and own.server == used.server
 
 
 def only(number: int | None) -> range:

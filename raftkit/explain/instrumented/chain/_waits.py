@@ -104,7 +104,7 @@ class Standstill:
             values += (Value(part) for part in (*OF_ENTRIES, Part.MATCH))
         line = line_when_flooding(history.trace) if self._failure.kind == "RpcFlood" else None
         position = next((mark.position for mark in history.emitted if line and mark.line > line), END)
-        return [StateUse(value, position) for value in values]
+        return [StateUse(value, position, is_certain=False) for value in values]
 
 
 def _has_steady_leader(history: History) -> bool:

@@ -10,7 +10,7 @@
     rf.lead()
 
 Correct Rafts work with old values all the time, so this is no rule. It is asked only about a step that is known to be
-wrong, and then replaces the usual line and advice: those would blame the check, which was right when it ran.
+wrong, and gives only a hint: the step might have been wrong without the other thread's change, too.
 
 A crash counts as a stale check only if it depends on the very field that went stale.
 """

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from pathlib import PurePosixPath
 
-from raftkit.explain.cause import Cause
+from raftkit.explain.cause import Cause, Hint
 from raftkit.explain.instrumented.facts import change_at
 from raftkit.explain.instrumented.stale._gap import Gap, gap_of
 from raftkit.explain.instrumented.stale._search import StaleRead
@@ -13,11 +13,11 @@ from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, SourceLine, seconds
 from raftkit.support.text import listed
 
 STALE_CHECK = "stale_check"
-"""The cause of a crash. A step that breaks a rule keeps the name of its breach."""
+"""The name of the hint, if no rule is broken. A step that breaks one keeps the name of its breach."""
 
 
 def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:
-    """Return the cause of a wrong step, told from the read that went stale."""
+    """Return a cause with the read that went stale as its hint, and with the lines from that read to the step."""
     gap, place, read = gap_of(stale), stale.origin.step.place, stale.fields[0].read
     marked, fields = gap.unchecked.site, stale.fields[:MOST_FIELD_FACTS]
     names = listed([each.path for each in fields])
@@ -34,17 +34,17 @@ def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:
     under_lock = ", under one lock with it" if gap.relock is None and gap.opening.has_released else ""
     # To read a mere value again may be wrong, too: an applier would skip entries.
     advice = f"check {names} again just before {line(marked)}{under_lock}" if read.is_check else ""
-    return replace(
+    cause = replace(
         cause,
-        name=cause.name or STALE_CHECK,
-        text=f"{text}. Then {cause.text}" if cause.text else text,
-        advice=advice,
-        code=_excerpt(history, stale, gap),
+        code=_excerpt(history, stale, gap, cause.code.headline if cause.code else ""),
         fields=tuple(change_at(history, place.life, each.path, each.write) for each in fields),
     )
+    if cause.name:
+        return replace(cause, hint=Hint(text, advice))
+    return replace(cause, name=STALE_CHECK, text=text, advice=advice)
 
 
-def _excerpt(history: History, stale: StaleRead, gap: Gap) -> Code:
+def _excerpt(history: History, stale: StaleRead, gap: Gap, headline: str) -> Code:
     """Return the lines in the order in which they ran, with their times."""
     read, place, marked = stale.fields[0].read, stale.origin.step.place, gap.step.site
     unchecked = gap.unchecked.site
@@ -67,7 +67,7 @@ def _excerpt(history: History, stale: StaleRead, gap: Gap) -> Code:
         function=marked.function,
         lines=tuple(lines.values()),
         basis=CodeBasis.STALE,
-        headline=f"{place.who} acted on a {'check' if read.is_check else 'value'} that went stale",
+        headline=headline,
         moment=stale.origin.moment_of(gap.step),
         led_by=None if unchecked is marked else lines[unchecked.file, unchecked.line],
     )

@@ -7,6 +7,7 @@ from functools import lru_cache, partial
 from msgspec import structs
 
 from raftkit.course.go.syntax import GoFile
+from raftkit.explain.analysis import advice_in_order, as_hint
 from raftkit.explain.by_kind import WRONG_VALUE
 from raftkit.explain.failure import explain
 from raftkit.explain.instrumented.recorded_changes import changes_of
@@ -38,6 +39,7 @@ from raftkit.runner.gotest.complaints import (
     is_wrong_at_any_pace,
     kind_meant,
     server_meant,
+    term_meant,
     without_suite,
 )
 from raftkit.runner.gotest.traceable import AFTER_RULE_NS
@@ -99,6 +101,9 @@ def explained_in_raft(
     write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
     if index is not None:
         found = _if_after(found, RunHistory(events).first_start_line(index))
+    is_of_other_check = check in (written.objection, written.wrong_apply) and check is not at_index
+    if is_of_other_check and not _is_what_tester_saw(failure, check, written):
+        found = as_hint(found)
     assert found.explanation is not None
     label, text = cause_of(found)
     observed, cause, text = (
@@ -138,7 +143,9 @@ def explained_in_raft(
             moments=moments,
         ),
         observed="" if observed == text else observed,
-        advice=found.advice or failure.advice,
+        advice=advice_in_order(failure.advice, found.advice)
+        if label == "hint"
+        else found.advice or failure.advice,
         code=found.code,
         fields=found.fields,
         witness=found.witness,
@@ -223,6 +230,20 @@ def _without_cause(
     if objection and objection.line < line:
         told = replace(told, also_seen=(_told(objection),))
     return replace(result, failure=replace(failure, explanation=told, watch_note=note))
+
+
+def _is_what_tester_saw(failure: Failure, check: Objection, written: WrittenTrace) -> bool:
+    """Whether the tester has failed at the entry, term or rule to which one of raftkit's checks has objected.
+
+    A tester that has waited in vain names no value, so a broken rule is only a hint there.
+    """
+    if failure.kind not in ("TestFailed", "ProcessDied") or is_overdue(kind := kind_meant(failure)):
+        return False
+    if check is written.wrong_apply or check.failure.index in written.wrong_indexes:
+        return kind in OF_APPLIES or failure.kind == "ProcessDied"
+    if (term := term_meant(failure)) is not None:
+        return term == check.failure.term
+    return rule_of(check.failure.kind) is rule_of(kind)
 
 
 def _has_lines(failure: Failure) -> bool:
