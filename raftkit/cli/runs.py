@@ -50,7 +50,7 @@ def show(
         ),
     ] = "last",
 ) -> None:
-    """Show the results of a run. Each failure and finding has a command that repeats it."""
+    """Show the results of a run. Of several defects, it shows the first, and a line for each of the others."""
     from raftkit.runs.past.lookup import find_run
     from raftkit.runs.past.text import run_text
 

@@ -25,6 +25,8 @@ class Trait(Flag):
     """A step of the test finds it. Such failures are grouped by their step, and a correct Raft may have them."""
     SERVICE = auto()
     """A check of a key/value service finds it. It does not prove that the Raft below is wrong."""
+    BUDGET = auto()
+    """The servers send or keep too much, or too little. No data is wrong, so other defects are listed first."""
     ONLY_IN_LONG_RUNS = auto()
     """It shows only if the test happens to go on for long after the mistake. A repeat without it proves nothing."""
 
@@ -175,9 +177,9 @@ KINDS = {
     "SnapshotCorrupt": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotDiffers": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotSavedInOwnForm": _EXCEPTION,
-    "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP),
-    "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED),
-    "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED),
+    "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP | _T.BUDGET),
+    "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED | _T.BUDGET),
+    "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED | _T.BUDGET),
     # A rule on fields; its cause names the rule
     "WrongStep": FailureKind(rules.FIGURES, _T.SAFETY | _T.NAMES_STEP),
     # Changes of members
@@ -196,8 +198,8 @@ KINDS = {
     "NotLinearizable": FailureKind(rules.LINEARIZABILITY, _T.SERVICE | _T.AT_ANY_PACE),
     "CallNeverReturned": FailureKind(rules.ANSWERS, _T.SERVICE),
     "CallOutlivesKill": FailureKind(rules.ANSWERS, _T.SERVICE | _T.ONLY_IN_LONG_RUNS),
-    "ServiceStateTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
-    "SnapshotTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
+    "ServiceStateTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE | _T.BUDGET),
+    "SnapshotTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE | _T.BUDGET),
     "SnapshotAhead": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE | _T.AT_ANY_PACE),
     "UnwantedSnapshot": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
     "NothingAnswered": FailureKind(rules.ANSWERS, _T.BY_STEP),
@@ -205,12 +207,12 @@ KINDS = {
     "CheckFailed": FailureKind(rules.SUITE_CHECK, _T.BY_STEP | _T.MISPLACED),
     "Vacuous": FailureKind(rules.MUST_HAPPEN),
     # Traffic and limits
-    "RpcFlood": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED),
-    "TooManyHeartbeats": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED),
-    "TooManyRPCs": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC),
-    "TooFewRPCs": FailureKind(rules.ELECTION),
-    "TooManyBytes": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC),
-    "TooFewBytes": FailureKind(rules.PACE),
+    "RpcFlood": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED | _T.BUDGET),
+    "TooManyHeartbeats": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED | _T.BUDGET),
+    "TooManyRPCs": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC | _T.BUDGET),
+    "TooFewRPCs": FailureKind(rules.ELECTION, _T.BUDGET),
+    "TooManyBytes": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC | _T.BUDGET),
+    "TooFewBytes": FailureKind(rules.PACE, _T.BUDGET),
     "TestLimitExceeded": FailureKind(rules.LIMITS, _T.BY_STEP),
     "TotalLimit": FailureKind(rules.LIMITS),
     "CpuLimit": FailureKind(rules.LIMITS),

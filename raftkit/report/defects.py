@@ -5,8 +5,11 @@ or else a kind of wrong step. Only a failure without either is known by its chec
 change mends them: they are forms of a well-known bug, or the same kind of step in the same piece of code.
 
 Defects in earlier parts of the lab are listed first. Within a part, functions that are not written yet come
-first, then defects with a cause, then those that fail the most tests. Of the defects that only storms have found,
-those that can cost points come first.
+first, then defects with a cause, then unsafe ones, then those that fail the most tests. Of the defects that only
+storms have found, those that can cost points come first.
+
+A limit is the exception to the order of the parts, because no later part builds on it. Too many RPCs in 2B are listed
+after the bugs of 2C and 2D, but still before the functions that these parts need and that are not written yet.
 """
 
 from collections.abc import Iterable, Sequence
@@ -15,9 +18,19 @@ from itertools import chain, product
 from pathlib import PurePath
 from typing import Any
 
+from raftkit.course.complaints import is_about_budget, is_wrong_at_any_pace
 from raftkit.course.names import part_in_course
-from raftkit.model import NEVER_SYNCS, Code, CodeBasis, Explanation, Failure, UnrelatedStep, Verdict
-from raftkit.model.failure_kinds import is_crash
+from raftkit.model import (
+    NEVER_SYNCS,
+    Code,
+    CodeBasis,
+    Explanation,
+    Failure,
+    UnrelatedStep,
+    Verdict,
+    paper_rules,
+)
+from raftkit.model.failure_kinds import Trait, has_trait, is_crash, is_unsafe, rule_of
 from raftkit.report.failure.crash_rows import own_frames
 from raftkit.report.failure.short_failure import UNRELATED, has_cause
 from raftkit.report.files.places import report_json, with_json_paths
@@ -62,6 +75,21 @@ class Defect:
         return (code := self.shown.failure.code) is not None and code.basis is CodeBasis.UNWRITTEN
 
     @property
+    def is_unsafe(self) -> bool:
+        """Whether one of its failures shows lost or wrong data, a broken rule of safety, or a crash."""
+        return any(_is_unsafe(record) for record in self.records)
+
+    @property
+    def is_over_budget(self) -> bool:
+        """Whether all its failures are about a count of RPCs, a size, or the speed of a service."""
+        return all(_is_over_budget(record.failure) for record in self.records)
+
+    @property
+    def is_over_time(self) -> bool:
+        """Whether all its failures are about a limit on a whole test, such as its time."""
+        return all(rule_of(record.failure.kind) is paper_rules.LIMITS for record in self.records)
+
+    @property
     def part(self) -> str:
         """The earliest part of the course in which it fails a test, or else ``OTHER_PARTS``."""
         results = (record.result for record in self.records)
@@ -92,8 +120,7 @@ class Defect:
 def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
     """Return the defects of results that did not pass, the one to start with first.
 
-    Each part of the lab builds on those before it, so earlier parts come first. Within a part, an unwritten function
-    comes first, then what has a cause, then what fails the most tests, then the order of the results.
+    The module's docstring describes the order. Defects of equal rank keep the order of the results.
     """
     found = sorted(_with_their_likes([*records]), key=_rank)
     with_line = [defect for defect in found if defect.shown.failure.code]
@@ -101,7 +128,43 @@ def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
         if reason := next((other for other in with_line if _is_likely_from(defect, other)), None):
             reason.likely += [*defect.records, *defect.likely]
             found.remove(defect)
-    return found
+    return _with_limits_postponed(found)
+
+
+def _with_limits_postponed(ranked: list[Defect]) -> list[Defect]:
+    """Move each defect that only exceeds a limit behind the last one that is more serious."""
+    ordered: list[Defect] = []
+    for defect in reversed(ranked):
+        place = 0
+        for number, later in enumerate(ordered, 1):
+            if _is_more_serious(later, defect):
+                place = number
+        ordered.insert(place, defect)
+    return ordered
+
+
+def _is_more_serious(defect: Defect, limit: Defect) -> bool:
+    if limit.is_unwritten or defect.is_unwritten or defect.is_inconclusive:
+        return False
+    if limit.is_over_budget:
+        return not (defect.is_over_budget or defect.is_total_limit)
+    # A test that runs out of time may hang, and then it is as basic as any other failure to make progress.
+    return limit.is_over_time and defect.is_unsafe and not defect.is_over_time
+
+
+def _is_unsafe(record: ReportedResult) -> bool:
+    failure = record.failure
+    if failure.kind == "TestFailed":
+        return is_wrong_at_any_pace(failure)
+    # The checks of a step, such as CommandLost, also see lost data, but faults can excuse them.
+    has_wrong_data = rule_of(failure.kind) in (paper_rules.STATE_MACHINE_SAFETY, paper_rules.LINEARIZABILITY)
+    return has_wrong_data or is_unsafe(record.result.verdict, failure.kind)
+
+
+def _is_over_budget(failure: Failure) -> bool:
+    if failure.kind == "TestFailed":
+        return is_about_budget(failure)
+    return has_trait(failure.kind, Trait.BUDGET)
 
 
 def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
@@ -144,7 +207,9 @@ def _as_own_failure(record: ReportedResult, step: UnrelatedStep) -> ReportedResu
         witness=step.witness,
     )
     result = replace(record.result, failure=failure, drawn="")
-    return ReportedResult(result=result, repeat=record.repeat, implementation=record.implementation)
+    return ReportedResult(
+        result=result, repeat=record.repeat, argument=record.argument, implementation=record.implementation
+    )
 
 
 def _by_bug(records: list[ReportedResult]) -> list[list[ReportedResult]]:
@@ -236,7 +301,8 @@ def _rank(defect: Defect) -> tuple[int | str, ...]:
     is_unexplained = not has_cause(defect.shown.failure)
     is_last = defect.is_inconclusive, defect.is_total_limit
     points = (True, None, False).index(defect.shown.can_cost_points)
-    return *is_last, defect.part, points, not defect.is_unwritten, is_unexplained, -len(defect.tests)
+    within_part = not defect.is_unwritten, is_unexplained, not defect.is_unsafe, -len(defect.tests)
+    return *is_last, defect.part, points, *within_part
 
 
 def _is_likely_from(results: Defect, reason: Defect) -> bool:

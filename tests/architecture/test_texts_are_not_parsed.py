@@ -38,7 +38,7 @@ ALLOWED = {
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
     ("explain/instrumented/chain/_reads.py", "summary"): "it looks for Go's own message",
     ("explain/from_trace/threads.py", "summary"): "it looks for Python's or Go's own message",
-    ("runner/gotest/complaints.py", "summary"): "the words are those of the lab's own tester",
+    ("course/complaints.py", "summary"): "the words are those of the lab's own tester",
 }
 
 

@@ -138,13 +138,16 @@ def test_the_screen_json_and_why_begin_with_the_same_defect(lab, raftkit) -> Non
     defects = json.loads(Path("out.json").read_text())["defects"]
     why = raftkit("why").stdout
 
-    assert "start with 1\nBroken: it broke\n" in output
+    assert "; fix this first\nBroken: it broke\n" in output
     assert [[test["id"] for test in defect["tests"]] for defect in defects] == [
         ["TestSecond2A", "TestThird2A"],
         ["TestFirst2A"],
     ]
     assert why.startswith("TestSecond2A ")
     assert find_run(re.search(r"  next +raftkit why (\S+)\n", why)[1]).case == "TestFirst2A-7"
+    for screen in (output, raftkit("runs", "show").stdout):
+        assert ("Broken: it broke" in screen, "Rare: it broke" in screen) == (True, False)
+        assert find_run(re.search(r"TestFirst2A +raftkit why (\S+)\n", screen)[1]).case == "TestFirst2A-7"
 
 
 def test_verbose_prints_log_lines_under_the_name_of_their_test(lab, raftkit) -> None:

@@ -217,3 +217,18 @@ def test_suites_are_the_included_ones_unless_the_folder_has_its_own(pytester: py
     own = "part: own\ntitle: own\ntests:\n  TestOwn:\n    title: own\n    servers: 1\n    steps:\n      - sleep: 1s\n"
     (pytester.mkdir("suites") / "2A.yaml").write_text(own)
     assert "::TestOwn" in pytester.runpytest(*command, "--impl=reference").stdout.str()
+
+
+@pytest.mark.slow
+def test_the_summary_has_the_first_defect_and_a_line_for_the_other(pytester: pytest.Pytester, write) -> None:
+    folder = write(
+        'if "Third" in request.test:\n'
+        '    return failed(request, failure=Failure(kind="TooManyRPCs", summary="90 RPCs were sent"))\n'
+        f"{FAIL_SECOND}"
+    )
+    result = pytester.runpytest(str(folder), "--impl", f"{folder}/raft.py", "--seed", "7", "--tb=no")
+
+    result.stdout.fnmatch_lines(
+        ["  90 RPCs were sent  TestThird2A  raftkit why ?????", "2 defects, *", "ElectionSafetyViolated: *"],
+        consecutive=True,
+    )

@@ -20,8 +20,8 @@ from raftkit.model import (
     UnrelatedStep,
     Verdict,
 )
-from raftkit.report.checks.check_summary import CheckSummary
-from raftkit.report.checks.finding_text import beside_defects
+from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
+from raftkit.report.checks.finding_text import beside_defects, closing_findings
 from raftkit.report.defects import find_defects, findings_in
 from raftkit.report.ending import CommandEnding
 from raftkit.report.failure.failure_layout import failure_text
@@ -51,7 +51,11 @@ def failed(
     failure = Failure(**{"kind": kind, "summary": f"{kind} was seen", "explanation": explanation, **fields})
     result = Result(id=test, part=test[-2:], title=test, verdict=verdict, seed=1, failure=failure)
     return ReportedResult(
-        result=result, repeat=f"raftkit test {test} --seed 1", trace="trace.jsonl", folder=test
+        result=result,
+        repeat=f"raftkit test {test} --seed 1",
+        trace="trace.jsonl",
+        folder=test,
+        argument=test[:5].lower(),
     )
 
 
@@ -74,9 +78,13 @@ class Terminal:
         pass
 
 
-def printed(records: list[ReportedResult], width: int | None = 80, height: int | None = None) -> list[str]:
+def printed(
+    records: list[ReportedResult], width: int | None = 80, height: int | None = None, *, in_full: bool = False
+) -> list[str]:
     screen = Terminal(width)
-    console = Console(screen, implementation="src/raft1", seeds=[1], quiet=False, height=height)
+    console = Console(
+        screen, implementation="src/raft1", seeds=[1], quiet=False, height=height, in_full=in_full
+    )
     for record in records:
         console.result(record)
     results = [record.result for record in records]
@@ -96,21 +104,87 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         failed("C2C", "TermNotSaved", code=persist),
         failed("D2C", "VoteNotSaved", code=persist),
     ])  # fmt: skip
-    assert rows[-12:] == [
-        "3 defects, 4 failed tests",
-        "  1  persist saves nothing yet          raft.go:131  2 tests",
-        "  2  VotedTwice was seen                raft.go:212  1 test",
-        "  3  NoLeader was seen; no cause found               1 test",
-        "start with 1",
+    assert rows[-11:] == [
+        "other defects:",
+        "  VotedTwice was seen (raft.go:212)  B2C  raftkit why b2c",
+        "  NoLeader was seen                  A2C  raftkit why a2c",
+        "3 defects, 4 failed tests; fix this first: persist saves nothing yet",
         "TermNotSaved: TermNotSaved was seen",
         "  cause   S0 did it",
         "  code    raft.go:131 in f (a part is not written yet)",
         "  repeat  raftkit test C2C --seed 1",
         "  tests   2: C2C, D2C",
-        "  more    `raftkit why`, `raftkit timeline`, `raftkit debug`",
+        "  more    `raftkit why c2c`, `raftkit timeline c2c`, `raftkit debug c2c`",
         "FAIL  0 passed, 4 failed  src/raft1  seed 1",
     ]
-    assert rows.index("defect 3") < rows.index("defect 2") < rows.index("3 defects, 4 failed tests")
+    assert sum(row.startswith("  repeat") for row in rows) == 1
+
+
+def test_another_defect_has_its_report_only_with_v_or_if_no_command_can_open_it() -> None:
+    first, second = failed("A2B", code=code(7)), failed("B2B", code=code(8))
+    assert "defect 2" not in printed([first, second])
+    assert "defect 2" in printed([first, second], in_full=True)
+    assert "defect 2" in printed([first, replace(second, argument=None)])
+
+
+@pytest.mark.parametrize("count", [2, 5, 40])
+def test_each_other_defect_has_one_row_with_its_tests_and_its_command(count: int) -> None:
+    records = []
+    for number in range(count):
+        place = code(number + 10, headline="S0 took a step that takes many words to describe")
+        for test in ("TestSnapshotInstallUnreliable2D", f"Test{number}2D"):
+            record = failed(test, "AcknowledgedEntryLost", code=place)
+            records.append(replace(record, argument=f"k{number:04}"))
+    rows = printed(records)
+    listed = rows[rows.index("other defects:") + 1 :][: count - 1]
+    assert [row.split() for row in listed] == [
+        ["AcknowledgedEntryLost", "TestSnapshotInstallUnreliable2D", "+1", "raftkit", "why", f"k{number:04}"]
+        for number in range(1, count)
+    ]
+    assert {*listed[-4:], "  cause   S0 did it"} <= {*rows[-22:]}
+
+
+COUNT = failed("Count2B", "TooManyRPCs", code=code(7))
+GO_COUNT = failed("Count2B", "TestFailed", summary="too many RPCs (90) for 1 second of idleness")
+SLOW = failed("Slow2B", "TestLimitExceeded", Verdict.TIMED_OUT)
+
+
+@pytest.mark.parametrize(
+    ("limit", "later", "is_limit_first"),
+    [
+        (COUNT, failed("Lost2B", "CommittedEntryLost"), False),
+        (COUNT, failed("Lost2D", "CommittedEntryLost"), False),
+        (COUNT, failed("Stuck2C", "AgreementFailed"), False),
+        (COUNT, failed("Unwritten2C", "TermNotSaved", code=code(9, CodeBasis.UNWRITTEN)), True),
+        (COUNT, failed("Size2D", "SavedStateTooLarge"), True),
+        (COUNT, failed("Error2C", "HarnessFault", Verdict.ERROR), True),
+        (GO_COUNT, failed("Lost2C", "TestFailed", summary="apply error: commit index=3"), False),
+        (SLOW, failed("Lost2C", "CommandLost"), False),
+        (SLOW, failed("Stuck2C", "AgreementFailed"), True),
+        (failed("Leader2A", "NoLeader"), failed("Lost2C", "CommittedEntryLost"), True),
+    ],
+)
+def test_lost_data_goes_before_a_limit_of_an_earlier_part(
+    limit: ReportedResult, later: ReportedResult, is_limit_first: bool
+) -> None:
+    assert (grouped(limit, later)[0] == [limit.result.id]) is is_limit_first
+
+
+def test_within_a_part_lost_data_goes_before_a_defect_that_fails_more_tests() -> None:
+    stuck = [failed(test, "AgreementFailed", code=code(7)) for test in ("A2B", "B2B")]
+    assert grouped(*stuck, failed("C2B", "CommittedEntryLost", code=code(8)))[0] == ["C2B"]
+
+
+def test_only_the_first_finding_of_a_pass_has_its_report() -> None:
+    records = [failed(test, code=code(7, headline=f"a mistake in {test}")) for test in ("A2B", "B2B")]
+    findings = [ReportedFinding(record, record.folder, None, count=1, among=1) for record in records]
+    lines = closing_findings(findings, 1, [], 80)
+    assert lines[:2] == ["other findings:", "  a mistake in B2B (raft.go:7)  raftkit why b2b"]
+    for is_verbose, reports in ((False, 1), (True, 2)):
+        assert (
+            closing_findings(findings, 1, [], 80, is_verbose=is_verbose).count("  cause   S0 did it")
+            == reports
+        )
 
 
 def test_one_line_is_one_defect_whichever_check_has_noticed_it() -> None:
@@ -164,22 +238,23 @@ def test_a_rule_that_is_broken_on_the_side_is_a_finding_unless_it_fails_a_test()
     cut = code(50, headline="S1 deleted an entry")
     step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=cut)
     record = caused("A2D", "wrong_apply", code(20), unrelated=step, also_seen=(step.text, "S0 did it"))
-    above, below = beside_defects(CheckSummary(), find_defects([record]), 80)
+    above, below = beside_defects(CheckSummary(), find_defects([record]), 80, is_verbose=True)
     assert "  step    S1 cut its log" in above
     assert "  try     keep it" in above
-    assert below == ["finding: raft.go:50  S1 deleted an entry; see above"]
+    assert below == ["finding: S1 deleted an entry (raft.go:50)  raftkit why a2d"]
+    assert beside_defects(CheckSummary(), find_defects([record]), 80) == ([], below)
     assert "1 defect, 1 failed test" in printed([record], height=40)
     assert "  try        keep it" in failure_text(record)
     assert findings_in(find_defects([record, caused("B2D", "entry_deleted", cut)])) == []
 
 
-def test_each_finding_of_a_failed_run_has_one_report() -> None:
+def test_each_finding_of_a_failed_run_has_one_line() -> None:
     steps = tuple(
         UnrelatedStep(cause=f"c{line}", text="x", advice="", code=code(line)) for line in (50, 70, 90)
     )
     defects = find_defects(caused(test, "wrong_apply", code(20), findings=steps) for test in ("A2D", "B2D"))
     above, below = beside_defects(CheckSummary(), defects, 80)
-    assert (above.count("  step    x"), len(below)) == (3, 2)
+    assert (sum("raftkit why a2d" in row for row in above + below), len(below)) == (3, 2)
     in_passed_run = caused("C2D", "c70", code(70))
     assert [each.failure.code.line for each in findings_in(defects, [in_passed_run])] == [50, 90]
 
@@ -408,7 +483,7 @@ def test_the_line_of_a_panic_is_shown_if_another_is_marked(line: int, rows: list
     record = failed("A2B", "Panic", Verdict.CRASHED, details=stack, code=code(line, CodeBasis.CRASH))
     told = printed([record])
     assert [row for row in told if row.startswith("  stack")] == rows
-    assert f"  code    raft.go:{line} in f (it stopped here; the bug may be earlier)" in told
+    assert f"  code    raft.go:{line} in f (! = it stopped; the bug may be earlier)" in told
 
 
 @pytest.mark.nightly
@@ -448,16 +523,16 @@ def test_the_total_limit_is_no_defect_and_comes_last() -> None:
     limit = failed("TestB2B", "TotalLimit", Verdict.TIMED_OUT, explanation=None)
     rows = printed([limit, failed("TestC2C", code=code(9))])
     assert "1 defect, 2 failed tests; the run reached its total limit" in rows
-    assert "limit 2" in rows
+    assert "  TotalLimit was seen  TestB2B  raftkit why testb" in rows
     assert "no defect found; the run reached its total limit" in printed([limit])
 
 
 @pytest.mark.parametrize(
-    ("file", "shown"), [("raft_appendEntries.go", " raft_appendEntries.go:123 "), ("x" * 40 + ".go", " …xxx")]
+    ("file", "shown"), [("raft_appendEntries.go", "(raft_appendEntries.go:123)"), ("x" * 40 + ".go", "(…xxx")]
 )
 def test_a_file_name_is_whole_or_visibly_cut(file: str, shown: str) -> None:
-    rows = printed([failed("TestA2A", code=replace(code(123), file=file)), failed("TestB2B")])
-    (row,) = (row for row in rows if row.startswith("  1  "))
+    rows = printed([failed("TestA2A"), failed("TestB2B", code=replace(code(123), file=file))])
+    (row,) = (row for row in rows if row.endswith("raftkit why testb"))
     assert shown in row
     assert len(row) <= 80
 

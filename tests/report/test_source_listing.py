@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from raftkit.model import Code, Explanation, Failure, Result, SourceLine, Verdict
+from raftkit.model import Code, CodeBasis, Explanation, Failure, Result, SourceLine, Verdict
 from raftkit.report.defects import find_defects
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import short_report
@@ -44,7 +44,7 @@ def test_the_code_follows_the_cause_and_replaces_general_advice() -> None:
     assert lines == [
         "Wrong: x",
         "  cause   S0 set it",
-        "  code    raft.py:212 in on_reply",
+        "  code    raft.py:212 in on_reply (> = the wrong step)",
         "            211  if reply.success:                  │ True",
         "          > 212      self.match_index[peer] = last  │ 4 → 7",
         "  repeat  raftkit test --seed 1",
@@ -113,9 +113,9 @@ def test_the_path_opens_from_the_current_folder(tmp_path: Path, monkeypatch: pyt
     (tmp_path / "lab").mkdir()
     (tmp_path / "lab/raft.py").write_text("class Raft: ...\n")
     monkeypatch.chdir(tmp_path)
-    assert " lab/raft.py:212 in on_reply\n" in failure_text(record(CODE, f"{tmp_path}/lab/raft.py:Raft"))
-    assert " lab/raft.py:212 in on_reply\n" in failure_text(record(CODE, f"{tmp_path}/lab/package/node.py"))
-    assert " raft.py:212 in on_reply\n" in failure_text(record(CODE, f"{tmp_path}/gone/raft.py"))
+    assert " lab/raft.py:212 in on_reply (" in failure_text(record(CODE, f"{tmp_path}/lab/raft.py:Raft"))
+    assert " lab/raft.py:212 in on_reply (" in failure_text(record(CODE, f"{tmp_path}/lab/package/node.py"))
+    assert " raft.py:212 in on_reply (" in failure_text(record(CODE, f"{tmp_path}/gone/raft.py"))
     assert " a b:212 in on_reply\n" in failure_text(record(replace(CODE, file="a\0\nb"), "lab/raft.py"))
 
 
@@ -137,3 +137,22 @@ def test_a_constant_outside_of_functions_has_a_heading_of_its_own():
     ]
     rows = listing(Code(file="raft.go", line=9, function="tick", lines=tuple(lines)))
     assert [row.text for row in rows] == ["declared", "x", "in tick", "x"]
+
+
+@pytest.mark.parametrize("is_hint", [False, True])
+@pytest.mark.parametrize("basis", [None, *CodeBasis])
+def test_the_row_above_an_excerpt_explains_its_mark(basis: CodeBasis | None, is_hint: bool) -> None:
+    found = record(replace(CODE, basis=basis, is_hint=is_hint))
+    for lines in (short_report(found, 80), failure_text(found).splitlines()):
+        place = next(text for text in lines if text.startswith("  code"))
+        mark = next(text for text in lines if " 212  " in text).partition("212")[0].strip()
+        assert (f"({mark} = " in place) if mark else (" = " not in place)
+
+
+@pytest.mark.parametrize(("texts", "marks"), [(["x", "y"], 2), (["x" * 60, "y"], 2), (["x" * 60], 0)])
+def test_lines_are_marked_as_not_run_only_if_one_has_room_to_say_so(texts: list[str], marks: int) -> None:
+    skipped = [replace(line(number, text), has_run=False) for number, text in enumerate(texts, 213)]
+    lines = listing_lines(code(line(212, "z"), *skipped), 4, 80)
+    assert sum(text.lstrip().startswith("-") for text in lines) == marks
+    assert sum("did not run" in text for text in lines) == min(marks, 1)
+    assert len(lines) == 1 + len(texts)

@@ -8,7 +8,7 @@ from raftkit.model import WRONG_STEP
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.defects import Defect, defect_key, findings_in
-from raftkit.report.failure.advised_commands import more_text
+from raftkit.report.failure.advised_commands import more_lines
 from raftkit.report.failure.short_failure import (
     WHOLE,
     Detail,
@@ -21,6 +21,7 @@ from raftkit.report.failure.short_failure import (
 from raftkit.report.failure.source_listing import line_style
 from raftkit.report.files.places import report_json
 from raftkit.report.reported_result import ReportedResult
+from raftkit.report.screen.defect_list import finding_row, why_command
 from raftkit.report.screen.folding import wrap_words
 from raftkit.report.screen.last_screen import ROWS, count_rows, shrunk
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
@@ -28,7 +29,7 @@ from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 LABEL = "finding: "
 LONGEST_HEADLINE = 100
 MOST_REMINDERS = 2
-"""Rows that the findings of failed runs take from the report of the first defect."""
+"""Rows that findings take from the report of the first defect."""
 
 
 def finding_reason(finding: ReportedFinding) -> str:
@@ -72,7 +73,6 @@ def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) 
 
 def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
     """Return all that a summary says of a finding."""
-    more = more_text(finding.record)
     failure = finding.record.failure
     head_has_title = failure.kind == WRONG_STEP and short_headline(failure.summary) in finding_sentence(
         finding
@@ -80,49 +80,58 @@ def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Deta
     return [
         *finding_head(finding, width, runs),
         *short_report(finding.record, width, detail, has_title=not head_has_title),
-        *([f"  more    {more}"] if more else []),
+        *more_lines(finding.record),
     ]
 
 
 def closing_findings(
-    found: Sequence[ReportedFinding], runs: int, below: Sequence[str], width: int
+    found: Sequence[ReportedFinding], runs: int, below: Sequence[str], width: int, *, is_verbose: bool = False
 ) -> list[str]:
-    """Return all reports, the one to start with last. That one fits a screen with the lines ``below``."""
+    """Return a line for each other finding, and the report of the first, which fits a screen with ``below``."""
     first, *others = found
-    above = [line for each in reversed(others) for line in (*finding_report(each, runs, width), "")]
-
-    def last(detail: Detail, listed: int) -> list[str]:
-        names = [
-            " ".join(
-                filter(None, ["also found, above:", short_place(each.record.failure), headline(each.record)])
-            )
-            for each in others
-        ]
-        return [
-            *finding_report(first, runs, width, detail),
-            *(shorten(name, width) for name in names[:listed]),
-        ]
-
-    return [*above, *shrunk(last, width, ROWS - count_rows(below, width))]
+    above: list[str] = []
+    for finding in others:
+        if is_verbose or not why_command(finding.record):
+            above += [*finding_report(finding, runs, width), ""]
+    if others:
+        above.append("other findings:")
+    listed = [finding_row("  ", finding.record, width) for finding in others]
+    closing = shrunk(
+        lambda detail, _: finding_report(first, runs, width, detail),
+        width,
+        ROWS - count_rows(below, width),
+        count_rows(listed, width),
+    )
+    return [*above, *listed, *closing]
 
 
 def beside_defects(
-    checks: CheckSummary, defects: Sequence[Defect], width: int
+    checks: CheckSummary, defects: Sequence[Defect], width: int, *, is_verbose: bool = False
 ) -> tuple[list[str], list[str]]:
-    """Return the lines above and below the reports of defects. A finding at a defect's line needs no second report."""
+    """Return the lines on findings that stand above the defects, and those below. Each finding has one line."""
     failed = {defect_key(defect.shown) for defect in defects}
-    others = [each for each in checks.findings if defect_key(each.record) not in failed]
-    above = [line for each in reversed(others) for line in (*finding_report(each, checks.runs, width), "")]
-    below = finding_head((others or checks.findings)[0], width, checks.runs) if checks.findings else []
-    in_reports = [step.code for defect in defects if (step := shown_finding(defect.shown.failure))]
-    in_failed_runs = [
-        record
-        for record in findings_in(defects, [each.record for each in checks.findings])
-        if record.failure.code not in in_reports
-    ]
-    for record in reversed(in_failed_runs):
-        above += [*failed_run_report(record, width), ""]
-    return above, [*below, *_reminders(in_failed_runs, width)]
+    above: list[str] = []
+    # A finding at a defect's line needs no second report. But the last line counts it, so it is listed, after the rest.
+    of_passed_runs = sorted(checks.findings, key=lambda finding: defect_key(finding.record) in failed)
+    for finding in of_passed_runs:
+        is_known = defect_key(finding.record) in failed
+        if not is_known and (is_verbose or not why_command(finding.record)):
+            above += [*finding_report(finding, checks.runs, width), ""]
+
+    records = [finding.record for finding in of_passed_runs]
+    in_report = shown_finding(defects[0].shown.failure) if defects else None
+    for record in findings_in(defects, [finding.record for finding in checks.findings]):
+        if in_report and record.failure.code == in_report.code:
+            continue
+        records.append(record)
+        if is_verbose or not why_command(record):
+            above += [*failed_run_report(record, width), ""]
+
+    rows = [finding_row(LABEL, record, width) for record in records]
+    if len(rows) <= MOST_REMINDERS:
+        return above, rows
+    below, rest = rows[: MOST_REMINDERS - 1], rows[MOST_REMINDERS - 1 :]
+    return [*above, *rest], [*below, f"{LABEL}{len(rest)} more; see above"]
 
 
 def failed_run_report(record: ReportedResult, width: int) -> list[str]:
@@ -136,19 +145,6 @@ def failed_run_report(record: ReportedResult, width: int) -> list[str]:
         *rows_below_title(record, width),
         f"  repeat  {sanitize_line(record.repeat)}",
     ]
-
-
-def _reminders(records: Sequence[ReportedResult], width: int) -> list[str]:
-    """Name the findings whose reports have scrolled away."""
-    named = records if len(records) <= MOST_REMINDERS else records[: MOST_REMINDERS - 1]
-    lines = [
-        shorten(f"{LABEL}{short_place(each.failure)}  {headline(each)}; see above", width) for each in named
-    ]
-    return (
-        lines
-        if len(named) == len(records)
-        else [*lines, f"{LABEL}{len(records) - len(named)} more; see above"]
-    )
 
 
 def with_style(text: str) -> tuple[str, str]:

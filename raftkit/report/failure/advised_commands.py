@@ -49,6 +49,12 @@ def more_text(record: ReportedResult) -> str:
     return ", ".join(f"`{commands[name]}`" for name in names if name in commands)
 
 
+def more_lines(record: ReportedResult) -> list[str]:
+    """Return the row ``more``, or no line if nothing of the failure is kept."""
+    text = more_text(record)
+    return [f"  more    {text}"] if text else []
+
+
 def with_argument(text: str, argument: str | None) -> str:
     """Let the commands in a sentence name their failure. If it is not kept, their clause is left out."""
     if argument is None:

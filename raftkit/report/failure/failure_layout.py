@@ -12,7 +12,12 @@ from raftkit.report.failure.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.failure.field_facts import fact_lines
 from raftkit.report.failure.needs import Needs
 from raftkit.report.failure.service_rows import call_rows, is_symptom
-from raftkit.report.failure.source_listing import code_place, listing_lines, with_paths, with_whole_function
+from raftkit.report.failure.source_listing import (
+    listing_lines,
+    place_with_legend,
+    with_paths,
+    with_whole_function,
+)
 from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.screen.folding import wrap_words
@@ -160,7 +165,7 @@ def code_lines(code: Code | None, implementation: str, label: str, width: int | 
         return []
     code = with_paths(code, implementation, relative_path)
     below_label = len(label) - len(label.lstrip()) + 2
-    return [label + code_place(code), *listing_lines(code, len(label), width, below_label)]
+    return [label + place_with_legend(code), *listing_lines(code, len(label), width, below_label)]
 
 
 def noticed_elsewhere(failure: Failure) -> str:

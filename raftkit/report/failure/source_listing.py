@@ -39,6 +39,7 @@ HINT_WORDS = "it was observed here"
 """In place of the words for a proved step."""
 _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
 """Only the line of a proved step gets ``>``, and that of a hint ``?``. No run can prove where missing code belongs."""
+_MEANINGS = {">": "the wrong step", "?": "seen here, may be fine", "!": "it stopped; the bug may be earlier"}
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")
@@ -71,6 +72,16 @@ def code_place(code: Code) -> str:
         words = "code for this may belong here"
     basis = f" ({words})" if words else ""
     return sanitize_line(f"{code.file}:{code.line}{function}{basis}")
+
+
+def place_with_legend(code: Code) -> str:
+    """Return the row above a listing, which also explains the mark: ``raft.py:212 (> = the wrong step)``."""
+    mark = next((row.mark for row in listing(code) if row.is_blamed), None)
+    if mark is None:
+        return code_place(code)
+    meaning = BASIS_WORDS[CodeBasis.WAIT] if code.basis is CodeBasis.WAIT else _MEANINGS[mark]
+    bare = replace(code, basis=None, is_hint=False)
+    return f"{code_place(bare)} ({mark} = {meaning})"
 
 
 def _mark(code: Code) -> str:
@@ -188,7 +199,7 @@ def listing_lines(code: Code, margin: int, width: int | None, least_margin: int 
         default=0,
     )
     lines: list[tuple[str, str]] = []
-    for row in rows:
+    for row in _with_skips_explained(rows, room):
         if row.number is not None:
             first, *others = _row_texts(row, column, room)
             lines += [(f"{NOT_RUN_MARK if row.is_skipped else row.mark} {row.number:>{digits}}", first)]
@@ -198,6 +209,16 @@ def listing_lines(code: Code, margin: int, width: int | None, least_margin: int 
         else:  # a gap needs no row of its own after a row without a number
             lines.append((GAP, "" if lines[-1][0] else lines.pop()[1]))
     return [f"{'':{margin}}{gutter:>{digits + 2}}  {text}".rstrip() for gutter, text in lines]
+
+
+def _with_skips_explained(rows: list[ListingRow], room: int) -> list[ListingRow]:
+    """Make sure that "did not run" stands beside a line with that mark. If no such line has room, drop the marks."""
+    roomy = [row for row in rows if row.is_skipped and cells.width(row.text + _RULE + NOT_RUN) <= room]
+    if not roomy:
+        return [replace(row, is_skipped=False, values="") if row.is_skipped else row for row in rows]
+    if any(row.values == NOT_RUN for row in roomy):
+        return rows
+    return [replace(row, values=NOT_RUN) if row is roomy[0] else row for row in rows]
 
 
 def _row_texts(row: ListingRow, column: int, room: int) -> list[str]:

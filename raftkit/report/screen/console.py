@@ -17,7 +17,7 @@ from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
 from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.report.ending import CommandEnding, Counts, count_texts, skipped_texts
-from raftkit.report.failure.advised_commands import more_text, with_argument
+from raftkit.report.failure.advised_commands import more_lines, with_argument
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen import lab_output
 from raftkit.report.screen.lab_output import LEGEND, heading
@@ -361,7 +361,8 @@ class Console:
         from raftkit.report.checks.finding_text import closing_findings, with_style
         from raftkit.report.screen.last_screen import COLUMNS
 
-        for line in closing_findings(checks.findings, checks.runs, below, self._screen.width or COLUMNS):
+        width = self._screen.width or COLUMNS
+        for line in closing_findings(checks.findings, checks.runs, below, width, is_verbose=self._in_full):
             self._screen.line(*with_style(line))
 
     def _print_defects(
@@ -393,12 +394,15 @@ class Console:
             notes.append(f"the implementation printed {printed:,} lines; -v shows them")
         for line in ["", *notes, ""] if notes else [""]:
             screen.line(line, "yellow")
-        reports, reminder = beside_defects(checks, defects, screen.width or COLUMNS)
+        reports, reminder = beside_defects(checks, defects, screen.width or COLUMNS, is_verbose=self._in_full)
         for line in reports:
             screen.line(*with_style(line))
         below = [*reminder, *below]
-        more = [f"  more    {text}"] if (text := more_text(defects[0].shown)) else []
-        for line in [*closing_lines(defects, counts, [*more, *below], screen.width, self._height), *more]:
+        more = more_lines(defects[0].shown)
+        closing = closing_lines(
+            defects, counts, [*more, *below], screen.width, self._height, is_verbose=self._in_full
+        )
+        for line in [*closing, *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
         for line in reminder:
             screen.line(*with_style(line))

@@ -1,16 +1,16 @@
-"""The end of a run with failures: a line for each defect, and the report to start with.
+"""The end of a run with failures: the report of the defect to fix first, and a line for each of the others.
 
 ::
 
-    2 defects, 8 failed tests
-      1  persist saves nothing yet             raft.go:131  7 tests
-      2  no leader within 5 s; no cause found                1 test
-    start with 1
+    other defects:
+      S0 voted twice (raft.go:212)  TestPersist12C +2  raftkit why k7x2m
+      TooManyRPCs                   TestCount2B        raftkit why b3n9d
+    3 defects, 11 failed tests; fix this first: persist saves nothing yet
     TermNotSaved: S2 acted in term 4 without saving it
       cause   ...
 
-Readers see only the rows that their terminal has. So these lines shrink until they fit, and the other reports stand
-above them.
+Readers see only the rows that their terminal has. So the report shrinks until it fits, together with the end of the
+list.
 """
 
 from bisect import bisect_left
@@ -20,16 +20,9 @@ from dataclasses import replace
 from raftkit.course.names import rename_tests
 from raftkit.report.defects import Defect
 from raftkit.report.ending import Counts
-from raftkit.report.failure.short_failure import (
-    NO_CAUSE,
-    WHOLE,
-    Detail,
-    headline,
-    lacks_cause,
-    short_place,
-    short_report,
-)
+from raftkit.report.failure.short_failure import WHOLE, Detail, headline, short_report
 from raftkit.report.log_view import cells
+from raftkit.report.screen.defect_list import defect_rows, why_command
 from raftkit.report.screen.folding import fit
 from raftkit.support.text import pluralize, shorten
 
@@ -37,11 +30,8 @@ COLUMNS, ROWS = 80, 24
 """The smallest usual terminal. A pipe gets the same lines, since its end is mostly read on a terminal."""
 SPARE_ROWS = 2
 """For the shell's prompt, and for the line of ``--watch``."""
-LONGEST_PLACE = 32
-"""Characters of a file's name and a line's number, as in ``raft_install_snapshot.go:1024``."""
-SHORTEST_HEADLINE = 24
-LONG_LIST, SHORT_LIST, SHORTEST_LIST = 12, 3, 2
-"""Rows of the list of defects. Their reports stand above it anyway."""
+LONG_LIST, SHORT_LIST, SHORTEST_LIST = 12, 4, 2
+"""Rows of the list of other defects that stay on the screen. The rest of the list stands above them."""
 USUAL_EXCERPT = 7
 """Further lines of source help less than the list of defects does."""
 SHORT_EXCERPT = 4
@@ -67,34 +57,51 @@ def closing_lines(
     *,
     are_grouped: bool = True,
     has_counts: bool = True,
+    is_verbose: bool = False,
 ) -> list[str]:
-    """Return all reports. The list, the first report and the lines ``below``, which the caller prints, fit a screen.
+    """Return the list of the other defects, and the report of the first.
+
+    That report, the end of the list, and the lines ``below``, which the caller prints, fit a screen.
 
     Args:
         are_grouped: False if their lines were not looked for. One bug may then be several of the ``defects``.
-        has_counts: Whether the first line counts the failures, too.
+        has_counts: Whether the heading counts the failures, too.
+        is_verbose: Whether the other defects get their reports, too, above the list.
     """
     width, noun = width or COLUMNS, "defect" if are_grouped else "symptom"
-    lines: list[str] = []
-    for number, defect in reversed([*enumerate(defects, 1)][1:]):
-        word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else noun
-        lines += [f"{word} {number}", *report(defect, width, WHOLE), ""]
+    first, *others = defects
+    above: list[str] = []
+    for number, defect in enumerate(others, 2):
+        if is_verbose or not why_command(defect.shown):  # without that command, the report would be lost
+            word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else noun
+            above += [f"{word} {number}", *report(defect, width, WHOLE), ""]
+    has_only_defects = all(map(_is_defect, others))
+    if others:
+        above.append(f"other {noun}s:" if has_only_defects else "other results:")
+
+    heading = _heading(defects, _counts_text(defects, counts, noun, has_counts=has_counts), width)
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
-
-    heading = _counts_text(defects, counts, noun, has_counts=has_counts)
-
-    def last(detail: Detail, listed: int) -> list[str]:
-        return [*_overview(defects, heading, listed, width), *report(defects[0], width, detail)]
-
-    return [*lines, *shrunk(last, width, rows)]
+    listed = defect_rows(others, width)
+    closing = shrunk(
+        lambda detail, _: [heading, *report(first, width, detail)], width, rows, count_rows(listed, width)
+    )
+    return [*above, *listed, *closing]
 
 
-def shrunk(lines_for: Callable[[Detail, int], list[str]], width: int, rows: int) -> list[str]:
-    """Return the fullest lines that leave the spare rows free. ``lines_for`` also gets the rows for a list."""
+def shrunk(
+    lines_for: Callable[[Detail, int], list[str]], width: int, rows: int, list_rows: int = 0
+) -> list[str]:
+    """Return the fullest lines that leave the spare rows free.
+
+    Args:
+        lines_for: Gets the detail, and the number of rows that a list may keep on the screen.
+        list_rows: The length of a list that the caller prints above these lines.
+    """
     room = rows - SPARE_ROWS
 
     def fits(step: tuple[Detail, int]) -> bool:
-        return count_rows(lines_for(*step), width) <= room
+        _, most_listed = step
+        return count_rows(lines_for(*step), width) + min(list_rows, most_listed) <= room
 
     steps = [*_ever_shorter()]
     lines = lines_for(*steps[bisect_left(steps, True, hi=len(steps) - 1, key=fits)])
@@ -111,7 +118,7 @@ def _ever_shorter() -> Iterator[tuple[Detail, int]]:
     yield (detail := replace(detail, has_context=False)), LONG_LIST
     for source in range(WHOLE.source, USUAL_EXCERPT - 1, -1):
         yield (detail := replace(detail, source=source)), LONG_LIST
-    yield from ((detail, listed) for listed in (6, 4, SHORT_LIST))
+    yield from ((detail, listed) for listed in (8, 6, SHORT_LIST))
     yield (detail := replace(detail, fields=2)), SHORT_LIST
     yield (detail := replace(detail, prose=3, fields=1)), SHORT_LIST
     yield (detail := replace(detail, has_fields_beside_advice=False)), SHORT_LIST
@@ -138,9 +145,14 @@ def count_rows(lines: Sequence[str], width: int) -> int:
     return sum(max(1, -(-cells.width(row) // width)) for row in rows)
 
 
+def _is_defect(defect: Defect) -> bool:
+    """Whether it counts as one: inconclusive results and the total limit are only listed with the defects."""
+    return not (defect.is_inconclusive or defect.is_total_limit)
+
+
 def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str, *, has_counts: bool) -> str:
     """Return ``2 defects, 8 failed tests``, with the numbers of the last line."""
-    found = sum(not (defect.is_inconclusive or defect.is_total_limit) for defect in defects)
+    found = sum(map(_is_defect, defects))
     results = (each.result for defect in defects for each in (*defect.records, *defect.likely))
     tests = {result.id for result in results if result.verdict.is_failure}
     unit = (
@@ -157,35 +169,13 @@ def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str, *, has_co
     return text
 
 
-def _overview(defects: Sequence[Defect], text: str, most: int, width: int) -> Iterator[str]:
-    """The heading's ``text``, and a list of at most so many rows. A single defect needs no list."""
-    if len(defects) == 1:
-        code = defects[0].shown.failure.code
-        yield shorten(f"{text}: {headline(defects[0].shown)}", width) if code and code.headline else text
-        return
-    yield text
-    listed = defects if len(defects) <= most else defects[: most - 1]
-    yield from _table(listed, width)
-    if len(listed) < len(defects):
-        yield f"     and {len(defects) - len(listed)} more, above"
-    yield "start with 1"
-
-
-def _end_of(place: str) -> str:
-    return place if len(place) <= LONGEST_PLACE else f"…{place[1 - LONGEST_PLACE :]}"
-
-
-def _table(defects: Sequence[Defect], width: int) -> Iterator[str]:
-    places = [_end_of(short_place(defect.shown.failure)) for defect in defects]
-    tests = [pluralize(len(each.tests), "test") for each in defects]
-    place_width, tests_width = max(map(len, places)), max(map(len, tests))
-    room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), SHORTEST_HEADLINE)
-    texts = []
-    for defect, place in zip(defects, places, strict=True):
-        ending = f"; {NO_CAUSE}" if lacks_cause(defect.shown.failure) else ""
-        own_room = room if place else room + place_width + 2  # the place's column is free
-        texts.append(shorten(headline(defect.shown), own_room - len(ending)) + ending)
-    text_width = min(room, max(map(len, texts)))
-    for number, (text, place, count) in enumerate(zip(texts, places, tests, strict=True), 1):
-        start = f"{text:<{text_width}}  {place}" if place else text
-        yield f"{number:>3}  {start:<{text_width + 2 + place_width}}  {count}"
+def _heading(defects: Sequence[Defect], counts_text: str, width: int) -> str:
+    """Return the line above the full report: the counts, and that defect in a few words."""
+    first = defects[0]
+    text = counts_text
+    if sum(map(_is_defect, defects)) > 1:
+        text += "; fix this first"
+    code = first.shown.failure.code
+    if code and code.headline:
+        return shorten(f"{text}: {headline(first.shown)}", width)
+    return text

@@ -6,7 +6,7 @@ outside, as in the world of a Go lab. The verdict is that of Go's ``testing``. A
 from a second run (``tracing/``).
 
 ``single_run.py`` makes one run, and ``deciding_run.py`` says which runs a seed needs for its verdict.
-``complaints.py`` says what a tester's error message proves. What a run's folder keeps, and its replay, are in
+``course/complaints.py`` says what a tester's error message proves. What a run's folder keeps, and its replay, are in
 ``raftkit/runs/gotest/``.
 """
 

@@ -11,11 +11,11 @@ RPCs and measure speed.
 import re
 from pathlib import Path
 
+from raftkit.course.complaints import is_wrong_at_any_pace
 from raftkit.course.go.course_files import is_course_file
 from raftkit.model import Failure, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.model.slow_places import INCONCLUSIVE
-from raftkit.runner.gotest.complaints import is_wrong_at_any_pace
 from raftkit.runner.gotest.go_test_output import GoTestOutput
 from raftkit.runner.gotest.goroutines import read_stacks
 from raftkit.runner.gotest.verdict import Ending

@@ -8,10 +8,10 @@ the tester's last change to the network. A call counts as stuck if, at the test'
 least 2 s and twice as long as any call that returned.
 """
 
+from raftkit.course.complaints import kind_meant
 from raftkit.model import MS, SECOND, WRONG_STEP, Clock, Result
 from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
-from raftkit.runner.gotest.complaints import kind_meant
 from raftkit.support.explaining_limits import AFTER_STEP_NS
 
 TRACED_KINDS = ("TestFailed", "Panic", "FatalError", "ProcessDied", "TestLimitExceeded")

@@ -74,10 +74,19 @@ class TestReport(msgspec.Struct):
         return self.verdict not in _FINE
 
 
+class RunOfDefect(msgspec.Struct, frozen=True):
+    """A test and a seed that have a defect."""
+
+    id: str = "?"
+    seed: int = 0
+
+
 class DefectReport(msgspec.Struct):
     """A defect in a run's report, with the folder of the failure that shows it."""
 
     folder: str = ""
+    tests: tuple[RunOfDefect, ...] = ()
+    likely: tuple[RunOfDefect, ...] = ()
 
 
 class FindingReport(TestReport):

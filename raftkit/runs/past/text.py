@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from textwrap import wrap
@@ -14,19 +16,21 @@ from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.finding_text import finding_rate
-from raftkit.report.ending import RunVerdict, count_texts, skipped_texts, verdict_word
-from raftkit.report.failure.advised_commands import with_argument
+from raftkit.report.ending import Counts, RunVerdict, count_texts, skipped_texts, verdict_word
+from raftkit.report.failure.advised_commands import more_lines, with_argument
 from raftkit.report.failure.decided import load_decided
 from raftkit.report.failure.failure_layout import LABEL_WIDTH, decided_lines, failure_text
 from raftkit.report.failure.needs import load_needs
 from raftkit.report.failure.server_logs import server_logs
 from raftkit.report.failure.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.report.reported_result import ReportedResult, repeat_stored
-from raftkit.report.screen.last_screen import COLUMNS, shrunk
+from raftkit.report.screen.defect_list import finding_row, why_command
+from raftkit.report.screen.last_screen import COLUMNS, closing_lines, shrunk
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
+from raftkit.runs.past.stored_defects import stored_defects
 from raftkit.support.paths import OUTPUT_FILE, relative_path
 from raftkit.support.run_names import (
     run_argument,
@@ -154,12 +158,29 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     yield ""
     yield from report.side_failure.lines() if report.side_failure else ()
     yield from map(sanitize_line, report.excused_parts)
-    for test in report.tests:
-        if run.case in ("", test.name):
-            yield from _test_text(run, run.load_test(test) if test.has_failed else test, width)
-    for finding in report.findings:
-        if run.case in ("", finding.name):
-            yield from _finding_text(run, finding, report.checked_runs, width)
+    listed = [test for test in report.tests if run.case in ("", test.name)]
+    tests = [run.load_test(test) if test.has_failed else test for test in listed]
+    failed = [replace(_record(run, test), folder=test.name) for test in tests if test.has_failed]
+    defects = stored_defects(report.defects, failed)
+    findings = [finding for finding in report.findings if run.case in ("", finding.name)]
+
+    # The failures of a single defect have their whole texts. Several defects end as the run's command did.
+    for test in tests:
+        yield _test_line(test)
+        if test.has_failed and len(defects) == 1:
+            yield from _indented_failure(run, test, width)
+    for finding in findings:
+        yield _finding_line(finding, report.checked_runs)
+        record = _record(run, run.load_test(finding))
+        if (failed or finding is not findings[0]) and why_command(record):
+            yield finding_row(_INDENT, record, width or COLUMNS)
+        else:
+            yield from _indented_failure(run, run.load_test(finding), width)
+    if len(defects) > 1:
+        verdicts = Counter(record.result.verdict for record in failed)
+        failures = Counts.of(verdicts, excused=0, missing=0)
+        more = more_lines(defects[0].shown)
+        yield from ("", *closing_lines(defects, failures, more, width, has_counts=False), *more)
 
 
 def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
@@ -232,23 +253,18 @@ def _is_worth_a_search(test: TestReport) -> bool:
     return not recipe.mode.isolate and recipe.implementation.spec.partition(":")[0].endswith(".py")
 
 
-def _test_text(run: SavedRun, test: TestReport, width: int | None) -> Iterator[str]:
+def _test_line(test: TestReport) -> str:
     verdict = sanitize_line(test.verdict).replace("_", " ").upper()
     line = f"{verdict:<10}  {sanitize_line(test.id)}  seed {test.seed}  {test.lab_seconds:.1f} s virtual"
-    yield line if test.has_failed else f"{line}  {sanitize_line(test.title)}"
-    if test.has_failed:
-        yield from _indented_failure(run, test, width)
+    return line if test.has_failed else f"{line}  {sanitize_line(test.title)}"
 
 
-def _finding_text(
-    run: SavedRun, finding: FindingReport, checked_runs: int, width: int | None
-) -> Iterator[str]:
+def _finding_line(finding: FindingReport, checked_runs: int) -> str:
     seed = f"seed {finding.seed}"
     if finding.condition or finding.slow_places:
         seed += f" with {(finding.condition or Harshness.SLOW_PLACES).words}"
     rate = finding_rate(finding.count, finding.among or checked_runs, checked_runs)
-    yield f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
-    yield from _indented_failure(run, run.load_test(finding), width)
+    return f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
 
 
 def _indented_failure(run: SavedRun, test: TestReport, width: int | None) -> Iterator[str]:

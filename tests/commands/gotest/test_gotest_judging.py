@@ -3,9 +3,9 @@
 import pytest
 from go_reading import reader
 
+from raftkit.course.complaints import is_wrong_at_any_pace, kind_meant
 from raftkit.explain.standstill import who_stood_still
 from raftkit.model import SECOND, Failure
-from raftkit.runner.gotest.complaints import is_wrong_at_any_pace, kind_meant
 from raftkit.runner.gotest.last_words import testers_last_words as last_words
 from raftkit.runner.gotest.tracing.judging import Judge
 from raftkit.trace import (

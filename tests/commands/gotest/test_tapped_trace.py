@@ -6,10 +6,10 @@ import msgspec
 import pytest
 
 from raftkit.cluster.network import NameTranslator
+from raftkit.course.complaints import OWN_CHECK
 from raftkit.model import SCHEDULE, SECOND, Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.failure.short_failure import cause_of
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.gotest.complaints import OWN_CHECK
 from raftkit.runner.gotest.notes import SHARED_FILE, TAPS_AT
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.tracing import taps

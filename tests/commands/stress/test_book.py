@@ -190,10 +190,13 @@ def test_groups_with_one_line_are_one_defect_and_why_begins_with_it(progress):
         put(progress, structs.replace(failed, broke=FailureSignature(kind=kind, summary="x")))
     progress.write_run()
     lines = [line for line, _ in summary_lines(progress)]
-    assert lines[lines.index("start with 1") + 1] == "1 ×  One: x"
+    assert lines[lines.index("2 defects; fix this first") + 1] == "1 ×  One: x"
     assert ["also", "1", "×", "Other:", "x"] in map(str.split, lines)
-    assert "2 defects" in lines
     assert SavedRun(progress.folder).selected_test == "Test1-103"
+    assert [[run.seed for run in defect.tests] for defect in SavedRun(progress.folder).report.defects] == [
+        [103, 104],
+        [100, 101, 102],
+    ]
 
 
 def test_a_narrow_screen_gets_no_broken_rows(progress):
@@ -262,7 +265,7 @@ def test_failures_whose_lines_were_not_looked_for_are_not_called_several_defects
         put(progress, entry(seed, Verdict.FAILED, folder=f"Test0-{seed}", broke=broke))
     progress.lacks_causes = lacks_causes
     lines = [line for line, _ in summary_lines(progress)]
-    assert head in lines
+    assert head in [line.partition(";")[0] for line in lines]
     assert any(line.startswith("to find a line: raftkit why ") for line in lines) == ("symptom" in head)
 
 

@@ -166,7 +166,10 @@ def test_a_stress_run_counts_what_it_does_not_list(raftkit, runs: Path) -> None:
     assert line.endswith("TestA2A-7: term 2 has 2 leaders (and 11 more)")
     assert said[2] == "verdict  FAIL  48 of 60 passed"
     assert "listed   2 of these runs: those whose files were kept" in said
-    assert "      repeat     raftkit test TestB2A --seed 7" in said
+    assert (
+        "      repeat     raftkit test TestB2A --seed 7"
+        in raftkit("runs", "show", f"{folder.name}/TestB2A").out
+    )
 
 
 def make_hunt(tests: list[dict[str, Any]], verdict: str, *reasons: str) -> str:

@@ -5,11 +5,11 @@ Many working Rafts break a rule now and then without any effect. So a rule count
 
 from collections.abc import Iterable, Sequence
 
+from raftkit.course.complaints import UNKNOWN
 from raftkit.explain.server_names import short_headline
 from raftkit.explain.service import ClerkOperation
 from raftkit.model import paper_rules, seconds
 from raftkit.model.failure_kinds import rule_of
-from raftkit.runner.gotest.complaints import UNKNOWN
 from raftkit.runner.gotest.tracing.layout import title_of
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.trace import Event

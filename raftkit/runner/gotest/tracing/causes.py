@@ -6,6 +6,16 @@ from functools import lru_cache, partial
 
 from msgspec import structs
 
+from raftkit.course.complaints import (
+    OF_APPLIES,
+    OF_SNAPSHOTS,
+    UNKNOWN,
+    is_wrong_at_any_pace,
+    kind_meant,
+    server_meant,
+    term_meant,
+    without_suite,
+)
 from raftkit.course.go.syntax import GoFile
 from raftkit.explain.analysis import advice_in_order, as_hint
 from raftkit.explain.by_kind import WRONG_VALUE
@@ -32,16 +42,6 @@ from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import is_overdue, rule_of
 from raftkit.report.failure.crash_rows import own_frames
 from raftkit.report.failure.short_failure import cause_of
-from raftkit.runner.gotest.complaints import (
-    OF_APPLIES,
-    OF_SNAPSHOTS,
-    UNKNOWN,
-    is_wrong_at_any_pace,
-    kind_meant,
-    server_meant,
-    term_meant,
-    without_suite,
-)
 from raftkit.runner.gotest.traceable import AFTER_RULE_NS
 from raftkit.runner.gotest.tracing.broken_rules import bears_on_complaint
 from raftkit.runner.gotest.tracing.judging import Objection

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from raftkit.course.complaints import OWN_CHECK, service_kind_meant
 from raftkit.explain.failure import from_trace
 from raftkit.explain.go_words import go_text
 from raftkit.explain.service import (
@@ -30,7 +31,6 @@ from raftkit.model import (
     Verdict,
 )
 from raftkit.model.evidence import Evidence
-from raftkit.runner.gotest.complaints import OWN_CHECK, service_kind_meant
 from raftkit.runner.gotest.traceable import early_stops
 from raftkit.runner.gotest.tracing.answers import wrong_history
 from raftkit.runner.gotest.tracing.broken_rules import missed_writes, touched_index, unrelated_rule

@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 from raftkit.cluster.network import NameTranslator
+from raftkit.course.complaints import kind_meant
 from raftkit.model import NotJudged, Result, schedules, skipped_checks_of
 from raftkit.model.promise import PromiseKind
 from raftkit.oracles import Record
 from raftkit.runner.gotest.check_names import APPLIED_IN_ORDER, all_checks, message_checks
-from raftkit.runner.gotest.complaints import kind_meant
 from raftkit.runner.gotest.traceable import is_broken_rule
 from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.copies import Rerun, TappedCopies

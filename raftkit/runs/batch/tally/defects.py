@@ -95,6 +95,15 @@ class BatchDefects:
         ]
         self.defects = find_defects(record for _, record in self._records)
 
+    def kept_runs(self, defect: Defect) -> list[Entry]:
+        """Return the runs with a folder that have a defect, or likely have it."""
+        own = {id(record) for record in (*defect.records, *defect.likely)}
+        runs: dict[str, Entry] = {}
+        for group, record in self._records:
+            if id(record) in own:
+                runs |= {entry.folder: entry for entry in group.kept or group.first if entry.folder}
+        return list(runs.values())
+
     def symptoms(self, defect: Defect) -> list[Group]:
         """Return one group for each way in which a defect has shown itself, that of the shown failure first."""
         groups = {id(record): group for group, record in self._records}

@@ -13,6 +13,7 @@ import msgspec
 from raftkit.model import SideFailure, Verdict, schedules
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.checks.finding_text import finding_listing
+from raftkit.report.defects import Defect
 from raftkit.report.ending import CommandEnding, Counts
 from raftkit.report.excused_parts import ExcusedParts
 from raftkit.report.files.json_report import VERSIONS
@@ -324,12 +325,19 @@ class RunProgress:
         if self.is_under_way:
             report["pid"] = os.getpid()
         else:
-            report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
+            found = self.find_defects()
+            report["defects"] = [self._defect_listing(found, defect) for defect in found.defects]
         if (extent := self.findings.extent).lines():
             report["checked"] = extent.as_json()
             report["checked_runs"] = self.findings.runs
             report["findings"] = [finding_listing(each) for each in self.list_findings()]
         return encode_json(report | corrections) + b"\n"
+
+    def _defect_listing(self, found: BatchDefects, defect: Defect) -> dict[str, Any]:
+        runs = [
+            {"id": self.spec.test(entry.test).id, "seed": entry.seed} for entry in found.kept_runs(defect)
+        ]
+        return {"folder": defect.shown.folder, "tests": runs}
 
     def _listing(self, entry: Entry) -> dict[str, Any]:
         test = self.spec.test(entry.test)

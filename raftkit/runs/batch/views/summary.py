@@ -144,12 +144,18 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     below = [*rate, *checked, *lines, (in_one_row(last[0], width), ending.style)]
     if not found.defects:
         closing = closing_findings(
-            checks.findings, checks.runs, [text for text, _ in below], width or COLUMNS
+            checks.findings,
+            checks.runs,
+            [text for text, _ in below],
+            width or COLUMNS,
+            is_verbose=progress.is_verbose,
         )
         yield from map(with_style, closing)
         yield from below
         return
-    reports, reminder = beside_defects(checks, found.defects, width or COLUMNS)
+    reports, reminder = beside_defects(
+        checks, found.defects, width or COLUMNS, is_verbose=progress.is_verbose
+    )
     yield from map(with_style, reports)
     below[:0] = map(with_style, reminder)
     caveat = _without_causes(found.defects) if progress.lacks_causes else []
@@ -163,6 +169,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         report=report,
         are_grouped=not caveat,
         has_counts=False,
+        is_verbose=progress.is_verbose,
     )
     for text in closing:
         yield text, "bold" if text and not text.startswith(" ") else line_style(text)

@@ -5,6 +5,7 @@ from dataclasses import replace
 from enum import Enum, auto
 
 from raftkit.model import Explanation, Failure, paper_rules
+from raftkit.model.failure_kinds import Trait, has_trait
 
 UNKNOWN = "CheckFailed"
 
@@ -101,6 +102,11 @@ def term_meant(failure: Failure) -> int | None:
 def service_kind_meant(failure: Failure) -> str:
     """The same for the tester of a lab above Raft. Its clerks' wrong answers are found in the trace instead."""
     return next((kind for kind, _ in _meanings(failure) if kind in _OF_SERVICES), UNKNOWN)
+
+
+def is_about_budget(failure: Failure) -> bool:
+    """Whether a complaint is about a count of RPCs, a size, or the speed of a service."""
+    return any(kind == "TooSlow" or has_trait(kind, Trait.BUDGET) for kind, _ in _meanings(failure))
 
 
 def is_wrong_at_any_pace(failure: Failure) -> bool:
