@@ -1,4 +1,5 @@
-"""Why a run failed. ``failure.py`` is the entry, and has the finders of causes in their order:
+"""Why a run failed. ``failure.py`` is the entry, and has the finders in their order. ``analysis.py`` decides which of
+their results is the cause and which a hint, and keeps them from changing the failure's own facts.
 
 - ``story.py`` needs only the trace, which ``history.py`` indexes. ``from_trace/`` proposes causes, ``by_kind.py`` says
   which of these are asked, and ``cause.py`` checks each proposal. ``moments/`` tells what led to the failure, and

@@ -127,11 +127,9 @@ def add_cause(analysis: Analysis, cause: Cause, failure: Failure, history: RunHi
 def as_hint(failure: Failure) -> Failure:
     """Return an explained failure with its cause as a hint, for the report of another failure in the same run."""
     known = failure.explanation
-    if known is None or not known.broken_by:
-        return failure
-    text = ". ".join(filter(None, (known.broken_by, known.added_hint)))
-    known = replace(known, broken_by=text, added_hint="", is_proved=False)
-    return replace(failure, explanation=known, code=_as_hint(failure.code))
+    return replace(
+        failure, explanation=known and replace(known, is_proved=False), code=_as_hint(failure.code)
+    )
 
 
 def advice_in_order(for_fact: str, for_hint: str) -> str:
@@ -140,6 +138,8 @@ def advice_in_order(for_fact: str, for_hint: str) -> str:
         return for_fact or for_hint
     if for_hint in for_fact:
         return for_fact
+    if for_hint.startswith(for_fact):
+        return for_hint
     return f"{for_fact.removesuffix('.')}. For the hint: {for_hint}"
 
 
@@ -180,12 +180,14 @@ def _with_added_hint(analysis: Analysis, hint: Hint) -> Analysis:
 
 
 def _with_addition(analysis: Analysis, addition: Cause) -> Analysis:
-    """Add the story or the line of a result that names no cause."""
+    """Add the story, the line or the advice of a result that names no cause. These are about the failure itself."""
     known = _with_story(analysis.explanation, addition)
     analysis = replace(
         analysis,
-        explanation=replace(known, waits=addition.waits or known.waits),
-        advice=advice_in_order(analysis.advice, addition.advice),
+        explanation=replace(
+            known, waits=addition.waits or known.waits, own_advice=addition.advice or known.own_advice
+        ),
+        advice=addition.advice or analysis.advice,
     )
     if addition.code is None:
         return analysis

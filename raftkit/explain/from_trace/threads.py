@@ -61,12 +61,17 @@ def misuse(failure: Failure, history: RunHistory, raised: Event | None) -> str:
         return _AWAIT
     if failure.kind not in ("AttributeError", "TypeError"):
         return ""
-    # ``reply.term`` raises such an error if the call has failed, and so has returned None.
-    if raised and "'NoneType'" in failure.summary and (failed := _call_that_just_failed(history, raised)):
-        return (
-            f"check the result: call() returns None if no reply comes, as for the request to S{failed.target}"
-        )
+    if raised and (advice := after_failed_call(failure, _call_that_just_failed(history, raised))):
+        return advice
     return next((advice for words, advice in _ON_MISUSE.items() if words in failure.summary), "")
+
+
+def after_failed_call(failure: Failure, last_message: Event | None) -> str:
+    """Return the advice for an error such as that of ``reply.term``, if the last call has failed and returned None."""
+    is_about_none = failure.kind in ("AttributeError", "TypeError") and "'NoneType'" in failure.summary
+    if not is_about_none or type(last_message) is not RpcFailed:
+        return ""
+    return f"check the result: call() returns None if no reply comes, as for the request to S{last_message.target}"
 
 
 def _call_that_just_failed(history: RunHistory, raised: Event) -> RpcFailed | None:

@@ -14,6 +14,7 @@ from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, Grounds, Hint
+from raftkit.explain.from_trace.threads import after_failed_call
 from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
 from raftkit.explain.instrumented.chain import Chains
 from raftkit.explain.instrumented.deposed_leader import deposed_text, request_of_two_terms
@@ -53,7 +54,10 @@ def causes_in_recording(failure: Failure, history: History, copies: Copies | Non
     own = own_step(history, failure)
     shown = origin_of(history, own) if own else None
     if shown:
-        yield Cause("", (), "", code=shown.code(""), place=shown.step.place)
+        # The trace has no threads, so it misses a failed call if the thread has waited for a lock since.
+        got = shown.step.place.message_at_hand()
+        advice = after_failed_call(failure, got.event if got else None)
+        yield Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
     yield _wrong_step(failure, history, shown, copies)
 
 

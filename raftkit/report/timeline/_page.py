@@ -24,10 +24,10 @@ from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import MOST_FIELD_FACTS, WRONG_STEP, Failure
 from raftkit.report.failure.crash_rows import code_of, stack_beside_code
 from raftkit.report.failure.decided import NOT_THE_BUG, finding, load_decided, steps
-from raftkit.report.failure.failure_layout import other_steps, suite_path
+from raftkit.report.failure.failure_layout import added_hint, other_steps, suite_path
 from raftkit.report.failure.field_facts import fact_lines
 from raftkit.report.failure.service_rows import call_rows
-from raftkit.report.failure.short_failure import NO_CAUSE, cause_of, lacks_cause
+from raftkit.report.failure.short_failure import NO_CAUSE, cause_of, lacks_cause, seen_before_hint
 from raftkit.report.failure.source_listing import code_place, listing
 from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import repeat_stored
@@ -151,18 +151,17 @@ def _cut(value: Any, depth: int = 4) -> Any:
 def _answer(known: Failure) -> dict[str, Any]:
     """Return the cause as the console says it."""
     label, text = cause_of(known)
+    rows = {"label": label, "text": text, "seen": seen_before_hint(known), "hint": added_hint(known)}
     if known.code is None:
         return {
-            "label": label,
-            "text": text,
+            **rows,
             "code": code_of(known),
             "fields": fact_lines(known.fields[:MOST_FIELD_FACTS]),
             "no_cause": NO_CAUSE if lacks_cause(known) else "",
         }
     source = msgspec.to_builtins(listing(known.code))
     return {
-        "label": label,
-        "text": text,
+        **rows,
         "code": code_place(known.code),
         "source": source,
         "fields": fact_lines(known.fields[:MOST_FIELD_FACTS]),

@@ -208,7 +208,11 @@ def test_no_cause_is_named_where_the_trace_is_blind(tmp_path):
 
 @pytest.mark.parametrize(
     ("complaint", "label"),
-    [("term 9 has 2 (>1) leaders", "cause"), ("one(5) failed to reach agreement", "seen")],
+    [
+        ("term 9 has 2 (>1) leaders", "cause"),
+        ("term 3 has 2 (>1) leaders", "hint"),
+        ("one(5) failed to reach agreement", "seen"),
+    ],
 )
 def test_a_wrong_election_is_the_cause_only_of_a_complaint_that_it_bears_on(tmp_path, complaint, label):
     run = tapped(
@@ -217,6 +221,15 @@ def test_a_wrong_election_is_the_cause_only_of_a_complaint_that_it_bears_on(tmp_
     failure = explained(run, complaint, tmp_path)
     assert cause_of(failure)[0] == label
     assert bool(failure.explanation.also_seen) == (label == "seen")
+
+
+@pytest.mark.parametrize(
+    ("complaint", "label"),
+    [("server 0 apply out of order 3", "cause"), ("one(5) failed to reach agreement", "hint")],
+)
+def test_a_gap_in_the_applied_indexes_is_not_the_cause_of_a_timeout(tmp_path, complaint, label):
+    run = tapped(*election(1, 0, 1), taps.StartReturned(0, 0, 0, 5, 1, 1, True), taps.TookCommand(0, 0, 3, 6))
+    assert cause_of(explained(run, complaint, tmp_path))[0] == label
 
 
 LATE_APPLY = taps.TookAfterStop(0, 0, 40, False)

@@ -3,11 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from watching import edited, go_lab, marked, watch
+from watching import edited, go_lab, hint_of, marked, watch
 
 from raftkit.explain.instrumented.delays.timers import silent_senders
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.elections import unelected_leaders
+from raftkit.model import CodeBasis, OracleSet
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import Detail, short_report
 from raftkit.report.files.places import report_json
@@ -182,3 +183,25 @@ def test_a_candidate_that_asks_before_it_notes_its_role_is_not_silent(tmp_path):
     history = watch(raft, "TestAgree", tmp_path).history()
     assert any(write.new == "candidate" for life in history.lives for write in life.writes[Field.ROLE])
     assert [step.text for step in silent_senders(history)] == []
+
+
+def test_a_lost_reply_is_not_called_a_stale_check(tmp_path):
+    unchecked = "            if reply is not None:\n                self._observe_term(reply.term)\n"
+    failure = reported(
+        tmp_path, "2A::TestReElection2A", (unchecked, "            self._observe_term(reply.term)\n")
+    ).failure
+    assert (failure.code.basis, marked(failure)) == (CodeBasis.CRASH, "self._observe_term(reply.term)")
+    assert (failure.explanation.cause, hint_of(failure)) == ("exception", "")
+    assert "call() returns None" in failure.advice
+
+
+def test_a_wrong_entry_is_only_a_hint_for_a_test_that_waits_in_vain(tmp_path):
+    """The violation is proved, but a timeout is about no particular entry."""
+    appends = "self.log.append(entries[index - prev - 1 :])"
+    run = watch(edited(tmp_path, (appends, "pass")), "TestAgree", tmp_path, oracles=OracleSet.LAB)
+    told = run.blamed().explanation
+    assert (run.result.failure.kind, told.cause, told.is_proved) == (
+        "AgreementFailed",
+        "entries_not_stored",
+        False,
+    )

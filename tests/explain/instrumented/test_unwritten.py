@@ -213,3 +213,23 @@ def test_a_to_do_of_the_skeleton_is_found_under_other_names(tmp_path):
     skeleton = (REFERENCE.parents[1] / "skeleton/raft.py").read_text()
     assert marked_line("self", skeleton).startswith("# To do")
     assert marked_line("this", skeleton.replace("self", "this")) == marked_line("again", skeleton)
+
+
+@pytest.mark.slow
+def test_entries_that_another_function_sends_are_not_called_unwritten(tmp_path):
+    """In this run the leader sends only heartbeats, from a function of their own."""
+    heartbeat = """    def _send_heartbeat(self, peer):
+        if self.current_term > 50:
+            self._ship(peer)
+        self._call(peer, "append_entries", AppendEntriesArgs(self.current_term, self._me, 0, 0, [], 0), print)
+
+    def _ship(self, peer):
+        self._send_entries(peer)
+
+    def _on_appended("""
+    path = edited(
+        tmp_path, ("self._send_entries(", "self._send_heartbeat("), ("    def _on_appended(", heartbeat)
+    )
+    failure = watch(path, "TestAgree", tmp_path).blamed()
+    assert failure.explanation.is_hint
+    assert failure.code is None or failure.code.basis is not CodeBasis.UNWRITTEN

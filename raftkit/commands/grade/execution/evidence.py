@@ -193,7 +193,7 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
     )
     return replace(
         failure,
-        explanation=told,
+        explanation=told and replace(told, own_advice=own_paths(told.own_advice, folder)),
         evidence=failure.evidence and replace(failure.evidence, exception=exception),
         where=where,
         code=failure.code and with_paths(failure.code, spec, root=folder),

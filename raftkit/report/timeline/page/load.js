@@ -64,7 +64,7 @@
  * @property {{title: string, text: string}} [blame]  Raft or the service: the failure's kind with these words, and why.
  * @property {{rows: [string, string][], waits: string[]}} [service]  The call that failed, and where threads wait.
  * @property {number[]} [operations]  The calls of clerks that cannot be ordered, or the one that has not returned.
- * @property {{label: string, text: string, code: string, source?: SourceRow[], stack?: string, fields?: string[], no_cause?: string, findings?: Finding[], also_seen?: string[]}} [answer]  As the console says it.
+ * @property {{label: string, text: string, seen?: string, hint?: string, code: string, source?: SourceRow[], stack?: string, fields?: string[], no_cause?: string, findings?: Finding[], also_seen?: string[]}} [answer]  As the console says it.
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */
 

@@ -101,11 +101,14 @@ def explained_in_raft(
     write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
     if index is not None:
         found = _if_after(found, RunHistory(events).first_start_line(index))
+    label, text = cause_of(found)
     is_of_other_check = check in (written.objection, written.wrong_apply) and check is not at_index
     if is_of_other_check and not _is_what_tester_saw(failure, check, written):
         found = as_hint(found)
     assert found.explanation is not None
-    label, text = cause_of(found)
+    advice = found.advice or failure.advice
+    if found.explanation.is_hint:
+        advice = advice_in_order(failure.advice, found.advice)
     observed, cause, text = (
         failure.observed,
         found.explanation.cause,
@@ -143,9 +146,7 @@ def explained_in_raft(
             moments=moments,
         ),
         observed="" if observed == text else observed,
-        advice=advice_in_order(failure.advice, found.advice)
-        if label == "hint"
-        else found.advice or failure.advice,
+        advice=advice,
         code=found.code,
         fields=found.fields,
         witness=found.witness,
@@ -258,6 +259,7 @@ def _if_after(found: Failure, line: int) -> Failure:
     told = replace(
         told,
         broken_by="",
+        added_hint="",
         cause="",
         is_proved=None,
         cause_line=0,

@@ -36,10 +36,10 @@ def points(value: float | None) -> str:
 def first_rows(record: ReportedResult) -> Sequence[tuple[str, str]]:
     """Return the rows with which a report begins: what went wrong, where, and what to do."""
     failure = record.failure
-    has_cause = failure.explanation and failure.explanation.broken_by
+    has_cause = failure.explanation and failure.explanation.broken_by and not failure.explanation.is_hint
     return _filled(
-        *cause_rows(record),
         ("observed", "" if has_cause else short_server_names(failure.observed)),
+        *cause_rows(record),
         ("where", _line_of_code(failure) or str(failure.where or "")),
         ("try", failure.advice),
     )
