@@ -2,6 +2,7 @@
 
 from collections import namedtuple
 from dataclasses import dataclass
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -12,7 +13,8 @@ from raftkit.field_rules.check import check_fields
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules import logs, snapshots
-from raftkit.model import OracleSet, Verdict
+from raftkit.field_rules.witnesses.by_harm import harm_done
+from raftkit.model import Failure, OracleSet, Verdict
 from raftkit.oracles import ORACLES, Record
 from raftkit.runner.judging import oracle_runner
 from raftkit.runner.side_runs import saved_disks
@@ -39,6 +41,16 @@ slow = pytest.mark.slow
 def test_a_finding_says_what_its_witness_has_shown(mutant, test, witness, tmp_path):
     (step,) = run_with_fields(raft_of(mutant, tmp_path), test).check().steps
     assert witness in step.witness
+
+
+@pytest.mark.parametrize("place", [{"index": 5}, {"term": 5}])
+def test_harm_as_a_witness_does_not_say_that_the_test_failed(place):
+    """A finding shows this sentence below "The course's test passed"."""
+    failure = Failure(kind="StateMachineSafetyViolated", summary="", **place)
+    step = SimpleNamespace(entries=range(5, 6), led_term=5)
+    history = SimpleNamespace(layout=SimpleNamespace(counts_commands=True))
+    witness = harm_done(failure, step, history)
+    assert ("5" in witness, "test" in witness) == (True, False)
 
 
 @slow

@@ -21,15 +21,18 @@ def second_leader(trace: RunHistory, server: int, term: int) -> str:
 
 
 def harm_done(failure: Failure, wrong: WrongStep, history: History) -> str:
-    """Say that a test has failed at the very entry or term that a step has spoiled; empty if it has not."""
+    """Say that a check has failed at the very entry or term that a step has spoiled; empty if none has.
+
+    The sentence does not say that the test failed: in a finding, the test passed, and the check is one of raftkit's.
+    """
     if not _has_seen_wrong_value(failure):
         return ""
     if wrong.entries and failure.index is not None and history.layout.counts_commands:
         is_that_entry = failure.index in wrong.entries
-        return f"the test has failed at that very entry, index {failure.index}" if is_that_entry else ""
+        return f"a check found an error at the same entry, index {failure.index}" if is_that_entry else ""
     is_about_a_term = wrong.led_term is not None or wrong.breach.rule in _OF_A_TERM
     if is_about_a_term and failure.term == (wrong.led_term or wrong.step.place.state.term):
-        return f"the test has failed in that very term, {failure.term}" if failure.term else ""
+        return f"a check found an error in the same term, {failure.term}" if failure.term else ""
     return ""
 
 
