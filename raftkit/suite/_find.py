@@ -10,7 +10,7 @@ from raftkit.model import KV, SAVES
 from raftkit.suite._loader import load_suite
 from raftkit.suite._model import Suite, Test
 from raftkit.suite._yaml_nodes import MAX_BYTES, suggest
-from raftkit.support.paths import advice_on_code, is_code
+from raftkit.support.paths import LEARNING, LEARNING_SUITE, advice_on_code, is_code
 
 PARTS = ("2A", "2B", "2C", "2D")
 """The lab's parts, in the order in which they run."""
@@ -54,6 +54,8 @@ class _Library:
     def find(self, name: str) -> Iterable[Test]:
         """Find the tests that one name means."""
         file, separator, test = name.partition("::")
+        if separator and file == LEARNING and not Path(file).is_file():
+            return self.pick(test, self.load(LEARNING_SUITE).tests)
         if separator:
             suite = self.suite_named(file) or self.load(Path(file))
             return self.pick(test, suite.tests)

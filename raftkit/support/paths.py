@@ -15,6 +15,9 @@ _BUNDLED = tuple(f"{folder}{_DATA.name}{os.sep}" for folder in _OURS)
 _PYTHONS = f"{os.path.dirname(shlex.__file__)}{os.sep}"
 _INSTALLED = re.compile(r"/(?:site|dist)-packages/")
 RUNS = Path(".raftkit") / "runs"
+LEARNING_SUITE = _PACKAGE / "runner" / "side_runs" / "learn_fields.yaml"
+LEARNING = "learning"
+"""Names that suite in a command, as in ``learning::TestMessages``. It is not listed with the suites for users."""
 FOLDERS_FILE = "folders.zip"
 """Beside a trace: a server's own folder before and after the crash that has caused the failure."""
 RESULT_FILE = "result.json"

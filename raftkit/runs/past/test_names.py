@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from pathlib import Path
 
-from raftkit.support.paths import relative_path, suites_dir
+from raftkit.support.paths import LEARNING, LEARNING_SUITE, relative_path, suites_dir
 
 
 def test_name(suite: str, test: str) -> str:
@@ -11,6 +11,8 @@ def test_name(suite: str, test: str) -> str:
     folder = suites_dir()
     if Path(suite).parent == folder:
         return test
+    if Path(suite).resolve() == LEARNING_SUITE:
+        return f"{LEARNING}::{test}"
     return f"{suite_name(suite)}::{test}"
 
 
@@ -20,7 +22,8 @@ test_name.__test__ = False  # type: ignore[attr-defined]  # pytest: not a test
 def lasting_name(suite: str, test: str) -> str:
     """The name of one test that means the same in every folder."""
     path = Path(suite).resolve()
-    return test_name(str(path), test) if path.is_relative_to(suites_dir()) else f"{path}::{test}"
+    is_bundled = path.is_relative_to(suites_dir()) or path == LEARNING_SUITE
+    return test_name(str(path), test) if is_bundled else f"{path}::{test}"
 
 
 def suite_name(suite: str) -> str:

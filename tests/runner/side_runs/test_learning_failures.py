@@ -28,8 +28,10 @@ def test_the_repeat_fails_alike_has_a_line_and_passes_after_the_fix(tmp_path, op
     code, report = run(tmp_path, "test", "TestInitialElection2A", *options)
     side = report["side_failure"]
     assert (code, report["counts"]["passed"], side["failure"]["kind"]) == (1, 1, KIND)
+    assert shlex.split(side["repeat"])[2] == "learning::TestMessages"
 
     code, report = run(tmp_path, *shlex.split(side["repeat"])[1:])
+    assert shlex.split(report["tests"][0]["repeat"])[2] == "learning::TestMessages"
     again = report["tests"][0]["failure"]
     assert (code, again["observed"], bool(again["code"])) == (1, side["failure"]["observed"], True)
     assert "\nREPEATED" in run_raftkit("replay", cwd=tmp_path).stdout
