@@ -13,7 +13,7 @@ from raftkit.commands.stress.next_step import next_step
 from raftkit.contract import SAVING, locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
-from raftkit.report.screen.terminal import print_text
+from raftkit.report.screen.terminal import open_screen, print_text
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
 from raftkit.runner.repeating.tested_source import Implementation
@@ -21,7 +21,7 @@ from raftkit.runner.setup.subject import name_for, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.plan.offered_parts import offered_parts, tests_of_files, tests_of_parts
 from raftkit.runs.batch.plan.options import BatchOptions
-from raftkit.runs.batch.plan.second_runs import FailureToExplain, choose_explained
+from raftkit.runs.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
 from raftkit.runs.batch.record.journal import Entry
@@ -112,7 +112,9 @@ class StressCommand(BatchCommand):
 
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
         self._early_search.wait()
-        examine_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
+        with closing(open_screen()) as screen:
+            screen.live(lambda: EXAMINING)
+            examine_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
         self._search.wait()
         from raftkit.commands.needs.session import find_needs  # only failures need it

@@ -14,6 +14,7 @@ from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.reporters import BatchReporter
 from raftkit.runs.batch.workers.pool import LocalPool, W
+from raftkit.support.slow_work import EXPLAINING, slow_work
 
 Found = TypeVar("Found")
 
@@ -35,8 +36,11 @@ class BackgroundSearch(BatchReporter, ABC, Generic[W, Found]):
         """Store or report what was found, in the batch's own thread."""
 
     def _begin(self, entry: Entry) -> None:
-        search = self._pool.submit(lambda: self._search(self._pool.worker, entry))
-        self._searches.append((entry, search))
+        def search() -> Found:
+            with slow_work(EXPLAINING):
+                return self._search(self._pool.worker, entry)
+
+        self._searches.append((entry, self._pool.submit(search)))
 
     def show(self, progress: RunProgress) -> None:
         while self._searches and self._searches[0][1].done():

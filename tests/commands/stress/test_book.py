@@ -26,6 +26,7 @@ from raftkit.runs.batch.views.live_view import LiveView, PlainView, rows
 from raftkit.runs.batch.views.summary import summary_lines
 from raftkit.runs.past.history import SavedRun
 from raftkit.suite import find_tests, suites_dir
+from raftkit.support.slow_work import EXPLAINING, slow_work
 from raftkit.support.text import format_duration
 
 
@@ -280,6 +281,24 @@ def test_the_live_line_keeps_the_counts_and_the_time_left(tmp_path, monkeypatch,
     assert "100 of 28,000 runs, 100 failed" in line
     assert line.endswith(" left")
     assert ("failures a minute" in line) == (width == 160)
+
+
+def test_a_count_that_stands_still_says_that_a_failure_is_explained(progress, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+
+    def views_say_so():
+        pipe = io.StringIO()
+        PlainView(pipe).show(progress)
+        lines = pipe.getvalue(), LiveView(io.StringIO())._foot(progress).plain
+        return ["explaining a failure" in line for line in lines]
+
+    progress.began -= 38
+    assert views_say_so() == [False, False]
+    with slow_work(EXPLAINING):
+        assert views_say_so() == [True, True]
+        put(progress, entry(100))
+        monkeypatch.setattr("raftkit.runs.batch.views.live_view.STANDSTILL_SECONDS", 30)
+        assert views_say_so() == [False, False]
 
 
 def test_a_defect_is_shown_with_what_its_seed_has_drawn(progress):

@@ -76,6 +76,7 @@ from raftkit.support.explaining_limits import (
     within_limits,
 )
 from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE, states_file
+from raftkit.support.slow_work import INSTRUMENTING, slow_work
 from raftkit.support.text import shorten
 from raftkit.trace import Event, TestBegan, read_trace
 from raftkit.trace.run_history import RunHistory
@@ -431,7 +432,7 @@ class Tracer:
         if layer is Layer.RAFT and self._program.tapped and self._program.sources:  # the checks' build
             self._sources[layer] = self._program.sources
             return self._program.tapped
-        with self._building:
+        with self._building, slow_work(INSTRUMENTING):
             if layer not in self._tapped:
                 try:
                     self._tapped[layer], self._sources[layer] = build_with_taps(

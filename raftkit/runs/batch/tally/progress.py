@@ -167,6 +167,11 @@ class RunProgress:
         return early * pace + (size - done - early) * min(pace, plain_pace * (1 + later_work))
 
     @property
+    def seconds_since_last_run(self) -> float:
+        """For how long the count of runs has stood still."""
+        return self.seconds - self._last_run_at
+
+    @property
     def failures_a_minute(self) -> float:
         """The rate of failures in the last minute."""
         return sum(tally.failures_a_minute(self.seconds) for tally in self.tallies)

@@ -12,6 +12,7 @@ from raftkit.report.checks.finding_text import finding_head
 from raftkit.report.failure.advised_commands import advised_commands
 from raftkit.report.screen.last_screen import COLUMNS
 from raftkit.report.screen.terminal import PlainScreen, TerminalScreen, is_terminal, open_screen, say
+from raftkit.runs.batch.plan.second_runs import EXAMINING
 from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.record.run_folder import repeat_run
 from raftkit.runs.batch.tally.counts import RunCount
@@ -27,6 +28,7 @@ from raftkit.runs.batch.views.summary import (
     publish_batch,
     summary_lines,
 )
+from raftkit.support.slow_work import current_slow_work
 from raftkit.support.text import format_count, format_duration, sanitize_line, sanitize_lines, shorten
 
 
@@ -85,6 +87,19 @@ FIRST_LINE_SECONDS, LONGEST_PAUSE_SECONDS = 10.0, 60.0
 """Plain lines come after 10, 20, 40 seconds, and then once a minute."""
 GROUPS_SHOWN = 5
 BAR_WIDTH = 30
+STANDSTILL_SECONDS = 2.0
+"""If no run has ended for so long, the view says what keeps it waiting."""
+
+
+def _outlook(progress: RunProgress) -> str:
+    """Return why the count of runs stands still, or else the time that is left, if that is known."""
+    work = current_slow_work()
+    if work and progress.seconds_since_last_run >= STANDSTILL_SECONDS:
+        return work
+    if progress.is_stopping:
+        return "stopping"
+    left = progress.seconds_left
+    return "" if left is None else f"{format_duration(left)} left"
 
 
 def open_view() -> View:
@@ -154,9 +169,13 @@ class PlainView(PlainScreen, _TableView):
         if progress.seconds >= self._next:
             self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
             self._next = progress.seconds + self._pause
-            left = progress.seconds_left
-            ending = f", {format_duration(left)} left" if left is not None else ""
-            self.line(f"{format_duration(progress.seconds):>6}  {progress_text(progress)}{ending}")
+            text = ", ".join(filter(None, (progress_text(progress), _outlook(progress))))
+            self.line(f"{format_duration(progress.seconds):>6}  {text}")
+
+    def begin_explaining(self, progress: RunProgress) -> None:
+        """Say why the counts end here, if any were printed. A terminal has a live line for this."""
+        if self._next > FIRST_LINE_SECONDS:
+            self.line(f"{format_duration(progress.seconds):>6}  {EXAMINING}")
 
 
 class LiveView(TerminalScreen, _TableView):
@@ -196,10 +215,7 @@ class LiveView(TerminalScreen, _TableView):
     def _foot(self, progress: RunProgress) -> Any:
         from rich.text import Text
 
-        size, left = progress.planner.size, progress.seconds_left
-        ending = (
-            "stopping" if progress.is_stopping else "" if left is None else f"{format_duration(left)} left"
-        )
+        size, ending = progress.planner.size, _outlook(progress)
         times = f"   {format_duration(progress.seconds)}" + (f", {ending}" if ending else "")
         # In a narrow terminal, the bar and the rates make room for the counts and the times.
         room = self._console.width - len(times)

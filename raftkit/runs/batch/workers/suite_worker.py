@@ -3,7 +3,7 @@
 import os
 import time
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -21,6 +21,7 @@ from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.record.run_folder import remove_run_folder, suite_of
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.support.paths import TRACE_FILE
+from raftkit.support.slow_work import EXPLAINING, slow_work
 
 MOST_MEMORY_GROWTH_MB = 256
 """A runner child that has grown by more than this is replaced between two runs."""
@@ -79,7 +80,11 @@ class SuiteWorker:
     def _run(self, task: BatchTask, request: RunRequest) -> Result:
         test = task.test
         assert test is not None
-        result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+        run_info = RunInfo(part=test.part, title=test.title, servers=test.servers)
+        with ExitStack() as after_verdict:
+            result = self._child.run(
+                request, run_info, on_failure=lambda _: after_verdict.enter_context(slow_work(EXPLAINING))
+            )
         return result if test.chaos is None else _with_relative_suite(result)
 
     def _memory_mb(self) -> int:
