@@ -26,9 +26,9 @@ _COMPLAINTS = (
     (r"only \d+ (decided|of \d+ servers applied)", "NotCommitted", Proof.NOTHING),
     ("expected one leader", "NoLeader", Proof.NOTHING),
     ("disagree on (the )?term", "TermsDiffer", Proof.NOTHING),
-    ("too many (or few )?RPCs", "TooManyRPCs", Proof.NOTHING),
-    ("too many RPC bytes", "TooManyBytes", Proof.NOTHING),
-    ("log size too large", "SavedStateTooLarge", Proof.NOTHING),
+    (r"too many (or few )?RPCs|^\d+ RPCs .* are fair", "TooManyRPCs", Proof.NOTHING),
+    ("too many RPC bytes|bytes of RPCs for", "TooManyBytes", Proof.NOTHING),
+    ("log size too large|its log is not cut", "SavedStateTooLarge", Proof.NOTHING),
     ("snapshot doesn't match|and the message says", "SnapshotMismatch", Proof.BUG),
     (
         "snapshot decode error|nil snapshot|decode snapshot|that no service has taken",

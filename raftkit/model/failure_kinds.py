@@ -177,7 +177,7 @@ KINDS = {
     "SnapshotCorrupt": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotDiffers": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotSavedInOwnForm": _EXCEPTION,
-    "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP | _T.BUDGET),
+    "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP | _T.BUDGET | _T.DATED),
     "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED | _T.BUDGET),
     "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED | _T.BUDGET),
     # A rule on fields; its cause names the rule
@@ -209,10 +209,10 @@ KINDS = {
     # Traffic and limits
     "RpcFlood": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED | _T.BUDGET),
     "TooManyHeartbeats": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED | _T.BUDGET),
-    "TooManyRPCs": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC | _T.BUDGET),
-    "TooFewRPCs": FailureKind(rules.ELECTION, _T.BUDGET),
-    "TooManyBytes": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC | _T.BUDGET),
-    "TooFewBytes": FailureKind(rules.PACE, _T.BUDGET),
+    "TooManyRPCs": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC | _T.BUDGET | _T.DATED),
+    "TooFewRPCs": FailureKind(rules.ELECTION, _T.BUDGET | _T.DATED),
+    "TooManyBytes": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC | _T.BUDGET | _T.DATED),
+    "TooFewBytes": FailureKind(rules.PACE, _T.BUDGET | _T.DATED),
     "TestLimitExceeded": FailureKind(rules.LIMITS, _T.BY_STEP),
     "TotalLimit": FailureKind(rules.LIMITS),
     "CpuLimit": FailureKind(rules.LIMITS),

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
@@ -63,6 +63,14 @@ class StepMark(msgspec.Struct, frozen=True, gc=False):
     rounds: tuple[int, ...] = ()
 
 
+class CounterReading(NamedTuple):
+    """The value that a built-in name, such as ``rpcs``, had at some moment."""
+
+    name: str
+    value: Value
+    at_ns: int
+
+
 class NextAttempt(Exception):
     """A step gives up this attempt; the enclosing ``attempts`` goes on."""
 
@@ -75,6 +83,7 @@ class SuiteRun:
         wakes_ns: When the latest ``sleep`` step ends.
         term_variables: Variables in which ``check_terms`` has saved the term.
         acceptor_variables: Variables in which ``start`` has saved the server that accepted a command.
+        readings: For each variable that ``let`` has set to a built-in value such as ``rpcs``, the latest such step.
     """
 
     test_id: str
@@ -95,6 +104,7 @@ class SuiteRun:
     term_variables: set[str] = field(default_factory=set)
     acceptor_variables: set[str] = field(default_factory=set)
     texts: dict[int, str] = field(default_factory=dict)
+    readings: dict[str, CounterReading] = field(default_factory=dict)
 
     def text(self, step: "Step") -> str:
         """Say what a step does; made once, a loop runs it a thousand times."""

@@ -558,3 +558,18 @@ def test_a_workload_begins_once_and_is_judged_at_the_end_at_the_latest() -> None
 def test_a_suite_that_uses_a_workload_wrongly_is_told(steps: str, message: str) -> None:
     """It is the suite's error, and no failure of an implementation."""
     assert message in broken(steps, "SuiteError").failed.failure.summary  # type: ignore[union-attr]
+
+
+@pytest.mark.parametrize(
+    ("before", "period"),
+    [
+        ("rpcs", "in 2.000s, from t="),
+        ("0", "in the first "),
+        ("rpcs - 1", "after the first "),
+    ],
+)
+def test_a_count_names_its_period_only_if_that_is_known(before: str, period: str) -> None:
+    steps = f"- agree: {{command: 1, servers: all}}\n- let: {{before: {before}}}\n- sleep: 2s"
+    failure = run(f"{steps}\n- check_rpcs: {{since: before, at_least: 999}}").failed.failure
+    assert failure.expected == "at least 999 RPCs"
+    assert f" RPCs {period}" in failure.observed

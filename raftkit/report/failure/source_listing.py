@@ -39,7 +39,7 @@ HINT_WORDS = "it was observed here"
 """In place of the words for a proved step."""
 _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
 """Only the line of a proved step gets ``>``, and that of a hint ``?``. No run can prove where missing code belongs."""
-_MEANINGS = {">": "the wrong step", "?": "seen here, may be fine", "!": "it stopped; the bug may be earlier"}
+_MEANINGS = {">": "the wrong step", "?": "only a hint", "!": "it stopped; the bug may be earlier"}
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")

@@ -4,10 +4,16 @@
 
 from dataclasses import dataclass
 
+from raftkit.model import seconds
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
 from raftkit.suite._step import Step, StepTrait, step
-from raftkit.suite.expressions import NUMBER, Expression, Scope
+from raftkit.suite.expressions import NUMBER, Expression, Name, Scope
+
+_ADVICE = {
+    "rpcs": "send each follower at most ten heartbeats a second, and send more only for new entries or after a refusal",
+    "bytes_sent": "send each follower only the entries from its next index on, and raise that index after a success",
+}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -30,23 +36,37 @@ class _CheckTraffic(Step):
                 f"`{self.name}` needs `at_least` or `at_most`", advice=f"{self.name}: {{at_most: 100}}"
             )
 
-    def _judge(self, context: Context, count: int, what: str) -> None:
+    def _judge(self, context: Context, counter: str, count: int, what: str) -> None:
         used, least = count - context.number(self.since), context.number(self.at_least)
         most = None if self.at_most is None else context.number(self.at_most)
+        unit = "bytes" if what == "Bytes" else what
         if most is not None and used > most:
             raise context.fail(
                 f"TooMany{what}",
                 f"{used:,} {what} were sent",
-                expected=f"at most {most:,}",
-                observed=f"{used:,}",
+                expected=f"at most {most:,} {unit}",
+                observed=f"{used:,} {unit} {self._period(context, counter)}",
+                advice=_ADVICE[counter],
             )
         if used < least:
             raise context.fail(
                 f"TooFew{what}",
                 f"{used:,} {what} were sent",
-                expected=f"at least {least:,}",
-                observed=f"{used:,}",
+                expected=f"at least {least:,} {unit}",
+                observed=f"{used:,} {unit} {self._period(context, counter)}",
             )
+
+    def _period(self, context: Context, counter: str) -> str:
+        """Return the period that the count covers, as in ``in 1.000s, from t=2.100s to t=3.100s``."""
+        now_ns, since = context.cluster.now_ns, context.number(self.since)
+        node = self.since.node
+        reading = context.run_state.readings.get(node.name) if isinstance(node, Name) else None
+        # The variable may have been changed since, or hold another counter.
+        if reading and (reading.name, reading.value) == (counter, since):
+            return f"in {seconds(now_ns - reading.at_ns)}, from t={seconds(reading.at_ns)} to t={seconds(now_ns)}"
+        if since == 0:
+            return f"in the first {seconds(now_ns)} of the test"
+        return f"after the first {since:,}, up to t={seconds(now_ns)}"
 
     def _words(self, what: str, n: int | None) -> str:
         parts = [] if self.at_least.constant(n) == 0 else [f"at least {self.at_least.words(n)}"]
@@ -62,7 +82,7 @@ class CheckRpcs(_CheckTraffic):
     step `let: {old_count: rpcs}` at that point, and write `since: old_count` in this check."""
 
     def run(self, context: Context) -> None:
-        self._judge(context, context.cluster.rpcs_received(), "RPCs")
+        self._judge(context, "rpcs", context.cluster.rpcs_received(), "RPCs")
 
     def words(self, n: int | None) -> str:
         return self._words("RPCs", n)
@@ -75,7 +95,7 @@ class CheckBytes(_CheckTraffic):
     step `let: {old_count: bytes_sent}` at that point, and write `since: old_count` in this check."""
 
     def run(self, context: Context) -> None:
-        self._judge(context, context.cluster.bytes_sent(), "Bytes")
+        self._judge(context, "bytes_sent", context.cluster.bytes_sent(), "Bytes")
 
     def words(self, n: int | None) -> str:
         return self._words("bytes", n)
@@ -96,7 +116,8 @@ class CheckSavedState(Step):
                 "SavedStateTooLarge",
                 f"a server's persisted Raft state takes {size:,} bytes",
                 expected=f"less than {bound:,} bytes",
-                observed=f"{size:,} bytes",
+                observed=f"{size:,} bytes at t={seconds(context.cluster.now_ns)}",
+                advice="remove the entries that a snapshot contains, and save the log again",
             )
 
     def words(self, n: int | None) -> str:

@@ -4,11 +4,11 @@
 
 from dataclasses import dataclass
 
-from raftkit.suite._context import Context
+from raftkit.suite._context import Context, CounterReading
 from raftkit.suite._field_types import AssignmentsSpec, Saved
 from raftkit.suite._fields import declared, value
 from raftkit.suite._step import Step, step
-from raftkit.suite.expressions import DURATION, LIST, VALUE, Expression, Name, Scope
+from raftkit.suite.expressions import DURATION, LIST, NAMES, VALUE, Expression, Name, Scope
 
 MAX_LIST = 100_000
 """Items of one list."""
@@ -34,6 +34,9 @@ class Let(Step):
         for saved, expression in self.variables:
             value = context.value(expression)
             context.save(saved, list(value) if isinstance(value, list | tuple) else value)
+            if isinstance(expression.node, Name) and expression.node.name in NAMES:
+                reading = CounterReading(expression.node.name, value, context.cluster.now_ns)
+                context.run_state.readings[saved.name] = reading
 
     def words(self, n: int | None) -> str:
         return "let " + ", ".join(f"`{saved.name}` be {value.words(n)}" for saved, value in self.variables)

@@ -118,6 +118,8 @@ def test_services_get_the_same_commands_in_order(events, strict, loose):
         ("apply error: server 2 apply out of order 7", "AppliedOutOfOrder"),
         ("apply error: commit index=2 server=0 1 != server=1 2", "StateMachineSafetyViolated"),
         ("apply error: server 1 snapshot doesn't match m.SnapshotIndex", "SnapshotMismatch"),
+        ("66 RPCs in 1s in which nothing happened; at most 60 are fair", "TooManyRPCs"),
+        ("900000 bytes of RPCs for 50000 bytes of commands; at most 200000 are fair", "TooManyBytes"),
         ("term changed too often", "CheckFailed"),
     ],
 )
