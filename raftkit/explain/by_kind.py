@@ -24,6 +24,7 @@ from raftkit.field_rules.harm import SAFETY, Harm
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
+from raftkit.trace import Event
 
 MOST_PROPOSALS = 20
 """Of one finder. The check of a proposal may read the whole trace."""
@@ -181,19 +182,35 @@ def find_cause(context: FailureContext) -> Cause:
     for finder in _finders_for(context):
         for cause in islice(finder(context), MOST_PROPOSALS):
             if cause.is_proved(context.history):
-                return replace(cause, grounds=_grounds(context.failure, finder, cause))
+                return replace(cause, grounds=_grounds(context, finder, cause))
     return NO_CAUSE
 
 
-def _grounds(failure: Failure, finder: Finder, cause: Cause) -> Grounds:
+def _grounds(context: FailureContext, finder: Finder, cause: Cause) -> Grounds:
     """If a check has convicted a step, the finders trace that very step. Otherwise they look for patterns."""
+    kind = context.failure.kind
     if cause.is_bare or finder in _PLAIN_FACTS:
         return Grounds.FACT
-    if finder in _MISPLACED:  # these search the whole trace, and may find another command than the test's
-        is_same_entry = any(getattr(event, "index", -1) == failure.index for event in cause.events)
-        return Grounds.VIOLATION if is_same_entry else Grounds.INFERENCE
-    is_convicted = has_trait(failure.kind, _CONVICTING) and not has_trait(failure.kind, Trait.TRAFFIC)
-    return Grounds.VIOLATION if is_convicted else Grounds.INFERENCE
+    if finder in (*_MISPLACED, *_WRONG_ENTRY):
+        # These search the whole trace, and may find a violation that has nothing to do with the failure.
+        is_linked = any(_is_about_failed_entry(context, event) for event in cause.events)
+    else:
+        is_linked = has_trait(kind, _CONVICTING) and not has_trait(kind, Trait.TRAFFIC)
+    return Grounds.VIOLATION if is_linked else Grounds.INFERENCE
+
+
+def _is_about_failed_entry(context: FailureContext, event: Event) -> bool:
+    """Whether an event names or carries the entry at the failure's index, or belongs to the call that has failed."""
+    history, index = context.history, context.failure.index
+    call = history.call_of(event)
+    if call is None:
+        return index is not None and getattr(event, "index", None) == index
+    if call in map(history.call_of, context.ends):
+        return True
+    if index is None or call.last_index is None:
+        return False
+    # AppendEntries vouches for the whole log up to its end. RequestVote names only one entry.
+    return call.last_index == index if call.is_vote_request else call.last_index >= index
 
 
 def _finders_for(context: FailureContext) -> list[Finder]:

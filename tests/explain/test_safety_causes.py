@@ -144,6 +144,15 @@ def test_a_candidate_tells_the_truth_about_its_log(last: tuple[int, int], name: 
     assert story.cause("LeaderCompletenessViolated", index=2, term=2).cause == name
 
 
+def test_a_wrong_last_index_is_the_cause_only_of_a_failure_at_that_entry() -> None:
+    """A candidate that counts from 1 names an entry in its empty log. That does not explain index 5."""
+    story = Story().append(0, 1, 1, (0, 0), []).ask(1, 2, 2, (1, 0), vote_granted=True)
+    near = story.apply(2, 1, 11).cause("StateMachineSafetyViolated", index=1)
+    far = story.apply(2, 5, 15).cause("LogMatchingViolated", index=5)
+    assert (near.is_proved, far.is_proved) == (True, False)
+    assert far.cause
+
+
 def test_a_leader_may_lose_an_entry_that_was_never_applied() -> None:
     story = replicated().restart(0).ask(0, 2, 2, (1, 1))
     assert story.cause("LeaderCompletenessViolated", index=2, term=2).cause == ""

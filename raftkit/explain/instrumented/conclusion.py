@@ -180,7 +180,10 @@ def _best_cause(
         # The value only looks wrong, unless the test has failed at its very entry or term.
         wrong, is_linked = proof.as_cause(replace(wrong, may_be_safe=True)), True
     if wrong:
-        return cause_of_step(failure, history, wrong, uses, is_linked=is_linked)
+        cause = cause_of_step(failure, history, wrong, uses, is_linked=is_linked)
+        if cause.grounds is Grounds.VIOLATION and _covers_failed_entry(failure, history, wrong):
+            cause = replace(cause, text=f"{cause.text}. This includes index {failure.index}")
+        return cause
     if (
         shown
         and shown.basis is CodeBasis.CRASH
@@ -199,6 +202,18 @@ def _best_cause(
     if shown and (stale := find_stale_read(history, shown, None)):
         return with_stale_read(history, _at_step(failure, history, shown.step), stale)
     return _stub_alone(failure, history, shown)
+
+
+def _covers_failed_entry(failure: Failure, history: History, wrong: WrongStep) -> bool:
+    """Whether a step has deleted or committed several entries, the failure's among them, and names only another one."""
+    if failure.index is None or not history.layout.counts_commands:
+        return False
+    place = wrong.step.place
+    if wrong.breach is Breach.ENTRY_DELETED and wrong.entries:
+        return failure.index in wrong.entries[1:]
+    if isinstance(place, Write) and place.variable is Field.COMMIT:
+        return bool((place.old or 0) < failure.index < place.new)
+    return False
 
 
 def _stub_alone(failure: Failure, history: History, shown: Origin | None) -> Cause:

@@ -212,7 +212,9 @@ class _Rows:
         elif label == "seen" and text != short_server_names(_general(failure)):
             text = ""  # it would repeat what was measured
         yield from self.text(label, text, detail.cause)
-        yield from self.text("hint", added_hint(failure), detail.cause)
+        # A hint that has the excerpt must explain it. Any other gives way to the lines and the advice of the cause.
+        if detail.prose >= LONGEST_TEXT or (failure.code and failure.code.is_hint):
+            yield from self.text("hint", added_hint(failure), detail.cause)
         yield from self.text("witness", failure.witness, detail.prose)
         yield from self.text("crash", failure.crash, detail.prose)
         yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)

@@ -205,3 +205,11 @@ def test_a_wrong_entry_is_only_a_hint_for_a_test_that_waits_in_vain(tmp_path):
         "entries_not_stored",
         False,
     )
+
+
+def test_a_cut_of_several_entries_names_the_one_at_which_the_test_has_failed(tmp_path):
+    stores = "            self._store(prev, entries)\n"
+    cuts = f"{stores}            if self.log.last_index > 3:\n                self.log.truncate(2)\n"
+    failure = reported(tmp_path, "2B::TestConcurrentStarts2B", (stores, cuts)).failure
+    assert "deleted index 2" in failure.explanation.broken_by
+    assert failure.explanation.broken_by.endswith(f"This includes index {failure.index}")
