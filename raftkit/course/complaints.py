@@ -93,6 +93,12 @@ def server_meant(failure: Failure) -> int | None:
     return int(found[1]) if found else None
 
 
+def index_meant(failure: Failure) -> int | None:
+    """Return the index that a complaint names, as in ``only 2 decided for index 7``."""
+    found = re.search(r"\bindex[ =](\d{1,9})\b", failure.summary)
+    return int(found[1]) if found else None
+
+
 def term_meant(failure: Failure) -> int | None:
     """Return the term that a complaint names, as in ``term 9 has 2 (>1) leaders``."""
     found = re.search(r"\bterm (\d{1,9})\b", failure.summary)

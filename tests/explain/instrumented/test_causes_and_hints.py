@@ -195,16 +195,16 @@ def test_a_lost_reply_is_not_called_a_stale_check(tmp_path):
     assert "call() returns None" in failure.advice
 
 
-def test_a_wrong_entry_is_only_a_hint_for_a_test_that_waits_in_vain(tmp_path):
-    """The violation is proved, but a timeout is about no particular entry."""
+def test_a_violation_is_the_cause_of_a_timeout_only_at_the_awaited_entry(tmp_path):
     appends = "self.log.append(entries[index - prev - 1 :])"
     run = watch(edited(tmp_path, (appends, "pass")), "TestAgree", tmp_path, oracles=OracleSet.LAB)
+    assert (run.result.failure.kind, run.result.failure.index) == ("AgreementFailed", 1)
     told = run.blamed().explanation
-    assert (run.result.failure.kind, told.cause, told.is_proved) == (
-        "AgreementFailed",
-        "entries_not_stored",
-        False,
-    )
+    assert (told.cause, told.is_proved) == ("entries_not_stored", True)
+
+    elsewhere = replace(run, result=replace(run.result, failure=replace(run.result.failure, index=50)))
+    told = elsewhere.blamed().explanation
+    assert (told.cause, told.is_proved) == ("entries_not_stored", False)
 
 
 def test_a_cut_of_several_entries_names_the_one_at_which_the_test_has_failed(tmp_path):

@@ -78,8 +78,14 @@ class Chains:
                 continue
             links = [nearest, *self._sources_of(nearest.step)]
             if self._explains_traces_cause([link.step for link in links]):
-                return Link(links[-1].step, is_exact=all(link.is_exact for link in links))
+                first = links[-1].step
+                return Link(first, all(link.is_exact for link in links) or self._spoils_awaited_entry(first))
         return None
+
+    def _spoils_awaited_entry(self, step: WrongStep) -> bool:
+        """Whether the entry for which the test has waited is still wrong or missing because of this step."""
+        awaited = Standstill(self._history, self._failure).awaited_entry()
+        return any(link.is_exact for link in self._spoiling(awaited, [step]))
 
     def stalls(self) -> list[WrongStep]:
         """Return the first long delay of each rule, whether or not it explains the failure."""

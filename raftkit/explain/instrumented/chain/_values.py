@@ -83,6 +83,8 @@ class Damage(NamedTuple):
         own, used = self.value, read.value
         if not read.is_certain:
             return False
+        if not self.is_direct and used.server is not None:
+            return False  # a wrong election may harm an entry anywhere, but need not on this server
         if ALL not in (own.numbers, used.numbers):
             return True
         # Without numbers, it must be one variable of one server. A log is many values.

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 
 from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.explain.instrumented.chain._reads import OF_ENTRIES
-from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at
+from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at, only
 from raftkit.explain.instrumented.facts import connected_lives
 from raftkit.explain.last_wait import LastWait, is_timeout
 from raftkit.field_rules.breaches import Breach
@@ -105,6 +105,15 @@ class Standstill:
         line = line_when_flooding(history.trace) if self._failure.kind == "RpcFlood" else None
         position = next((mark.position for mark in history.emitted if line and mark.line > line), END)
         return [StateUse(value, position, is_certain=False) for value in values]
+
+    def awaited_entry(self) -> list[StateUse]:
+        """Return the entry for which the test has waited in vain, in the log of each connected server."""
+        index = self._failure.index
+        if index is None or not is_timeout(self._failure) or not self._history.layout.counts_commands:
+            return []
+        return [
+            StateUse(Value(Part.LOG, life.server, only(index))) for life in connected_lives(self._history)
+        ]
 
 
 def _has_steady_leader(history: History) -> bool:

@@ -10,6 +10,7 @@ from raftkit.course.complaints import (
     OF_APPLIES,
     OF_SNAPSHOTS,
     UNKNOWN,
+    index_meant,
     is_wrong_at_any_pace,
     kind_meant,
     server_meant,
@@ -293,7 +294,8 @@ def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) ->
         checks = [at_snapshot, objection]
     else:
         accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
-        own = end(Failure(kind=kind, summary="", index=next(accepted, None)))
+        named = index_meant(failure) if kind == "NotCommitted" else None
+        own = end(Failure(kind=kind, summary="", index=named or next(accepted, None)))
         if kind in (*OF_APPLIES, *OF_SNAPSHOTS, UNKNOWN):
             variant = WRONG_VALUE if is_wrong_at_any_pace(failure) else ""
             checks = [wrong_apply, objection, end(replace(own.failure, kind=UNKNOWN, variant=variant))]
