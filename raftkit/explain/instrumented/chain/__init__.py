@@ -13,9 +13,10 @@ still wrong when the failure, or the next step on the way there, depended on it:
 The links follow the flow of data in Figure 2; the run is not repeated without the step. A chain proves a cause only
 if each link is about the same entry, term or value. Any other chain gives a hint.
 
-A timeout is at most about the entry that it waited for. Its chain begins with what was still missing at the end, so a refused vote does
-not explain a missing commit under a steady leader. A delay, such as a leader that sends nothing, counts only if it
-fills more than half of the wait that failed. A lock that is still held counts however late it was taken.
+A timeout is at most about the entry that it waited for. Its chain begins with what was still missing at the end, so a
+refused vote does not explain a missing commit under a steady leader. A delay, such as a leader that sends nothing,
+counts only if it fills more than half of the wait that failed. A lock that is still held counts however late it was
+taken.
 """
 
 from raftkit.explain.instrumented.chain._search import Chains
