@@ -33,30 +33,25 @@ NO_CAUSE = Cause("", (), "")
 WRONG_VALUE = "wrong_value"
 """The variant of a check of which raftkit knows only that it has seen a wrong value. No delay explains that."""
 
-_OLD_TERMS = (terms.old_term_accepted, terms.wrong_reply_term, terms.term_ignored)
+_OLD_TERMS = (terms.old_term_accepted, terms.term_ignored)
 _NO_LEADER = (
-    timers.short_timeout,
     timers.early_elections,
     timers.timer_restarted_by_old_leader,
-    elections.leader_refuses,
     elections.stuck_election,
     elections.leader_kept_without_majority,
 )
 _NO_PROGRESS = (
     threads.lock_over_call,
-    applying.applied_at_other_index,
     threads.threads_ended,
     elections.leader_kept_without_majority,
-    timers.short_timeout,
     timers.early_elections,
     *_OLD_TERMS,
     repairs.lagging_follower,
     requests.missing_stage,
-    timers.silent_leader,
     elections.vote_refused,
     elections.split_votes,
 )
-_MISPLACED = (applying.index_returned_twice, applying.command_appended_twice, applying.applied_at_other_index)
+_MISPLACED = (applying.index_returned_twice, applying.command_appended_twice)
 _WRONG_ENTRY = (logs.contradicted_entry, terms.old_term_accepted)
 _TWO_LEADERS = (votes.leader_without_votes, votes.voted_twice)
 
@@ -70,10 +65,9 @@ BY_KIND: dict[str, tuple[Finder, ...]] = {
     "VoteNotSaved": (votes.vote_not_kept,),
     "TermWentBack": (terms.term_went_back, threads.last_step),
     "TermNotSaved": (saving.term_not_saved,),
-    "TermsDiffer": (timers.short_timeout,),
-    "EarlyElection": (timers.short_timeout, timers.early_election, threads.last_step),
+    "EarlyElection": (threads.last_step,),
     "AnsweredBeforeSaving": (saving.answered_before_saving, threads.last_step),
-    "AcknowledgedEntryLost": (terms.wrong_reply_term, logs.contradicted_step),
+    "AcknowledgedEntryLost": (logs.contradicted_step,),
     "LogMatchingViolated": _WRONG_ENTRY,
     "ImpossibleLog": (logs.contradicted_entry,),
     "AcceptedOnAnotherLog": (logs.contradicted_entry,),
@@ -86,12 +80,12 @@ BY_KIND: dict[str, tuple[Finder, ...]] = {
     "SnapshotMismatch": (applying.mixed_snapshot, applying.foreign_snapshot),
     "SnapshotCorrupt": (applying.foreign_snapshot,),
     "SnapshotWentBack": (applying.snapshot_went_back,),
-    "CommandLost": (*_MISPLACED, applying.never_applied),
+    "CommandLost": _MISPLACED,
     "CheckFailed": (*_MISPLACED, timers.needless_term, elections.no_acceptor),
     "StaleRead": (reads.stale_read, threads.last_step),
     "ReadNotServed": (reads.index_of_entry, reads.no_entry_in_term),
-    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term, reads.read_never_ends),
-    "RpcFlood": (terms.wrong_reply_term, repairs.flood),
+    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term),
+    "RpcFlood": (repairs.flood,),
     "TestLimitExceeded": (threads.lock_over_call,),
     "Deadlock": (threads.deadlock,),
 }
@@ -101,7 +95,7 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
     Trait.RAISED: (threads.exception,),
     Trait.PROGRESS: _NO_PROGRESS,
     Trait.MISPLACED: _MISPLACED,
-    Trait.TRAFFIC: (timers.short_timeout, repairs.busiest_sender),
+    Trait.TRAFFIC: (repairs.busiest_sender,),
     Trait.OWN_STEP: (threads.last_step,),
 }
 """Asked after those of the kind."""
@@ -109,19 +103,17 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
 _NO_MEMBERS_PROGRESS = (
     threads.lock_over_call,
     member_progress.non_voter_blocks_election,
-    member_progress.voter_starts_no_election,
     member_progress.leader_out_of_step,
     member_progress.majority_ignored,
     repairs.lagging_follower,
 )
 WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
-    "ElectionSafetyViolated": (votes.voted_twice, members.disjoint_majorities),
+    "ElectionSafetyViolated": (votes.voted_twice,),
     "ElectedWithoutMajority": (members.miscounted_members,),
     "CommittedWithoutMajority": (members.miscounted_members,),
     "ChangeWhileOpen": (members.wrong_change,),
     "UnsafeChange": (members.wrong_change,),
     "ChangeBeforeCommit": (members.wrong_change,),
-    "CommittedTooEarly": (members.changes_without_answers,),
     "WrongMembers": (members.wrong_members,),
     "MembersDiffer": (member_progress.leader_out_of_step,),
     "CheckFailed": (member_progress.leader_out_of_step, member_progress.deposed_by_non_member),
@@ -154,7 +146,6 @@ HARMS = {
 
 _CONVICTING = Trait.SAFETY | Trait.AT_EVENT | Trait.OWN_STEP | Trait.RAISED
 _PLAIN_FACTS = (
-    applying.never_applied,
     reads.index_of_entry,
     threads.lock_over_call,
     threads.deadlock,

@@ -9,9 +9,7 @@ from telling import MUTANTS, told
 from raftkit.explain.failure import from_trace
 from raftkit.explain.from_trace.threads import misuse
 from raftkit.model import MS, Failure
-from raftkit.model.evidence import Evidence
 from raftkit.trace import (
-    Applied,
     Event,
     Persisted,
     Raised,
@@ -107,23 +105,6 @@ def test_an_index_that_start_returns_twice_is_named() -> None:
     starts = [Started(number * MS, 0, command, 4, 1, True) for number, command in ((1, 101), (2, 102))]
     cause, _ = explained("CommandLost", "command 101 is gone", *starts)
     assert cause == "S0 at t=0.002s: start() returned index 4 for 102, but had already returned it for 101"
-
-
-@pytest.mark.parametrize("is_applied", [False, True])
-def test_a_command_that_was_never_committed_is_not_called_lost(is_applied: bool) -> None:
-    events: list[Event] = [Started(MS, 1, "x", 4, 2, True)]
-    events += [Applied(2 * MS, 1, 1, 4, "x")] if is_applied else []
-    failure = Failure(
-        kind="CommandLost",
-        summary="1 of 2 commands",
-        evidence=Evidence(missing_commands='"x"'),
-        advice="save",
-    )
-    explained = from_trace(failure, events)
-    assert explained.explanation is not None
-    told = 'no server ever applied "x"'
-    assert explained.explanation.broken_by == ("" if is_applied else told)
-    assert (explained.advice == "save") is is_applied
 
 
 @pytest.mark.parametrize(

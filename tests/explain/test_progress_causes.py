@@ -6,7 +6,7 @@ from stories import Story, replicated
 from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.model import SECOND
 from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
-from raftkit.trace import RpcAnswered, RpcReplied, ServerCreated, Started
+from raftkit.trace import RpcAnswered, RpcReplied, ServerCreated
 from raftkit.trace.run_history import RunHistory
 
 # -- Elections
@@ -63,28 +63,12 @@ def test_a_vote_may_be_refused_for_a_better_log_an_unknown_log_or_another_vote()
         assert story.cause("NoLeader").cause != "vote_refused"
 
 
-def test_requests_for_votes_that_arrive_must_be_answered() -> None:
-    story = Story()
-    calls = [story.deliver(story.wait(500).stand(0, 1, term)) for term in (1, 2, 3)]
-    assert story.cause("NoLeader").cause == "vote_not_answered"
-    story.reply(calls[0], term=5, vote_granted=False)
-    assert story.cause("NoLeader").cause == ""
-
-
 @pytest.mark.parametrize(("apart_ms", "name"), [(0, "split_votes"), (100, "")])
 def test_candidates_at_the_same_moment_split_the_votes(apart_ms: int, name: str) -> None:
     story = Story()
     for term in (1, 2, 3):
         story.wait(500).ask(0, 1, term).wait(apart_ms).ask(1, 0, term)
     assert story.cause("NoLeader").cause == name
-
-
-@pytest.mark.parametrize(("ms", "name"), [(100, "leader_refuses"), (0, "")])
-def test_a_leader_accepts_commands(ms: int, name: str) -> None:
-    """A request that leaves just after the refusal may have been made before."""
-    story = Story().append(0, 1, 1)
-    story.add(Started(story.now, 0, 11, -1, 1, False))
-    assert story.wait(ms).append(0, 1, 1).cause("AgreementFailed").cause == name
 
 
 @pytest.mark.parametrize(("servers", "name"), [(5, "leader_kept_without_majority"), (3, "")])
@@ -110,53 +94,13 @@ def test_a_candidate_just_after_a_heartbeat_is_early(gap_ms: int, is_early: bool
     story = Story()
     for term in (1, 3, 5):
         heartbeats(story, term).wait(gap_ms).ask(1, 2, term + 1)
-    for kind in ("NoLeader", "EarlyElection"):
-        assert (story.cause(kind).cause == "early_election") is is_early
+    assert (story.cause("NoLeader").cause == "early_election") is is_early
 
 
 @pytest.mark.parametrize(("gap_ms", "name"), [(250, "early_election"), (700, "")])
 def test_a_check_of_terms_is_about_the_first_candidate_after_them(gap_ms: int, name: str) -> None:
     story = Story().wait(gap_ms).ask(1, 2, 2)
     assert story.cause("CheckFailed", evidence=Evidence(compared_terms=(2, 1))).cause == name
-
-
-def standing(every_ms: int, **reply: object) -> Story:
-    story = Story()
-    for term in range(1, 6):
-        story.wait(every_ms).ask(0, 1, term, **reply)
-    return story
-
-
-@pytest.mark.parametrize("kind", ["NoLeader", "AgreementFailed", "TermsDiffer", "TooManyRPCs"])
-def test_a_short_timeout_is_measured(kind: str) -> None:
-    story = standing(6, vote_granted="?")  # the four events of a call take 4 ms
-    failure = story.explained(kind)
-    told = failure.explanation
-    assert (told.cause, told.servers) == ("short_timeout", (0,))
-    assert "it began an election in term 2, 10 ms after its last one" in told.broken_by
-    assert story.events[told.cause_line - 1].args["term"] == 2
-    assert failure.advice.startswith("let a candidate wait for several hundred ms")
-
-
-def test_a_timeout_is_not_short_if_it_is_usual_or_nobody_hears_the_candidate() -> None:
-    long_ago = standing(6, vote_granted="?").wait(11_000).in_term(0, 5)
-    for story in (standing(150, vote_granted="?"), standing(6), long_ago):
-        assert story.cause("NoLeader").cause != "short_timeout"
-
-
-def test_a_leader_is_called_silent_only_if_it_was_running_and_sent_nothing() -> None:
-    def led() -> Story:
-        return heartbeats(Story(), 1).wait(700)
-
-    failure = led().ask(1, 2, 2).explained("NotCommitted")
-    assert (failure.explanation.cause, failure.explanation.servers) == ("silent_leader", (0, 1))
-    assert "702 ms after a heartbeat" in failure.explanation.broken_by
-    assert failure.advice == ""  # the heartbeats may be too rare, or the timeout too short
-    assert led().ask(1, 2, 2).wait(3000).in_term(1, 2).cause("NotCommitted").cause != "silent_leader"
-    lost = led()
-    lost.send_append(0, 1, 1, (0, 0), ())
-    for story in (lost, led().crash(0), led().in_term(0, 1)):
-        assert story.ask(1, 2, 2).cause("NotCommitted").cause != "silent_leader"
 
 
 @pytest.mark.parametrize(("every_ms", "is_told"), [(100, True), (700, False)])
@@ -197,7 +141,6 @@ def test_each_missing_stage_of_an_entry_is_found() -> None:
         told = story.crash(2).cause("NotCommitted")
         return told.cause, told.servers
 
-    assert cause(Story().start(0, 11, 0, 1)) == ("index_below_one", (0,))
     assert cause(idle(Story().start(0, 11, 1, 1), (0, 0))) == ("entry_not_sent", (0,))
     assert cause(idle(replicated(), (2, 1))) == ("majority_ignored", (0,))
     assert cause(idle(replicated(5), (2, 1))) == ("", ())

@@ -1,14 +1,12 @@
 """Each wrong read is explained by the step of thesis §6.4 that it leaves out."""
 
 import pytest
-from stories import replicated
 
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.trace import ReadBegan
 
 CAUSES = [
     ("reads_without_a_round", "TestReadAtOldLeader", "no_round"),
@@ -43,12 +41,3 @@ def test_a_wrong_read_gets_its_cause(mutant, test, cause, tmp_path):
         trace_file=str(tmp_path / "trace.jsonl"),
     )
     assert run_and_explain(request).failure.explanation.cause == cause
-
-
-def test_an_open_read_of_a_follower_is_not_explained_as_a_leaders():
-    story = replicated()
-    story.add(ReadBegan(story.now, 1, 1))
-    story.deliver(story.send(1, 0, "ask_for_index"))
-    text = story.cause("ReadNeverEnds", servers=(1,)).broken_by
-    assert "ask_for_index reached S0" in text
-    assert "AppendEntries" not in text

@@ -10,19 +10,6 @@ from raftkit.trace import Applied, Restored, SaveFailed, SnapshotApplied
 # -- Terms and votes
 
 
-@pytest.mark.parametrize(
-    ("said", "name"), [(0, "wrong_reply_term"), (1, "wrong_reply_term"), (2, "own_step")]
-)
-def test_a_refusal_says_its_senders_term(said: int, name: str) -> None:
-    story = Story().in_term(1, 2).refuse(0, 1, 1, (5, 1))
-    story.events.pop()
-    story.events.pop()
-    story.reply(1, term=said, success=False)
-    told = story.cause("AcknowledgedEntryLost", servers=(1,), index=5)
-    assert told.cause == name
-    assert "back" not in told.broken_by
-
-
 def test_a_term_that_went_back_has_all_that_could_have_lowered_it() -> None:
     plain = Story().in_term(1, 3).in_term(1, 1).explained("TermWentBack", servers=(1,))
     assert (
@@ -286,11 +273,6 @@ def test_a_skipped_command_is_not_called_a_no_op() -> None:
 def test_an_index_that_comes_later_was_not_skipped(delay_ns: int | None, name: str) -> None:
     story = Story().apply(1, 1, 11).apply(1, 3, 13)
     assert story.cause("AppliedOutOfOrder", evidence=Evidence(late_index=LateIndex(delay_ns))).cause == name
-
-
-@pytest.mark.parametrize(("index", "name"), [(1, ""), (2, "applied_at_other_index")])
-def test_a_command_is_applied_where_start_said(index: int, name: str) -> None:
-    assert Story().start(0, 11, 1, 1).apply(0, index, 11).cause("WrongIndex").cause == name
 
 
 @pytest.mark.parametrize(("starts", "name"), [(1, "command_appended_twice"), (2, "")])

@@ -49,7 +49,7 @@ def test_an_entry_that_fits_no_request_ends_the_test(tmp_path, monkeypatch):
     assert (failure.kind, failure.variant, failure.explanation.cause) == (
         "RpcFlood",
         "no_progress",
-        "entry_never_sent",
+        "too_many_requests",
     )
     assert result.lab_seconds < 10  # the test would wait for a minute
 

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from raftkit.explain.cause import Absence, Cause, FailureContext, Suspect, at, who, with_suspects
+from raftkit.explain.cause import Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
 from raftkit.field_rules.texts import skipped_no_op_text
@@ -22,9 +22,6 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Call
 from raftkit.trace.run_history import RunHistory
-
-LISTED_CHARACTERS = 37
-"""Of a command that is a long text, a failure lists only so much."""
 
 FOREIGN_SNAPSHOT = "foreign_snapshot"
 _Given = Applied | SnapshotApplied | Restored
@@ -105,43 +102,6 @@ def command_appended_twice(context: FailureContext) -> Iterator[Cause]:
         first = first_applied.setdefault((event.server, command), event)
         if first.index != event.index and times_accepted[command] == 1:
             yield _command_appended_twice_cause(first, event)
-
-
-def applied_at_other_index(context: FailureContext) -> Iterator[Cause]:
-    """A command was applied at an index that no call of start() had returned for it."""
-    promised: dict[str, dict[int, Started]] = {}  # by command and index
-    for start in context.history.starts:
-        promised.setdefault(repr(start.command), {})[start.index] = start
-    for event in context.history.all(Applied):
-        starts = promised.get(repr(event.command))
-        if starts and event.index not in starts:
-            yield _applied_at_other_index_cause(list(starts.values())[-1], event)
-
-
-def never_applied(context: FailureContext) -> Iterator[Cause]:
-    """Claim that no server ever applied the commands that a suite misses. Then the suite is wrong to expect them.
-
-    Raft may lose a command that a leader has accepted, but not committed.
-    """
-    missing = context.failure.any_evidence.missing_commands
-
-    def applies_one_of_them(event: Event) -> bool:
-        return type(event) is Applied and _as_listed(event.command) in missing
-
-    appliers = {each.server for each in context.history.all(Applied)}
-    yield Cause(
-        "never_applied",
-        (),
-        f"no server ever applied {missing}",
-        "expect only commands that were committed: Raft may lose the others",
-        absences=[Absence(server, applies_one_of_them) for server in appliers],
-    )
-
-
-def _as_listed(command: object) -> str:
-    """Return how a command begins in a failure's list of missing commands."""
-    is_plain_text = type(command) is str and command.isprintable()
-    return f'"{str(command)[:LISTED_CHARACTERS]}' if is_plain_text else repr(command)
 
 
 # -- snapshots ---------------------------------------------------------------------
@@ -278,19 +238,6 @@ def _command_appended_twice_cause(first: Applied, second: Applied) -> Cause:
         f"this command at index {first.index}, though start() accepted the command only once",
         step=second,
         proofs=[first],
-    )
-
-
-def _applied_at_other_index_cause(start: Started, applied: Applied) -> Cause:
-    """Say which index start() promised for a command, and at which it was applied."""
-    return Cause(
-        "applied_at_other_index",
-        (start.server, applied.server),
-        f"{who(start)}: start() returned index {start.index} for {short_repr(start.command)}, but "
-        f"S{applied.server} applied this command at index {applied.index}",
-        "number the entries in the same way in start(), in the log and on apply_ch",
-        step=start,
-        proofs=[applied],
     )
 
 

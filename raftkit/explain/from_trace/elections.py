@@ -1,12 +1,12 @@
 """Raft §5.2: the first stage of an election that is missing.
 
-A server asks for votes, the others answer and grant them, a majority makes it the leader, and it accepts commands.
+A server asks for votes, the others grant them, and a majority makes it the leader.
 """
 
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, no_event, no_request, who
+from raftkit.explain.cause import MANY, Cause, FailureContext, no_event, no_request, who
 from raftkit.explain.from_trace._calls import last_answers
 from raftkit.explain.from_trace.candidacies import (
     TOO_LONG_NS,
@@ -18,12 +18,12 @@ from raftkit.explain.from_trace.candidacies import (
 )
 from raftkit.explain.from_trace.terms import old_term_accepted
 from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
-from raftkit.explain.from_trace.votes import claims_to_lead, first_claims
+from raftkit.explain.from_trace.votes import claims_to_lead
 from raftkit.field_rules.texts import log_text
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed
-from raftkit.trace import Event, ServerCrashed, Started
+from raftkit.trace import Event, ServerCrashed
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
 from raftkit.trace.run_history import RunHistory
@@ -35,8 +35,6 @@ CLOSE_NS = 30 * MS
 """Two events within this time of each other happen at the same moment: neither can be a reaction to the other."""
 HEARS_NS = SECOND // 2
 """A server that heard from a leader within this time has no reason to begin an election."""
-LATE_SENDING_NS = 50 * MS
-"""A thread may send a request so long after it was made, when its server no longer leads."""
 SETTLING_NS = SECOND // 2
 """For so long after an election begins, its own requests may still be sent."""
 FEWEST_REFUSALS = 2
@@ -66,26 +64,10 @@ def no_acceptor(context: FailureContext) -> Iterator[Cause]:
         yield from timer_restarted_by_old_leader(context)
 
 
-def leader_refuses(context: FailureContext) -> Iterator[Cause]:
-    """The last leader's start() refused a command, though it led its term both before and after that."""
-    history = context.history
-    if not history.appends or (last := history.appends[-1]).term is None:
-        return
-    first_claim = first_claims(history, last.term)[last.source]
-    start = history.latest(Started, last.source, before=last.request)
-    if start is None or start.accepted:
-        return
-    has_led_before = first_claim.at_ns < start.at_ns
-    has_led_after = start.at_ns < last.request.at_ns - LATE_SENDING_NS
-    if has_led_before and has_led_after:
-        yield _leader_refuses_cause(start, first_claim, last)
-
-
 def stuck_election(context: FailureContext) -> Iterator[Cause]:
     """Find the stage at which the last elections stopped, from the latest stage to the earliest."""
     yield from _win_ignored(context.history)
     yield from vote_refused(context)
-    yield from _vote_not_answered(context.history)
     yield from _no_election(context)
     yield from split_votes(context)
 
@@ -180,16 +162,6 @@ def _due_vote(handling: Handling, log: KnownLog, spent: set[tuple[int, int]]) ->
     return _Refusal(handling, candidate_end, voter_end, log.highest) if candidate_end >= voter_end else None
 
 
-def _vote_not_answered(history: RunHistory) -> Iterator[Cause]:
-    """Many requests for votes have arrived lately, and no handler has returned."""
-    calls = (call for candidacy in recent_candidacies(history) for call in candidacy.calls)
-    arrived = [call.original for call in calls if call.original]
-    if len(arrived) >= MANY and not any(handling.reply for handling in arrived):
-        first = arrived[0]
-        text = f"Since {at(first.delivery)}, {len(arrived)} requests for votes have arrived, and none was answered"
-        yield Cause("vote_not_answered", (first.call.target,), text, proofs=[first.delivery])
-
-
 def leader_kept_without_majority(context: FailureContext) -> Iterator[Cause]:
     """Voters refuse candidates because they still hear a leader, though no majority answers that leader any more.
 
@@ -282,20 +254,6 @@ def _is_tie(first_requests: list[Event]) -> bool:
 
 
 # -- wording -----------------------------------------------------------------------
-
-
-def _leader_refuses_cause(start: Started, first_claim: Event, last: Call) -> Cause:
-    """Say that a leader refused a command, and claim that it has accepted none since it began to lead."""
-    return Cause(
-        "leader_refuses",
-        (last.source,),
-        f"{who(start)}: its start() answered that it is not the leader, but it sent AppendEntries in term "
-        f"{last.term} before and after that",
-        "let start() accept the command and return true whenever the server is the leader",
-        step=start,
-        proofs=[first_claim, last.request],
-        absences=[Absence(last.source, lambda event: type(event) is Started and event.accepted, first_claim)],
-    )
 
 
 def _win_ignored_cause(

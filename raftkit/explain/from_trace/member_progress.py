@@ -5,11 +5,11 @@ The tester asks each server from time to time which members it uses. A *report* 
 
 from collections.abc import Iterator
 
-from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_event, no_request, who
+from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_request, who
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers
 from raftkit.model import MS, SECOND, Configuration
-from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT, ELECTION
-from raftkit.trace import Event, MembersRead, RpcSent, Started
+from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT
+from raftkit.trace import Event, MembersRead, Started
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.messages import field
 from raftkit.trace.run_history import RunHistory
@@ -33,38 +33,6 @@ def _last_change(history: RunHistory, server: int) -> MembersRead | None:
 
 
 # -- no leader is elected ----------------------------------------------------------
-
-
-def voter_starts_no_election(context: FailureContext) -> Iterator[Cause]:
-    """A server is a voter in its own configuration, and its election timer has run for seconds. Yet it is silent."""
-    history = context.history
-    for server in sorted(history.reached):
-        reports = history.reports_of(server)
-        if not reports:
-            continue
-        report = _last_change(history, server) or reports[0]
-        voters = report.members.voters
-        if server not in voters or len(voters) == 1:  # a single voter wins without a message
-            continue
-        since = _last_timer_restart(history, server, report)
-        is_overdue = since.at_ns < history.end_ns - LATELY_NS
-        has_reported_since = since.at_ns < reports[-1].at_ns  # so it still uses these members
-        if is_overdue and has_reported_since:
-            yield _voter_starts_no_election_cause(report, since)
-
-
-def _last_timer_restart(history: RunHistory, server: int, report: MembersRead) -> Event:
-    """Return the last event that lets a server wait anew: new members, a restart, a request, a leader or a vote."""
-    replies = [each.last_event for each in history.handled_by(server) if _restarts_timer(each)]
-    events = [report, history.restart(server), history.latest(RpcSent, server), *replies[-1:]]
-    return max(filter(None, events), key=history.line)
-
-
-def _restarts_timer(handling: Handling) -> bool:
-    """Whether a server may have granted a vote, or heard a leader whose term is not over (Figure 2, Followers)."""
-    if handling.call.is_vote_request:
-        return handling.is_accepted is not False
-    return not handling.is_outdated
 
 
 def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
@@ -250,20 +218,6 @@ def _last_request_of_settled_leader(history: RunHistory) -> Call | None:
 # -- wording -----------------------------------------------------------------------
 
 
-def _voter_starts_no_election_cause(report: MembersRead, since: Event) -> Cause:
-    """Say since when a voter's timer has run, and claim that it has sent no request since."""
-    return Cause(
-        "voter_does_not_stand",
-        (report.server,),
-        f"S{report.server} uses {report.members}. Since {at(since)} it has heard no leader and has given no vote, "
-        "but it has begun no election",
-        "let every voter begin an election when its election timeout has passed",
-        proofs=[report, since],
-        absences=[no_event(RpcSent, report.server, since)],
-        rule=ELECTION,
-    )
-
-
 def _non_voter_refuses_cause(
     history: RunHistory, refusal: Handling, report: MembersRead, since: Event
 ) -> Cause:
@@ -289,7 +243,7 @@ def _removed_server_starts_no_election_cause(
         "removed_server_does_not_stand",
         (report.server,),
         f"{who(refusal.last_event)}: it refused its vote to S{refusal.call.source}, which lacks its "
-        f"index {last_sent.last_index}. It uses {report.members}, and begins no election itself",
+        f"index {last_sent.last_index}. It uses {report.members}, and has not asked for votes itself",
         step=refusal.last_event,
         proofs=[report],
         absences=[no_request(history, report.server, lambda _: True, since)],

@@ -4,20 +4,15 @@
 """
 
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, who
 from raftkit.explain.from_trace._calls import last_answers
-from raftkit.explain.from_trace.votes import first_claims
 from raftkit.model.evidence import ChangeEntry
-from raftkit.model.paper_rules import MAJORITY_OF_MEMBERS, ONE_CHANGE
+from raftkit.model.paper_rules import MAJORITY_OF_MEMBERS
 from raftkit.trace import (
-    Applied,
-    ChangeAnswered,
     ChangeAsked,
     Event,
     MembersRead,
-    RpcAnswered,
     RpcSent,
     ServerCreated,
     SnapshotApplied,
@@ -43,19 +38,6 @@ _KEPT_CHANGES: dict[type[Event], tuple[str, str]] = {
 """What may have kept an overwritten change in force, the likeliest first, with the cause's name."""
 
 
-class _Election(NamedTuple):
-    """How a server won a term: the votes that it got by voter, and the members that it had reported before."""
-
-    winner: int
-    votes: dict[int, Event]
-    report: MembersRead
-    first_claim: Event
-
-    @property
-    def voters(self) -> set[int]:
-        return {self.winner, *self.votes}
-
-
 # -- changes that a leader must not make -------------------------------------------
 
 
@@ -69,23 +51,6 @@ def wrong_change(context: FailureContext) -> Iterator[Cause]:
     text = f"it sent a change at index {change.index}, {why.format(before=previous.index, term=change.term)}"
     proofs = [*_last_asked(history, step.source), *_first_sent(history, previous)]
     yield Cause(name, (step.source,), f"{who(step)}: {text}", step=step, proofs=proofs)
-
-
-def changes_without_answers(context: FailureContext) -> Iterator[Cause]:
-    """The server that first applied the failure's index had begun two changes with no answer from anybody in between.
-
-    So the first change cannot have been committed when it began the second (dissertation §4.1). A leader that is cut
-    off can shrink its group to itself in this way, and then commit alone.
-    """
-    history = context.history
-    applied = next((each for each in history.all(Applied) if each.index == context.index), None)
-    if applied is None:
-        return
-    last_answer = history.latest(RpcAnswered, applied.server, before=applied)
-    since = history.of(applied.server, last_answer, applied)
-    begun = [each for each in since if type(each) is ChangeAnswered and each.accepted]
-    if len(begun) > 1:
-        yield _change_while_open_cause(begun[0], begun[1], applied)
 
 
 def _last_asked(history: RunHistory, server: int) -> list[Event]:
@@ -172,47 +137,7 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
     yield _miscounted_members_cause(context, server, step, proofs)
 
 
-def disjoint_majorities(context: FailureContext) -> Iterator[Cause]:
-    """Two servers won one term with different voters. That shows no server's step to be wrong, so none is named.
-
-    Each may have had a majority of its own configuration (dissertation §4.1, Figure 4.2).
-    """
-    history, term = context.history, context.term
-    if term is None:
-        return
-    claims = first_claims(history, term)
-    if len(claims) != 2:
-        return
-    first, second = (_election_of(history, server, term, claim) for server, claim in claims.items())
-    if first and second and first.voters.isdisjoint(second.voters):
-        yield _disjoint_majorities_cause(term, [first, second])
-
-
-def _election_of(history: RunHistory, winner: int, term: int, first_claim: Event) -> _Election | None:
-    """Return how a server won a term; None if its members or one of its answers are not known."""
-    ballots = [call for call in history.sent_by(winner) if call.is_ballot and call.term == term]
-    report = history.latest(MembersRead, winner, before=first_claim)
-    has_unreadable_answer = any(call.answer and call.is_accepted is None for call in ballots)
-    if report is None or has_unreadable_answer:
-        return None
-    return _Election(winner, last_answers(call for call in ballots if call.is_accepted), report, first_claim)
-
-
 # -- wording -----------------------------------------------------------------------
-
-
-def _change_while_open_cause(first: ChangeAnswered, second: ChangeAnswered, applied: Applied) -> Cause:
-    """Say that a leader began a second change before anybody had answered it about the first."""
-    return Cause(
-        "change_while_open",
-        (applied.server,),
-        f"{who(second)}: it began a change to {second.members}, though no server had answered it since it "
-        f"began the change to {first.members}",
-        "refuse a change until the change before it is committed",
-        step=second,
-        proofs=[first, applied],
-        rule=ONE_CHANGE,
-    )
 
 
 def _overwritten_change_cause(
@@ -277,14 +202,3 @@ def _miscounted_members_cause(
     if report := context.history.latest(MembersRead, server):
         text += f". When last asked, it used {report.members}"
     return Cause(name, (server,), text, step=step, proofs=proofs, rule=MAJORITY_OF_MEMBERS)
-
-
-def _disjoint_majorities_cause(term: int, elections: list[_Election]) -> Cause:
-    """Say who voted for each of a term's two leaders, and which members each of these used."""
-    text = f"The two leaders of term {term} have no voter in common"
-    proofs: list[Event] = []
-    for each in elections:
-        text += f". S{each.winner} had the votes of {listed_servers(each.voters)}"
-        text += f", and last reported {each.report.members}"
-        proofs += [each.report, *each.votes.values(), each.first_claim]
-    return Cause("disjoint_majorities", (), text, proofs=proofs, rule=ONE_CHANGE)

@@ -17,8 +17,8 @@ from raftkit.explain.cause import (
     no_request,
     who,
 )
-from raftkit.explain.from_trace._calls import acknowledges, first_answers
-from raftkit.model import MS, PPM, Configuration, seconds
+from raftkit.explain.from_trace._calls import acknowledges
+from raftkit.model import MS, PPM, Configuration
 from raftkit.model.paper_rules import LEASE
 from raftkit.trace import (
     Applied,
@@ -38,7 +38,6 @@ from raftkit.trace import (
 from raftkit.trace.calls import Call
 from raftkit.trace.messages import key_of
 from raftkit.trace.run_history import RunHistory
-from raftkit.trace.servers import TermEvidence
 
 SOON_NS = 200 * MS
 """More than a heartbeat takes, and less than an election timeout."""
@@ -347,29 +346,11 @@ def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
         yield _no_entry_in_term_cause(history, appends[0])
 
 
-def read_never_ends(context: FailureContext) -> Iterator[Cause]:
-    """Say only what was seen: a read has not returned, who has answered since it began, and whether its term ended."""
-    history, server = context.history, context.failure.servers[0]
-    if (began := _open_read(history, server)) is None:
-        return
-    answers = first_answers(
-        call for call in history.sent_by(server) if call.is_append and call.sent_ns >= began.at_ns
-    )
-    yield _read_never_ends_cause(history, began, answers, _first_later_term(history, began))
-
-
 def _open_read(history: RunHistory, server: int) -> ReadBegan | None:
     """Return the last read that a server has begun since its start, and has not ended."""
     ended = {event.read for event in history.all(ReadEnded)}
     own = reversed(history.of(server, after=history.latest(ServerCreated, server)))
     return next((each for each in own if type(each) is ReadBegan and each.read not in ended), None)
-
-
-def _first_later_term(history: RunHistory, began: ReadBegan) -> TermEvidence | None:
-    """Return the first sign that a server is in a higher term than it had shown when a read began."""
-    shown = history.terms[began.server]
-    term_then = max((each.term for each in shown if each.by.at_ns <= began.at_ns), default=0)
-    return next((each for each in shown if each.term > term_then), None)
 
 
 # -- wording -----------------------------------------------------------------------
@@ -436,32 +417,3 @@ def _no_entry_in_term_cause(history: RunHistory, first: Call) -> Cause:
         proofs=[first.request],
         absences=[no_request(history, leader, lambda call: call.carries(first_new_index), first.request)],
     )
-
-
-def _read_never_ends_cause(
-    history: RunHistory, began: ReadBegan, answers: dict[int, Event], later_term: TermEvidence | None
-) -> Cause:
-    """Say for how long a read has been open, which peers have answered since, and when the term changed."""
-    text = f"{who(began)}: a read began, and has not returned after {seconds(history.end_ns - began.at_ns)}. "
-    text += _answers_since_text(history, began, answers)
-    proofs = list(answers.values())
-    if later_term:
-        text += f". At {at(later_term.by)}, it was in the later term {later_term.term}"
-        proofs.append(later_term.by)
-    return Cause("read_never_ends", (began.server,), text, step=began, proofs=proofs)
-
-
-def _answers_since_text(history: RunHistory, began: ReadBegan, answers: dict[int, Event]) -> str:
-    """Say what a server has heard since a read began. A leader needs its followers, and a follower asks its leader."""
-    sent = history.sent_by(began.server, after=began)
-    if any(call.is_append for call in sent):
-        return (
-            f"{listed_servers(answers) if answers else 'No server'} answered AppendEntries that it sent since"
-        )
-    for call in sent:
-        if call.original and call.original.reply is None and not call.is_vote_request:
-            return (
-                f"Its request {call.request.method} reached S{call.target} at {at(call.original.delivery)}, "
-                "and that handler has not returned"
-            )
-    return "It has sent no AppendEntries since"

@@ -22,7 +22,6 @@ from raftkit.trace import (
     RpcSent,
     SnapshotApplied,
     SnapshotTaken,
-    Started,
 )
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.messages import places_to_retry
@@ -122,7 +121,6 @@ def flood(context: FailureContext) -> Iterator[Cause]:
     """Find the exchange that a leader repeats without a pause, with the follower of its last request or answer."""
     if isinstance(context.last, RpcSent | RpcAnswered):
         yield from _loop_with(context.history, context.last.target)
-        yield from _empty_requests(context.history, context.last.target)
 
 
 def line_when_flooding(history: RunHistory) -> int | None:
@@ -138,33 +136,6 @@ def line_when_flooding(history: RunHistory) -> int | None:
         *_, handling = islice(same, MANY)
         lines.append(history.line(handling.call.answer or handling.last_event))
     return max(lines, default=None)
-
-
-def _empty_requests(history: RunHistory, follower: int) -> Iterator[Cause]:
-    """Yield the cause if a follower has only got heartbeats, while its leader had the next entry for it."""
-    exchanges = _since_last_progress(last_exchanges(history, follower))[-LONG_SEARCH:]
-    if len(exchanges) < LONG_SEARCH or history.has_own_indexes:
-        return
-    last = exchanges[-1].call
-    if not all(
-        each.is_accepted and each.call.is_heartbeat and each.call.place == last.place for each in exchanges
-    ):
-        return
-    missing = (last.last_index or 0) + 1
-    for start in history.all(Started):
-        has_entry = (
-            start.accepted
-            and (start.server, start.term) == (last.source, last.term)
-            and start.index >= missing
-        )
-        # Some leaders send new entries only with the next tick.
-        if has_entry and start.at_ns + SECOND // 2 < last.sent_ns:
-            text = (
-                f"S{last.source} keeps sending S{follower} AppendEntries with no entries after index {missing - 1}, "
-                f"and S{follower} accepts them. But S{last.source} has had index {missing} since {at(start)}"
-            )
-            yield Cause("entry_never_sent", (last.source, follower), text, step=last.request, proofs=[start])
-            return
 
 
 def busiest_sender(context: FailureContext) -> Iterator[Cause]:

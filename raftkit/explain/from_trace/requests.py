@@ -26,9 +26,6 @@ COMMIT_PATIENCE_NS = SECOND
 def missing_stage(context: FailureContext) -> Iterator[Cause]:
     """Follow the first entry that each lagging server lacks, and then the first that the leader has not applied."""
     history = context.history
-    for start in history.starts:
-        if start.index < 1:
-            yield _index_below_one_cause(start)
     for server in behind(history):
         yield from _on_the_way_to(history, server)
     yield from _at_the_leader(history)
@@ -163,15 +160,6 @@ def _majority_ignored(history: RunHistory, start: Started) -> Iterator[Cause]:
 # -- wording -----------------------------------------------------------------------
 
 
-def _index_below_one_cause(start: Started) -> Cause:
-    """Say that start() has returned an index before the first one."""
-    text = (
-        f"{who(start)}: start() accepted a command, but returned index {start.index}, where no entry can be"
-    )
-    advice = "let start() return the index of the new entry, and give the first entry index 1"
-    return Cause("index_below_one", (start.server,), text, advice, start)
-
-
 def _not_applied_cause(
     history: RunHistory, server: int, index: int, knew: Event, restart: Event | None
 ) -> Cause:
@@ -180,7 +168,7 @@ def _not_applied_cause(
         how = f"it told S{knew.target} that index {index} is committed"
     else:
         how = f"it accepted an AppendEntries that says that index {index} is committed"
-    text = f"{who(knew)}: {how}, but it has not applied this entry"
+    text = f"{who(knew)}: {how}, but its service has not got this entry"
     if not history.all(Applied):
         text += ". No server has ever applied anything"
     never_applied = Absence(server, lambda event: _gives_to_service(event, index), restart)
@@ -222,7 +210,7 @@ def _entry_not_passed_on_cause(
     return Cause(
         "entry_not_sent",
         (leader, follower),
-        f"{_no_request_since_text(index, first)} has this entry, and S{follower} has acknowledged only "
+        f"{_no_request_since_text(index, first)} has this entry: the last one ends at "
         f"index {last.last_index}",
         "send a follower the entries from its next_index on, also when no new command has come",
         step=last.request,

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.last_wait import LastWait, is_timeout
-from raftkit.explain.wording import name_of
 from raftkit.model import remedies
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event
@@ -30,35 +29,6 @@ def old_term_accepted(context: FailureContext) -> Iterator[Cause]:
         is_harmless = handling.is_outdated and call.is_heartbeat and context.failure.kind != "CheckFailed"
         if call.term < own.term and not is_harmless:
             yield _old_term_accepted_cause(handling, own)
-
-
-def wrong_reply_term(context: FailureContext) -> Iterator[Cause]:
-    """A server refused an old leader, but left its own later term out of the reply. So that leader goes on.
-
-    Only the last such reply is looked at. It explains the failure if the failure showed at this very reply, or if
-    the old leader got many of them and was still in its term at the end.
-    """
-    history = context.history
-    hiding = [(each, own) for each in history.replies if (own := _hidden_term(history, each))]
-    if not hiding:
-        return
-    handling, own = hiding[-1]
-    leader, term = handling.call.source, handling.call.term
-    count = sum((each.call.source, each.call.term) == (leader, term) for each, _ in hiding)
-    keeps_old_leader = count >= MANY and _ends_in_term(history, leader, term)
-    if handling.reply is context.last or keeps_old_leader:
-        yield _wrong_reply_term_cause(handling, own)
-
-
-def _hidden_term(history: RunHistory, handling: Handling) -> TermEvidence | None:
-    """Return the term that a server had shown, if it refuses a leader of a lower term and replies with a lower one."""
-    call, own = handling.call, history.term_before(handling)
-    refuses_leader = handling.is_accepted is False and not call.is_vote_request
-    if not refuses_leader or handling.is_copy:  # nobody gets the reply to a copy
-        return None
-    if own is None or handling.reply_term is None or call.term is None:
-        return None
-    return own if max(handling.reply_term, call.term) < own.term else None
 
 
 def term_ignored(context: FailureContext) -> Iterator[Cause]:
@@ -126,21 +96,6 @@ def _old_term_accepted_cause(handling: Handling, own: TermEvidence) -> Cause:
         f"{who(reply)}: it accepted an AppendEntries of term {call.term} from S{call.source}, though it "
         f"had been in term {own.term} since {at(own.by)}",
         remedies.REFUSE_OLD_TERM,
-        step=reply,
-        proofs=[own.by],
-        rule=TERMS,
-    )
-
-
-def _wrong_reply_term_cause(handling: Handling, own: TermEvidence) -> Cause:
-    """Say that a refusal has a lower term than its sender was in."""
-    call, reply = handling.call, handling.last_event
-    return Cause(
-        "wrong_reply_term",
-        (call.target, call.source),
-        f"{who(reply)}: it refused {name_of(call)} of term {call.term} from S{call.source}. It "
-        f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.reply_term}",
-        "put current_term into every reply, also into a refusal",
         step=reply,
         proofs=[own.by],
         rule=TERMS,

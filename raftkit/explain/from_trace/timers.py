@@ -2,27 +2,22 @@
 
 from collections.abc import Iterator
 from itertools import pairwise
-from statistics import median, median_low
+from statistics import median
 from typing import NamedTuple
 
-from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, in_ms, no_event, no_request, who
+from raftkit.explain.cause import MANY, Cause, FailureContext, at, in_ms, no_event, who
 from raftkit.explain.from_trace.candidacies import TOO_LONG_NS
-from raftkit.explain.last_wait import LastWait
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
 from raftkit.oracles.early_elections import TOO_SOON_NS
-from raftkit.trace import Event, FaultBegan, RpcSent, ServerCrashed, ServerCreated, Started, StateRead
+from raftkit.trace import Event, RpcSent, ServerCreated
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.run_history import RunHistory
 
 WINDOW_NS = 10 * SECOND
 """How far back from the end early elections are counted."""
-RARE_NS = 250 * MS
-"""Heartbeats so far apart are too rare: the lab allows ten a second, and expects a new leader within 5 s."""
 SHORT_NS = 400 * MS
 """A shorter timeout is too short for a quiet cluster: heartbeats are 100 ms apart, and may be late or lost."""
-ENDED = 3
-"""After so many usual pauses without a heartbeat, heartbeats have ended."""
 STEADY_NS = SECOND // 2
 """Requests that are closer to each other can keep an election timer from ever running out."""
 
@@ -42,17 +37,6 @@ class _Interruption(NamedTuple):
     def waited_ns(self) -> int:
         """How long it had heard nothing: its election timeout, if it follows Figure 2."""
         return self.ballot.sent_ns - self.heard.last_event.at_ns
-
-
-class _NextElection(NamedTuple):
-    """The first requests of two elections in a row by one server."""
-
-    previous: Call
-    ballot: Call
-
-    @property
-    def waited_ns(self) -> int:
-        return self.ballot.sent_ns - self.previous.sent_ns
 
 
 # -- what the trace shows of the timers --------------------------------------------
@@ -122,39 +106,6 @@ def _too_soon_ns(history: RunHistory) -> float:
 # -- elections that come too early -------------------------------------------------
 
 
-def short_timeout(context: FailureContext) -> Iterator[Cause]:
-    """Candidates begin their next election before a heartbeat could come: mostly, and up to the last seconds."""
-    history = context.history
-    if history.has_clock_faults:
-        return
-    repeated, limit_ns = list(_next_elections(history)), _too_soon_ns(history)
-    short = [each for each in repeated if each.waited_ns < limit_ns]
-    is_habit = len(short) >= MANY and 2 * len(short) >= len(repeated)
-    if is_habit and history.is_recent(short[-1].ballot.request, WINDOW_NS):
-        usual_ns = median_low(each.waited_ns for each in short)
-        example = next(each for each in short if each.waited_ns <= usual_ns)
-        yield _short_timeout_cause(example, len(short), limit_ns)
-
-
-def _next_elections(history: RunHistory) -> Iterator[_NextElection]:
-    """Yield each election that follows one of the same server without a restart.
-
-    A candidate that no server hears disturbs nobody, so its elections are left out.
-    """
-    latest: dict[int, Call] = {}
-    for ballot in (call for call in history.calls if call.is_ballot):
-        previous = latest.get(ballot.source)
-        if previous and (ballot.term or 0) <= (previous.term or 0):
-            continue  # a further request of the same election
-        latest[ballot.source] = ballot
-        if (
-            previous
-            and ballot.handlings
-            and not history.restart(ballot.source, previous.request, ballot.request)
-        ):
-            yield _NextElection(previous, ballot)
-
-
 def _early_interruptions(history: RunHistory) -> list[_Interruption]:
     """Return the elections of followers that did not even wait until their leader's next heartbeat was due.
 
@@ -163,12 +114,6 @@ def _early_interruptions(history: RunHistory) -> list[_Interruption]:
     limit_ns = _too_soon_ns(history)
     early = [each for each in _interruptions(history) if each.waited_ns < limit_ns]
     return sorted(early, key=lambda each: bool(each.heard.is_accepted))
-
-
-def early_election(context: FailureContext) -> Iterator[Cause]:
-    """A server became a candidate just after it had heard its leader. One such election is enough."""
-    if early := _early_interruptions(context.history):
-        yield _early_election_cause(early[-1])
 
 
 def early_elections(context: FailureContext) -> Iterator[Cause]:
@@ -190,7 +135,6 @@ def needless_term(context: FailureContext) -> Iterator[Cause]:
     history, terms = context.history, context.failure.any_evidence.compared_terms
     if len(set(terms)) < 2:
         return  # the check was not about two different terms
-    yield from short_timeout(context)
     ballot = _first_ballot_after(history, min(terms))
     if ballot is None:
         return
@@ -205,38 +149,6 @@ def needless_term(context: FailureContext) -> Iterator[Cause]:
 def _first_ballot_after(history: RunHistory, term: int) -> Call | None:
     """Return the run's first request for a vote in a later term than this one."""
     return next((call for call in history.calls if call.is_ballot and (call.term or 0) > term), None)
-
-
-# -- heartbeats that come too late -------------------------------------------------
-
-
-def silent_leader(context: FailureContext) -> Iterator[Cause]:
-    """A follower became a candidate lately, and its leader, which still had a majority, had sent it nothing."""
-    history = context.history
-    if history.all(FaultBegan):
-        return  # a fault, such as a pause, may have kept the leader from sending
-    usual_ns = _usual_pause_ns(history)
-    wait = LastWait(history)
-    silences = [each for each in _interruptions(history) if each.ballot.sent_ns >= wait.began_ns]
-    if not wait.is_covered([(each.heard.call.sent_ns, each.ballot.sent_ns) for each in silences]):
-        return
-    for each in reversed(silences):
-        leader = each.heard.call.source
-        sent = [call for call in history.sent_by(leader) if call.sent_ns < each.ballot.sent_ns]
-        # A sound leader may step down when no majority has answered its last few heartbeats (dissertation §6.2).
-        since_ns = each.heard.call.sent_ns - ENDED * (usual_ns or RARE_NS)
-        if history.quorum.is_majority({leader, *_answering_since(sent, since_ns)}):
-            yield _silent_leader_cause(history, each, usual_ns, sent)
-
-
-def _answering_since(calls: list[Call], since_ns: float) -> set[int]:
-    """Return the receivers of these calls whose answers arrived at a time or later."""
-    return {call.target for call in calls if call.answer and call.answer.at_ns >= since_ns}
-
-
-def _denies_leading(event: Event) -> bool:
-    """Whether a server tells the tester that it is not the leader, in get_state() or in start()."""
-    return (type(event) is StateRead and not event.leader) or (type(event) is Started and not event.accepted)
 
 
 # -- elections that never come -----------------------------------------------------
@@ -286,7 +198,7 @@ def _interruption_text(interruption: _Interruption) -> str:
     else:
         what = "a heartbeat" if heard.call.is_heartbeat else "a request"
     return (
-        f"{who(ballot.request)}: it became a candidate in term {ballot.term}, {in_ms(interruption.waited_ns)} "
+        f"{who(ballot.request)}: it asked for votes in term {ballot.term}, {in_ms(interruption.waited_ns)} "
         f"after {what} from its leader S{heard.call.source}"
     )
 
@@ -311,52 +223,10 @@ def _election_at_start_cause(ballot: Call, created: ServerCreated) -> Cause:
     return Cause(
         "early_election",
         (ballot.source,),
-        f"{who(ballot.request)}: it became a candidate only {waited} after its start",
+        f"{who(ballot.request)}: it asked for votes only {waited} after its start",
         "let a server that has just started wait for several heartbeats before its first election",
         step=ballot.request,
         proofs=[created],
-        rule=ELECTION,
-    )
-
-
-def _short_timeout_cause(example: _NextElection, count: int, limit_ns: float) -> Cause:
-    """Show one election that followed too soon upon the last, and say how many did."""
-    previous, ballot = example
-    return Cause(
-        "short_timeout",
-        (ballot.source,),
-        f"{who(ballot.request)}: it began an election in term {ballot.term}, {in_ms(example.waited_ns)} after its "
-        f"last one. {count:,} elections began within {in_ms(limit_ns)} of the same server's last one",
-        "let a candidate wait for several hundred ms before it starts its next election",
-        step=ballot.request,
-        proofs=[previous.request],
-        rule=ELECTION,
-    )
-
-
-def _silent_leader_cause(
-    history: RunHistory, interruption: _Interruption, usual_pause_ns: float | None, sent: list[Call]
-) -> Cause:
-    """Say that a leader was silent, and claim that it neither sent to this follower, crashed, nor stepped down."""
-    ballot, heard = interruption
-    leader, follower = heard.call.source, ballot.source
-    text = f"{_interruption_text(interruption)}. S{leader} was running, but had sent it nothing since"
-    if usual_pause_ns:
-        text += f". Heartbeats come about every {in_ms(usual_pause_ns)}"
-    if sent and sent[-1].answer is None:  # it may be waiting for that answer
-        text += f". Its last request, to S{sent[-1].target}, got no answer"
-    since, until = heard.call.request, ballot.request
-    return Cause(
-        "silent_leader",
-        (leader, follower),
-        text,
-        step=ballot.request,
-        proofs=[heard.last_event],
-        absences=[
-            no_request(history, leader, lambda call: call.target == follower, since, until),
-            no_event(ServerCrashed, leader, since, until),
-            Absence(leader, _denies_leading, since, until),
-        ],
         rule=ELECTION,
     )
 
@@ -368,7 +238,7 @@ def _timer_restarted_cause(server: int, refusals: list[Handling]) -> Cause:
         "timer_restarted_by_old_leader",
         (server, first.call.source),
         f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
-        f"{first.call.term}. It has heard no other leader, and has not become a candidate",
+        f"{first.call.term}. It has answered no other leader, and has not asked for votes",
         proofs=[first.last_event, refusals[-1].last_event],
         absences=[no_event(RpcSent, server, first.last_event)],
         rule=ELECTION,

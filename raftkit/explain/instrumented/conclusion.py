@@ -22,7 +22,7 @@ from raftkit.explain.instrumented.facts import field_facts
 from raftkit.explain.instrumented.inputs import wrong_input
 from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.explain.instrumented.missing_await import find_leading_to, missing_awaits
-from raftkit.explain.instrumented.own_step import SHORT_TIMEOUT, own_step
+from raftkit.explain.instrumented.own_step import own_step
 from raftkit.explain.instrumented.proof import StepProof, grounds_of
 from raftkit.explain.instrumented.snapshot_sender import with_remedy
 from raftkit.explain.instrumented.stale import find_stale_read, with_stale_read
@@ -170,9 +170,6 @@ def _best_cause(
 ) -> Cause:
     """Return the cause for a rule's step; or else for a wrong input of the failure's own step; or only that line."""
     wrong, is_linked = steps.cause, steps.is_linked
-    has_short_timeout = failure.explanation is not None and failure.explanation.cause == SHORT_TIMEOUT
-    if wrong and wrong.delay_ns and has_short_timeout:
-        wrong = None  # the delays follow from the timeout, which the trace has proved too short
     if wrong is None and failure.kind == "SnapshotMismatch" and failure.servers and failure.index is not None:
         wrong, is_linked = refused_snapshot(history, failure.servers[0], failure.index), True
     if wrong is None and shown and (wrong := wrong_input(history, shown, failure.kind)):

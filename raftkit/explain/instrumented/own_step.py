@@ -14,7 +14,6 @@ from raftkit.explain.unwritten import NO_ENTRIES
 from raftkit.field_rules.recording.execution import Execution
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place
-from raftkit.field_rules.recording.program import mentions
 from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field, State
 from raftkit.field_rules.rules.requests import ENTRIES, PREV_TERM
 from raftkit.field_rules.witnesses.contradictions import find_contradiction
@@ -25,10 +24,6 @@ from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model.stack_text import first_stack
 from raftkit.trace import Raised, ReadEnded, RpcSent, SnapshotApplied
 from raftkit.trace.servers import log_before
-
-SHORT_TIMEOUT = "short_timeout"
-DRAWS = "^(uniform|random|randint|randrange|intn|int(31|63)n?|float64)$"
-"""Python's and Go's functions for random numbers."""
 
 
 class _ConvictedWrite(NamedTuple):
@@ -67,6 +62,8 @@ def own_step(history: History, failure: Failure) -> Taken | Omitted | None:
         return None
     if failure.kind in ("StaleRead", "ReadNotServed"):
         return _last_read(history, lives[-1])
+    if failure.kind == "ReadNeverEnds" and (wait := _waiting_read(history, lives[-1], failure)):
+        return wait
     if wanted := _write_convicted_by(failure):
         return _convicted_write(lives, failure, wanted)
     return _last_step(history, lives[-1], failure) or _step_of_cause(history, failure)
@@ -87,12 +84,8 @@ def _step_of_cause(history: History, failure: Failure) -> Taken | Omitted | None
     if known.cause == NO_ENTRIES:
         return _entries_of_last_request(history)
     place = _emitted_at(history, known.cause_line)
-    if known.cause == SHORT_TIMEOUT and place and (drawn := _drawn_timeout(history, place)):
-        return drawn
     if not known.servers:
         return None
-    if failure.kind == "ReadNeverEnds" and (wait := _waiting_read(history, known.servers[0], failure)):
-        return wait
     if known.cause == FOREIGN_SNAPSHOT and place:
         return _source_of_snapshot(history, place)
     if known.cause == "wrong_request" and place and _has_wrong_prev_term(history, place):
@@ -160,18 +153,10 @@ def _emitted_at(history: History, line: int | None) -> Place | None:
     return next((mark for mark in history.emitted if mark.line == line and mark.stack), None)
 
 
-def _waiting_read(history: History, server: int, failure: Failure) -> Taken | None:
+def _waiting_read(history: History, life: Life, failure: Failure) -> Taken | None:
     """Return the statement at which a server's read that never ends is waiting."""
-    life = next((life for life in reversed(history.lives) if life.server == server), None)
-    step = _stopped(history, life, failure) if life else None
+    step = _stopped(history, life, failure)
     return replace(step, flaw=Flaw.WAIT) if step else None
-
-
-def _drawn_timeout(history: History, place: Place) -> Taken | None:
-    """The last statement of a server that has drawn a random number: a Raft does that only for its timeouts."""
-    execution = Execution(history.recording, place.life)
-    drawn = next((each for each in execution.recent(place, None) if mentions(DRAWS, each.site.calls)), None)
-    return Taken(execution.place_of(drawn), flaw=Flaw.UNKNOWN) if drawn else None
 
 
 def _last_read(history: History, life: Life) -> Taken | None:

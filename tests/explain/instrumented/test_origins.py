@@ -1,13 +1,10 @@
 """``>`` marks the statement that made the wrong value or decision, and the excerpt is of one execution."""
 
-from dataclasses import replace
-
 import pytest
 from watching import REFERENCE, edited, hinted_line, marked, watch
 
 from raftkit.field_rules.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
-from raftkit.trace import RpcSent
 
 pytestmark = pytest.mark.slow
 
@@ -112,19 +109,6 @@ def test_an_index_inside_the_snapshot_is_blamed_without_a_reading_of_the_log(tmp
     )
     assert next(indexes_in_snapshots(run.history())).text.startswith("After its snapshot at index 9")
     assert marked(run.blamed()) == new
-
-
-def test_a_short_timeout_is_marked_where_it_is_drawn(tmp_path):
-    """The finder's own tests are on written traces. Here its cause is put on a run in which no server wins."""
-    run = watch(
-        edited(tmp_path, ("is_free and is_complete", "is_free and args.term < 0")), "TestAgree", tmp_path
-    )
-    line = [line for line, event in enumerate(run.events, 1) if type(event) is RpcSent][-1]
-    failure = run.result.failure
-    known = replace(failure.explanation, cause="short_timeout", cause_line=line)
-    failure = replace(run, result=replace(run.result, failure=replace(failure, explanation=known))).blamed()
-    assert failure.explanation.cause == "short_timeout"
-    assert "random.uniform" in marked(failure)
 
 
 def test_a_crash_without_a_wrong_value_is_only_a_crash(tmp_path):

@@ -96,7 +96,7 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> WrongStep:
     delay_ns = max(streak[-1].got.at_ns - streak[0].got.at_ns, STALL_NS if len(streak) >= MANY else 0)
     if reply and log and (hint := _useless_hint(call, log)):
         field, index = hint
-        text += f". Its refusal asks for index {index}, which does not help"
+        text += f". Its refusal asks for index {index}, which leads no closer to where the logs agree"
         return WrongStep(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns)
     if (other := _last_other_reply(history, got, call.target)) is not None:
         # A leader that repairs a log by a snapshot may well let its heartbeats be refused meanwhile.

@@ -67,7 +67,10 @@ def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: in
         sent = f"{sent_index} as the commit index, although it has committed index {due_index}"
     else:
         sent = f"nothing after index {sent_index}, although its log reaches index {due_index}"
-    text = f"{place.who}, the leader of term {term}, sent S{peer} {sent}, {place.when} and ever since"
+    text = (
+        f"{place.who}, the leader of term {term}, sent S{peer} {sent}, {place.when}. "
+        "No later request that got a reply goes further"
+    )
     is_append = place.sent and place.sent.is_append  # a snapshot has no such field
     step = Taken(place, what) if is_append else Taken(place, flaw=Flaw.UNKNOWN)
     return WrongStep(Breach.NOT_SENT, text, step, delay_ns)

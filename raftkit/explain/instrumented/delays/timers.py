@@ -147,7 +147,7 @@ def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tup
     last, state = silence.last, silence.last.state
     delay_ns = silence.until_ns - last.at_ns
     text = (
-        f"{last.who} is the {state.role} of term {state.term}, but sent S{silence.peer} nothing "
+        f"{last.who} is the {state.role} of term {state.term}, but sent S{silence.peer} no request "
         f"between t={seconds(last.at_ns)} and t={seconds(silence.until_ns)}"
     )
     kind = VOTE if state.role == CANDIDATE else APPEND

@@ -24,7 +24,7 @@ from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 MOST_READ = 2
 """Fields of the shown lines that come before those of the check."""
 _LATE_TIMER = ("no_election", "timer_restarted_by_old_leader")
-_EARLY_TIMER = ("early_election", "short_timeout", "split_votes")
+_EARLY_TIMER = ("early_election", "split_votes")
 _ROUTINE = "dead|kill|stop|shutdown|running"
 """Each loop of a Raft reads such a flag."""
 
