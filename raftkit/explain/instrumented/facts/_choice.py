@@ -64,7 +64,8 @@ def _fields_in_order(
     lacks_leader = is_overdue(failure.kind) and not stalled
 
     cause = failure.explanation.cause if failure.explanation else ""
-    if cause in _EARLY_TIMER:  # it shows in the timer as it was at the step
+    is_too_early = cause in _EARLY_TIMER or failure.kind == "EarlyElection"
+    if is_too_early:  # it shows in the timer as it was at the step
         yield from ((field, True) for field in timer_fields(fields, life, position, read))
     elif cause in _LATE_TIMER or (lacks_leader and step is None):  # it shows in the timer at the end
         yield from ((field, True) for field in timer_fields(fields, life, END, read))
