@@ -7,6 +7,7 @@ of the facts.
 * A fact that raftkit has recorded, or a violation that leads to this very failure, is the cause. It replaces an earlier
   cause, because each finder knows more than those before it.
 * Anything else is a hint. It replaces an earlier hint, but never a cause, the line of a crash, or their advice.
+  The one exception is a cause that was read from a message which the sender's own fields contradict. It is withdrawn.
 """
 
 from dataclasses import dataclass, replace
@@ -107,13 +108,13 @@ def add_cause(analysis: Analysis, cause: Cause, failure: Failure, history: RunHi
     analysis = replace(analysis, explanation=known.with_findings(cause.findings))
     if not cause.name:
         return _with_addition(analysis, cause)
-    if is_cause(failure, cause):
+    if is_cause(failure, cause) or _is_proved_already(analysis, cause, history):
         return _with_cause(analysis, cause, failure, history)
     if is_crash(failure.kind) and known.own_advice:
         return analysis  # the error says what is wrong, as when call() has returned None
     analysis = _with_excerpt_of_hint(analysis, cause)
     hint = Hint(_hint_text(cause, analysis.code), cause.advice)
-    if analysis.has_cause:
+    if analysis.has_cause and not cause.doubts_messages:
         return _with_added_hint(analysis, hint)
     explanation = _explanation_of(analysis.explanation, replace(cause, text=hint.text), failure, history)
     return replace(
@@ -141,6 +142,13 @@ def advice_in_order(for_fact: str, for_hint: str) -> str:
     if for_hint.startswith(for_fact):
         return for_hint
     return f"{for_fact.removesuffix('.')}. For the hint: {for_hint}"
+
+
+def _is_proved_already(analysis: Analysis, cause: Cause, history: RunHistory) -> bool:
+    """Whether an earlier finder has proved the same mistake at the same event. The later one adds its line."""
+    known = analysis.explanation
+    is_same_step = cause.step is not None and history.line(cause.step) == known.cause_line
+    return analysis.has_cause and cause.name == known.cause and is_same_step
 
 
 def _with_cause(analysis: Analysis, cause: Cause, failure: Failure, history: RunHistory) -> Analysis:

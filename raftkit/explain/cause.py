@@ -115,6 +115,7 @@ class Cause:
         evidence: Lines of the trace by which the failure shows.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 if that is not the trouble.
         is_final: Whether no later finder is asked.
+        doubts_messages: Whether it is a message on the way to the failure that contradicts its sender's fields.
         witness: As in ``Failure``.
     """
 
@@ -147,6 +148,7 @@ class Cause:
     clock_factor: int = 0
     grounds: Grounds = Grounds.INFERENCE
     hint: Hint | None = None
+    doubts_messages: bool = False
     witness: str = ""
 
     @property

@@ -67,6 +67,13 @@ def test_a_hint_does_not_replace_a_cause():
     assert failure.advice.index("advice for one") < failure.advice.index("advice for two")
 
 
+def test_a_cause_that_rests_on_a_wrong_message_is_withdrawn():
+    wrong_message = found("two", Grounds.INFERENCE, doubts_messages=True)
+    failure = explained(BROKEN_RULE, found("one", Grounds.VIOLATION), wrong_message)
+    assert cause_of(failure) == ("hint", "text of two")
+    assert "advice for one" not in failure.advice
+
+
 def test_a_cause_replaces_a_hint_and_its_advice():
     failure = explained(BROKEN_RULE, found("one", Grounds.INFERENCE), found("two", Grounds.VIOLATION))
     assert (failure.explanation.cause, failure.explanation.added_hint, failure.advice) == (

@@ -307,6 +307,7 @@ def cause_of_step(
         with_crash=uses[0].code("", (origin,)) if origin and _is_crash(uses) else None,
         grounds=grounds,
         hint=hint,
+        doubts_messages=is_linked and wrong.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM),
         witness=witness,
     )
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)

@@ -233,14 +233,17 @@ def test_every_breach_has_a_bug() -> None:
 )
 def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_path: Path) -> None:
     bug = BUGS[breach]
-    failure = watch(edited(tmp_path, *bug.given, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
+    run = watch(edited(tmp_path, *bug.given, (bug.old, bug.new)), bug.test, tmp_path, bug.seed)
+    failure, found = run.blamed(), run.found_in_recording()
     told = failure.explanation
     if breach is Breach.CANDIDATE_WENT_ON:  # it is a delay, and its test fails by a check, not by a timeout
         assert "stayed a candidate" in told.also_seen[0]
         assert told.findings == ()
         return
-    assert told.cause == breach.name.lower(), told
-    assert bool(failure.advice) == (breach not in WITHOUT_ADVICE)
+    assert found.name == breach.name.lower(), told
+    assert told.cause == found.name or told.added_hint.startswith(found.text)
+    assert bool(found.advice) == (breach not in WITHOUT_ADVICE)
+    assert found.advice in failure.advice
     function, line = bug.place()
     is_shown = any(shown.line == line for shown in failure.code.lines)
     assert failure.code.function == function or is_shown, failure.code
@@ -294,8 +297,11 @@ OTHER_FORMS = {
 @pytest.mark.parametrize("form", OTHER_FORMS)
 def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path: Path) -> None:
     breach, bug = OTHER_FORMS[form]
-    failure = watch(edited(tmp_path, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
-    assert (failure.explanation.cause, failure.code.function) == (breach.name.lower(), bug.place()[0])
+    run = watch(edited(tmp_path, (bug.old, bug.new)), bug.test, tmp_path, bug.seed)
+    assert (run.found_in_recording().name, run.blamed().code.function) == (
+        breach.name.lower(),
+        bug.place()[0],
+    )
 
 
 @pytest.mark.slow

@@ -53,7 +53,8 @@ def test_a_term_that_a_request_lacks_is_not_the_leaders_term(tmp_path: Path) -> 
     from_trace, failure = run.result.failure, run.blamed()
     for each in (from_trace, failure):
         assert (each.kind, each.explanation.cause) == ("ElectedWithoutMajority", "wrong_request")
-        assert each.summary.endswith("sends AppendEntries with Term = 0")
+        assert "sends AppendEntries with Term = 0, which would mean that" in each.summary
+        assert each.summary.count("would mean") == 1
     assert "it leads term 1" in failure.explanation.broken_by
     assert (marked(failure), failure.explanation.also_seen) == ("return AppendEntriesArgs{", ())
     assert "leads term 0" in run.events[-1].reason  # the trace is that of earlier releases
@@ -70,7 +71,7 @@ def test_a_wrong_previous_term_is_no_difference_between_two_logs(tmp_path: Path)
         ("return AppendEntriesArgs{", unknown + "return AppendEntriesArgs{"),
     )
     assert failure.kind == "LogMatchingViolated"
-    assert failure.summary.endswith("sends AppendEntries with PrevLogTerm = -1")
+    assert "sends AppendEntries with PrevLogTerm = -1, which would mean that" in failure.summary
 
 
 @pytest.mark.nightly

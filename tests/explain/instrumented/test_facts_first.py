@@ -87,7 +87,7 @@ def test_a_write_after_a_lost_call_says_so_and_advises_no_clamp(tmp_path):
         ("if rf.nextIndex[peer] <= rf.log.base() {", "if false {"),
     )
     failure = watch(lab, "2A::TestReElection2A", tmp_path).blamed()
-    assert (failure.explanation.broken_by.endswith("got no reply"), failure.advice) == (True, "")
+    assert ("got no reply" in hint_of(failure), failure.advice) == (True, "")
 
 
 @pytest.mark.nightly
@@ -97,8 +97,8 @@ def test_a_spare_entry_that_was_replaced_does_not_explain_a_lost_snapshot(tmp_pa
         ("{{Term: args.LastIncludedTerm}}}", "{{Term: args.LastIncludedTerm}, {}}}"),
         ("SaveRaftState(rf.encoded())", "SaveStateAndSnapshot(rf.encoded(), nil)"),
     )
-    failure = watch(lab, "2D::TestSnapshotInstallCrash2D", tmp_path, oracles=OracleSet.LAB).blamed()
-    assert failure.explanation.cause == "snapshot_not_saved"
+    run = watch(lab, "2D::TestSnapshotInstallCrash2D", tmp_path, oracles=OracleSet.LAB)
+    assert run.found_in_recording().name == "snapshot_not_saved"
 
 
 @pytest.mark.nightly

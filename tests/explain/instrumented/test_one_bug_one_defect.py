@@ -51,7 +51,7 @@ def test_all_forms_of_a_handler_that_sends_its_snapshot_are_one_defect(tmp_path:
     assert PUT in marked(late)
     for failure in (under_lock, late, set_back):
         assert failure.code.pattern is BugPattern.SNAPSHOT_SENT_BY_HANDLER
-        assert failure.advice == remedies.SNAPSHOT_BY_APPLIER
+        assert failure.advice.endswith(remedies.SNAPSHOT_BY_APPLIER)
         assert not any(text in failure.explanation.broken_by for text in failure.explanation.also_seen)
     assert len(defects(under_lock, late, set_back)) == 1
 
@@ -183,8 +183,9 @@ def test_an_old_request_with_a_new_term_is_blamed_on_that_term(tmp_path: Path) -
 
 
 @pytest.mark.nightly
-def test_a_wrong_write_that_a_crash_is_computed_from_is_its_cause(tmp_path: Path) -> None:
+def test_a_wrong_write_that_a_crash_is_computed_from_is_its_hint(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "takes_in_a_match_without_a_lock.py"
     failure = watch(mutant, "chaos/late::TestOldAcknowledgementChaos", tmp_path, schedule=5).blamed()
-    assert (failure.kind, failure.code.file) == ("IndexError", mutant.name)
+    assert (failure.kind, failure.code.function) == ("IndexError", "term_at")
+    assert f"({mutant.name}:" in failure.explanation.broken_by
     assert (failure.explanation.cause, failure.explanation.unrelated) == ("wrong_match", None)

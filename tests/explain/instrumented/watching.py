@@ -10,9 +10,12 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
+from raftkit.explain.cause import Cause
 from raftkit.explain.failure import explain
+from raftkit.explain.instrumented.conclusion import causes_in_recording
 from raftkit.explain.instrumented.rule_order import RULES
 from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.asides import without_asides
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.field_rules.wrong_step import STALL_NS
@@ -43,6 +46,12 @@ class WatchedRun:
         """Return the run's failure as ``blame`` explains it."""
         assert self.result.failure, f"the run has not failed: {self.result.verdict}"
         return explain(self.result, self.events, self.recording, copies=self.copies)[0].failure
+
+    def found_in_recording(self) -> Cause:
+        """Return what the recording shows, whether the report calls that the cause or a hint."""
+        from_trace = explain(self.result, self.events)[0].failure
+        history = History(without_asides(self.recording), RunHistory(self.events))
+        return [*causes_in_recording(from_trace, history, self.copies)][-1]
 
 
 def watch(
