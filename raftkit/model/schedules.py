@@ -241,6 +241,8 @@ OWN_LEVELS = ScheduleChange(9)
 """A record keeps its message and level beside fields that are called ``msg`` or ``level``."""
 REFUSED_VOTES_RUN = ScheduleChange(9)
 """``gotest`` with many seeds runs ``TestRefusedVotesChaos`` once."""
+CLAIMED_LEADERSHIP = ScheduleChange(9)
+"""The reason of ``UnexpectedLeader``, which ends a trace, no longer says "leads without a majority"."""
 FEWER_REPEATED_FINDINGS = ScheduleChange(9)
 """In ``gotest`` with many seeds, a kind of further run gets less work if its runs only repeat known findings."""
 BOUNDED_EXCUSES = ScheduleChange(9)

@@ -105,7 +105,9 @@ def test_no_leader_is_checked_among_the_connected(lab):
         lab.cluster.connect(2)
         lab.group.check_no_leader()
 
-    with pytest.raises(RunFailed, match="UnexpectedLeader: server 2 leads without a majority"):
+    with pytest.raises(
+        RunFailed, match="UnexpectedLeader: server 2 claims to be the leader, but the test expects none"
+    ):
         lab.run(steps)
 
 

@@ -79,7 +79,7 @@ def test_a_failed_check_says_where(run, tmp_path):
     """Suite, line, step, moment."""
     result = run("- sleep: 1s\n- check_no_leader: {}\n")
     assert result.verdict is Verdict.FAILED
-    assert result.reason == "UnexpectedLeader: server 0 leads without a majority"
+    assert result.reason == "UnexpectedLeader: server 0 claims to be the leader, but the test expects none"
     where = result.failure.where
     assert where.suite.endswith("mini.yaml")
     assert (where.line, where.step, where.test) == (10, "2", "TestMini")
