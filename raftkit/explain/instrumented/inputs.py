@@ -16,7 +16,7 @@ from raftkit.field_rules.recording.history import History, Reply
 from raftkit.field_rules.recording.life import Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import LEADER, OF_THE_LOG, Field, State
+from raftkit.field_rules.recording.variables import LEADER, Field, State
 from raftkit.field_rules.rules.commits import too_few_copies
 from raftkit.field_rules.rules.elections import COUNT_OF_VOTES
 from raftkit.field_rules.rules.matches import match_too_high
@@ -71,10 +71,22 @@ def _never_made(history: History, origin: Origin) -> Iterator[WrongStep]:
         is_log = mentions("logs?$|entries$", [name])  # a log is rightly empty at first
         if not is_log and _has_stayed_empty(history, place.life.born, name):
             text = (
-                f"{place.who} used an element of {name} {place.when}, "
-                f"but no statement has ever given {name} elements"
+                f"{place.who} used an element of {name} {place.when}, but {_why_empty(history, place, name)}"
             )
             yield WrongStep(Breach.NEVER_MADE, text, origin.step)
+
+
+def _why_empty(history: History, place: Place, name: str) -> str:
+    """Name the function that would have made a list, if the server has not run it."""
+    ran = {
+        statement.site.function for statement in Execution(history.recording, place.life).last_statements()
+    }
+    running = {history.program.sites[number].function for number in place.stack}
+    for site in history.program.sites:
+        assigns_whole_list = any(target.field == name for target, _ in site.syntax.assigned())
+        if assigns_whole_list and site.function not in ran | running:
+            return f"it had not yet run {site.function}, which makes {name}"
+    return f"no statement has ever given {name} elements"
 
 
 def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
@@ -142,7 +154,7 @@ def _first_append_by_leader(history: History, index: int, term: int) -> Write | 
     """Return the write that first put an entry into any log, provided that its server was leading."""
     for change in history.changes:
         if change.after.log and change.after.log.term_at(index) == term:
-            write = change.write_of(Field.LOG)
+            write = change.write_of_entry(index)
             return write if history.leads(write, change.after) else None
     return None
 
@@ -326,7 +338,7 @@ def _left_range(
     if change is None:
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
         yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
-    elif (write := change.write_of(variable)).variable is variable:
+    elif (write := life.slot_write(variable, peer, change.writes[-1].position)) and write in change.writes:
         yield _set_out_of_range(history, write, slot, value, state.log)
     elif variable is Field.APPLIED and is_crash:
         # An applier may catch up with a new snapshot by itself. Only a crash proves that this one does not.
@@ -347,7 +359,7 @@ def _set_out_of_range(history: History, write: Write, slot: str, value: int, log
 
 def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[WrongStep]:
     """Yield a wrong step if a change has moved the start of the log beyond ``lastApplied``."""
-    write, log = change.write_of(*OF_THE_LOG), change.after.log
+    write, log = change.move_of_log_start(), change.after.log
     if log and last_applied < log.base:
         text = (
             f"{write.who} moved the start of its log to index {log.base} {write.when}, "
@@ -364,5 +376,5 @@ def _from_sender(history: History, found: WrongStep, value: int) -> WrongStep:
     if reply is None or key is None:
         return found
     place: TraceMark = reply.place
-    text = f"{found.text}. {place.who} had sent that value as {key} in its refusal {place.when}"
+    text = f"{place.who} sent {key} = {value} in its refusal {place.when}. Then {found.text}"
     return replace(found, text=text, step=Taken(place, f"^{normalize_name(key)}$"))

@@ -71,8 +71,6 @@ def own_step(history: History, failure: Failure) -> Taken | Omitted | None:
 
 def _write_convicted_by(failure: Failure) -> _ConvictedWrite | None:
     """Return which write a failure of this kind is about: an election, a commit, or a membership change."""
-    if failure.kind == "UnexpectedLeader":
-        return _ELECTION
     return _WRITES.get(rule_of(failure.kind)) if has_trait(failure.kind, Trait.SAFETY) else None
 
 

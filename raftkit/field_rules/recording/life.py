@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
+from raftkit.field_rules.recording.log import Entries
 from raftkit.field_rules.recording.records import Turn
-from raftkit.field_rules.recording.variables import Field, State
+from raftkit.field_rules.recording.variables import OF_THE_LOG, Field, State
 from raftkit.model import seconds
 from raftkit.trace import Event, Persisted, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall
@@ -171,6 +172,38 @@ class Writes:
     def write_of(self, *variables: Field) -> Write:
         """Return the last write of one of these variables, or else the last of all."""
         return next((each for each in reversed(self.writes) if each.variable in variables), self.writes[-1])
+
+    def lowering(self, variable: Field) -> Write:
+        """Return the write that has lowered a number. A later write of the same change may have raised it a little."""
+        writes = [write for write in self.writes if write.variable is variable]
+        lowerings = [
+            write for write in writes if type(write.old) is type(write.new) is int and write.new < write.old
+        ]
+        return min(lowerings, key=attrgetter("new"), default=self.write_of(variable))
+
+    def cut_of_log(self) -> Write:
+        """Return the write after which the log was shortest. An append often follows it."""
+        writes = [write for write in self.writes if isinstance(write.new, Entries)]
+        return min(writes, key=lambda write: write.new.runs[-1:], default=self.write_of(*OF_THE_LOG))
+
+    def move_of_log_start(self) -> Write:
+        """Return the write of the snapshot's index. Without such a field, the first entry has that index."""
+        write = self.write_of(Field.BASE)
+        return write if write.variable is Field.BASE else self.write_of(Field.LOG)
+
+    def write_of_entry(self, index: int) -> Write:
+        """Return the write that has put an entry into the log. A loop appends each entry by a write of its own."""
+        last, log = self.write_of(Field.LOG), self.after.log
+        if log is None or not isinstance(last.new, Entries):
+            return last
+        # The recorded list may begin with a dummy entry, so count from its end.
+        position = len(last.new) - 1 - (log.last - index)
+        for write in reversed(self.writes):
+            if write.variable is Field.LOG and isinstance(write.new, Entries):
+                old = write.old if isinstance(write.old, Entries) else Entries()
+                if write.new.term_at(position) not in (None, old.term_at(position)):
+                    return write
+        return last
 
 
 @dataclass(eq=False)

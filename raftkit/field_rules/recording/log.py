@@ -21,6 +21,10 @@ class Entries:
     def __len__(self) -> int:
         return self.runs[-1][0] + 1 if self.runs else 0
 
+    def term_at(self, position: int) -> int | None:
+        """Return the term of the entry at a position; None if there is no such entry."""
+        return self.runs[bisect_left(self.runs, (position,))][1] if 0 <= position < len(self) else None
+
     def changed(self, change: EntriesChanged) -> "Entries":
         """Return the sequence after a change: its first ``kept`` entries, and then the new ones."""
         runs = self._runs_of_first(change.kept)

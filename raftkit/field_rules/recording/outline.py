@@ -80,6 +80,10 @@ class Outline:
         """Return the outermost function that a line is in. Its closures share its variables."""
         return next((each for each in self.functions_around(file, line) if each.name), NO_SYNTAX)
 
+    def class_around(self, file: str, line: int) -> str:
+        """Return the class or type whose method a line is in; empty for a plain function, such as Go's ``Make``."""
+        return self.declaration_around(file, line).first.first.name
+
     @cached_property
     def statements(self) -> list[tuple[str, str, SyntaxNode]]:
         """Each statement, after its file and the name of its outermost function."""

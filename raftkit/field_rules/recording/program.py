@@ -38,6 +38,13 @@ def is_lock_block(site: Site) -> bool:
     return site.syntax.form is Form.WITH and any(item.is_path for item in site.syntax.parts)
 
 
+def ends_thread(site: Site) -> bool:
+    """Whether a statement ends its thread on purpose: ``raise``, ``panic(...)``, or Go's ``log.Fatalf(...)``."""
+    node = site.syntax
+    is_fatal_log = node.owner.key == "log" and node.method.startswith(("Fatal", "Panic"))
+    return node.form is Form.RAISE or node.callee in ("panic", "Exit") or is_fatal_log
+
+
 class Program:
     """The sites of a recording.
 
@@ -113,7 +120,8 @@ class Program:
         ]
         has_result = any(each.kind is SiteKind.RETURN and each.syntax.parts for each in sites)
         writes = any(self.sets_own(each, part.name) for each in sites for part in each.assigns)
-        return len(sites) <= LONGEST_ACCESSOR and has_result and not writes
+        builds_message = any(each.syntax.all(Form.PAIR) for each in sites)
+        return len(sites) <= LONGEST_ACCESSOR and has_result and not (writes or builds_message)
 
     def only_checks(self, site: Site) -> bool:
         """Whether a statement's function neither returns a value nor writes a field, as ``checkIndex`` does."""
@@ -141,8 +149,11 @@ class Program:
         """Whether a condition comes before a statement in its function, so that the function decides something itself.
 
         A loop over a parameter, such as ``for entry in entries``, decides nothing: the caller has chosen the entries.
+        Nor does an assertion, such as ``if err != nil { panic(err) }``.
         """
-        for number in self.functions[site.function]:
+        own = (self.sites[number] for number in self.functions[site.function])
+        assertions = {other.parent for other in own if ends_thread(other)}
+        for number in set(self.functions[site.function]) - assertions:
             other = self.sites[number]
             is_earlier = other.file == site.file and other.line < site.line
             if (

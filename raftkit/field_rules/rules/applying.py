@@ -8,7 +8,7 @@ from itertools import pairwise
 from raftkit.field_rules.breaches import APPLYING, Breach
 from raftkit.field_rules.recording.execution import Execution
 from raftkit.field_rules.recording.history import SNAPSHOT, History
-from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Writes
+from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write, Writes
 from raftkit.field_rules.recording.program import Program, mentions
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
@@ -258,10 +258,20 @@ def _lowers_last_applied(change: Writes) -> bool:
 
 def _lowered_last_applied(history: History, change: Writes) -> WrongStep:
     """Describe a change that has lowered ``lastApplied``."""
-    write, name = change.write_of(Field.APPLIED), history.name(Field.APPLIED)
-    text = f"{write.who} lowered {name} from {change.before.applied} to {change.after.applied} {write.when}"
-    advice = "never lower last_applied: ignore a leader's snapshot that ends at or before it"
+    write, name = change.lowering(Field.APPLIED), history.name(Field.APPLIED)
+    text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
+    advice = f"never lower last_applied: {_instead_of_lowering(history, write)}"
     return WrongStep(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice)
+
+
+def _instead_of_lowering(history: History, write: Write) -> str:
+    """Return the advice that fits the reason for which a write has lowered ``lastApplied``."""
+    got = write.message_at_hand()
+    if got and got.delivered and got.delivered.is_snapshot:
+        return "ignore a leader's snapshot that ends at or before it"
+    if write.new in history.snapshots:
+        return "set it to a snapshot's index only if that is higher"
+    return "the service must get each entry only once"
 
 
 def _gets_old_index(life: Life, first: int, last: int) -> bool | None:

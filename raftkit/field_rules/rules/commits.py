@@ -42,11 +42,20 @@ def wrong_commits(history: History) -> Iterator[WrongStep]:
         text = f"{write.who} set {history.name(Field.COMMIT)} to {index} {write.when}, but"
         commit = _Commit(write, log, index, text)
         if history.has_won(write, state):
-            yield from _by_leader(history, commit)
+            first_index = max(change.before.commit or 0, log.base, 0) + 1
+            for wrong in _by_leader(history, commit):
+                yield _with_committed_range(wrong, first_index, index)
             continue
         for wrong in _by_follower(history, commit):
             is_sure = _lasts(commit) and not _was_due_in_its_term(history, commit)
             yield wrong if is_sure else replace(wrong, may_be_safe=True)
+
+
+def _with_committed_range(wrong: WrongStep, first_index: int, last_index: int) -> WrongStep:
+    """Name all entries that a step has committed. An oracle may report the first of them, and not the last."""
+    if first_index == last_index:
+        return wrong
+    return replace(wrong, text=f"{wrong.text}. That commits indexes {first_index} to {last_index}")
 
 
 def _lasts(commit: _Commit) -> bool:

@@ -7,8 +7,8 @@ from itertools import pairwise
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import MOST_ENTRIES, History, cut_without_new_start
 from raftkit.field_rules.recording.life import TraceMark, Write, Writes
-from raftkit.field_rules.recording.log import Entries, Log
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
+from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.trace import SnapshotTaken
@@ -34,12 +34,11 @@ def wrong_entries(history: History) -> Iterator[WrongStep]:
 
 
 def _wrong_changes(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
-    write = change.write_of(Field.LOG)
     if (index := cut_without_new_start(change)) is not None:
-        yield _start_not_moved(history, write, index)
+        yield _start_not_moved(history, change.cut_of_log(), index)
     elif deleted := _wrongly_deleted(history, change, old, new):
         yield _entry_deleted(history, change, *deleted, old, new)
-    yield from _conflicting_tail_kept(write, old, new)
+    yield from _conflicting_tail_kept(change, old, new)
     if wrong := _invented_entry(history, change, old, new):
         yield wrong
 
@@ -84,9 +83,8 @@ def _has_later_leader(change: Writes) -> bool:
 
 
 def _entry_deleted(history: History, change: Writes, index: int, why: str, old: Log, new: Log) -> WrongStep:
-    """Describe a wrong deletion. Of a cut and an append, blame the write after which the log was shortest."""
-    writes = [write for write in change.writes if isinstance(write.new, Entries)]
-    cut = min(writes, key=lambda write: write.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
+    """Describe a wrong deletion."""
+    cut = change.cut_of_log()
     text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
     step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
     wrong = WrongStep(
@@ -142,12 +140,13 @@ def snapshot_index(history: History, got: TraceMark) -> int | None:
     return got.delivered.last_index if got.delivered and got.delivered.is_snapshot else None
 
 
-def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[WrongStep]:
+def _conflicting_tail_kept(change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
     """Yield a step where a follower has overwritten an entry, and kept those behind it: terms 1 2 2 become 1 3 2."""
     for (index, term), (_, next_term) in pairwise(new.runs):
         is_overwritten = old.term_at(index) != term
         is_next_old = old.term_at(index + 1) == next_term
         if next_term < term and is_overwritten and is_next_old:
+            write = change.write_of_entry(index)
             text = (
                 f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_request_clause(write)}, "
                 f"and kept its old entry of term {next_term} behind it"
@@ -159,10 +158,11 @@ def _conflicting_tail_kept(write: Write, old: Log, new: Log) -> Iterator[WrongSt
 
 def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> WrongStep | None:
     """Check the added entries that no other server has ever had. Only a leader may make one, and only of its term."""
-    write = change.write_of(Field.LOG)
+    last = change.write_of(Field.LOG)
     for index, term in new.lacking_in(old):
-        if history.holders(index, term, write.position) - {write.server}:
+        if history.holders(index, term, last.position) - {last.server}:
             continue
+        write = change.write_of_entry(index)
         entries = range(index, new.last + 1)
         did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
         if term != change.after.term and _leads_throughout(history, change):

@@ -187,7 +187,12 @@ def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_i
         f"{restart.who} restarted {restart.when} with a log that begins after index {base}, "
         f"but its saved snapshot {snapshot}"
     )
-    return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN))
+    # If the thread that cut the log did not save at all, the first save after it is any other, such as that of a vote.
+    changes = reversed(save.life.changes_between(0, save.position))
+    change = next((each for each in changes if each.before.log and each.before.log.base != base), None)
+    cut = change.move_of_log_start() if change else None
+    place = cut if cut and cut.thread != save.thread else save
+    return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(place, flaw=Flaw.UNKNOWN))
 
 
 def cut_without_saved_snapshot(history: History, write: Write, index: int) -> Iterator[WrongStep]:

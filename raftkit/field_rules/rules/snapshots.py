@@ -32,7 +32,7 @@ def wrong_compactions(history: History) -> Iterator[WrongStep]:
 
 def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
     """Check that a log's start moves forward to a snapshot's end, with the right term, and renumbers no entry."""
-    write = change.write_of(Field.BASE, Field.LOG)
+    write = change.move_of_log_start()
     if write.variable not in OF_THE_LOG:
         return  # no statement has moved the start; only raftkit's reading of it has changed
     did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"

@@ -21,9 +21,9 @@ def new_terms(history: History) -> Iterator[WrongStep]:
         old, new = change.before.term, change.after.term
         if old is None or new is None or old == new:
             continue
-        write = change.write_of(Field.TERM)
+        write = change.lowering(Field.TERM) if new < old else change.write_of(Field.TERM)
         if new < old:
-            text = f"{write.who} lowered {name} from {old} to {new} {write.when}"
+            text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
             yield WrongStep(
                 Breach.TERM_WENT_BACK,
                 text,

@@ -19,6 +19,9 @@ def own_frames(failure: Failure) -> list[StackFrame]:
         return []  # the stack is that of a lab's own tester
     if failure.blame and failure.kind == "TestLimitExceeded":
         return []  # the first stack is that of any thread
+    is_suite = failure.where is not None and not failure.where.suite.endswith(".go")
+    if failure.kind == "TestLimitExceeded" and is_suite and not failure.any_evidence.unreturned_call:
+        return []  # the test did not wait for the implementation, so no thread has held it up
     read = crash_stack if is_crash(failure.kind) else first_stack
     return [*filter(_is_own, read(failure.details, failure.thread_lines))]
 

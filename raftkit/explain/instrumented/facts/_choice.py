@@ -98,10 +98,14 @@ def _fields_at_step(
 ) -> Iterator[FieldAt]:
     """Yield the field that the cause misses, two that the shown lines read, those of the check, and then the rest."""
     history, (life, position) = fields.history, moment
+    # The list that a crash has read tells even if it has never changed.
+    lists = (history.layout.likely_path(variable) for variable in (Field.LOG, Field.NEXT, Field.MATCH))
+    crashed_in = set(read).intersection(lists) if has_trait(failure.kind, Trait.RAISED) else set()
 
     def at_step(paths: list[str]) -> list[FieldAt]:
-        found = (FieldAt(life, path, position, _slot_at_hand(history, path, step)) for path in paths)
-        return [_before_mark(fields, field, failure.code) for field in found if _is_telling(fields, field)]
+        found = (FieldAt(life, path, position, _slot_at_hand(history, path, step, failure)) for path in paths)
+        telling = (field for field in found if field.path in crashed_in or _is_telling(fields, field))
+        return [_before_mark(fields, field, failure.code) for field in telling]
 
     of_lines, of_check = at_step(read), at_step(checked_paths(history, failure))
     # ``read`` begins with the marked line's field, which the reader will ask about first.
@@ -138,11 +142,17 @@ def _moment_of_failure(history: History, failure: Failure) -> tuple[Life | None,
     return lives[-1] if lives else None, END
 
 
-def _slot_at_hand(history: History, path: str, step: Place | None) -> int | None:
+def _slot_at_hand(history: History, path: str, step: Place | None, failure: Failure) -> int | None:
     """Of ``nextIndex``, only the element of the follower that the step deals with matters."""
     if step is None or path != history.layout.likely_path(Field.NEXT):
         return None
-    return step.slot_at_hand()
+    slot, state = step.slot_at_hand(), step.state
+    if slot is None and has_trait(failure.kind, Trait.RAISED) and state.log:
+        # A loop over all followers has crashed before it could send. Show an index that the log does not have.
+        for peer, index in (state.next or {}).items():
+            if peer != step.server and not state.log.base < index <= state.log.last + 1:
+                return peer + step.life.first_id
+    return slot
 
 
 def _is_telling(fields: RecordedFields, field: FieldAt) -> bool:

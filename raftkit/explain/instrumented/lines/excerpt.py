@@ -59,6 +59,7 @@ class Excerpt:
         self._told = {(line.file, line.line): line for line in code.lines}
         self._functions: dict[_Key, _Function] = {}
         self._distances = {key: FARTHEST if line.function else NEXT_LINE for key, line in self._told.items()}
+        self._focus = leads[0].statement.site
         self._function_of(leads[0])
         for lead in sorted(leads, key=lambda each: each.distance):
             self._spread(lead)
@@ -111,11 +112,11 @@ class Excerpt:
         is_getter = last.site.kind is SiteKind.RETURN and bool(syntax.parts) and not decides
         return not is_getter and len(program.functions[last.site.function]) <= SMALL_HELPER
 
-    def ranked_lines(self) -> tuple[SourceLine, ...]:
-        """Return the nearest lines with their ranks, in reading order."""
+    def ranked_lines(self, partner: SourceLine | None) -> tuple[SourceLine, ...]:
+        """Return the nearest lines with their ranks, in reading order. ``partner`` must stay with the marked line."""
         chosen = [(self._code.file, self._code.line)]
         chosen += self._rest_of_statement(chosen[0], chosen)
-        for line in filter(None, (self._code.caller, self._code.led_by)):
+        for line in filter(None, (self._code.led_by, partner)):
             if (key := (line.file, line.line)) not in chosen:
                 chosen += [key, *self._rest_of_statement(key, [*chosen, key])]
         while len(chosen) < MOST_EXCERPT_LINES and (left := self._distances.keys() - chosen):
@@ -156,11 +157,13 @@ class Excerpt:
 
     def whole_function(self, ranked: Iterable[SourceLine]) -> tuple[SourceLine, ...]:
         """Return all lines that tell of the step, with as much of its own function as a report may have."""
-        code = self._code
         keys = {*self._told, *((line.file, line.line) for line in ranked)}
-        function = self._functions.get((code.file, code.line))
-        nearest = sorted(function.text.span if function else (), key=lambda line: abs(line - code.line))
-        keys.update((code.file, line) for line in nearest[: MOST_FULL_LINES - len(keys)])
+        # After a crash in an accessor, the focus is on its call.
+        for file, middle in ((self._code.file, self._code.line), (self._focus.file, self._focus.line)):
+            function = self._functions.get((file, middle))
+            missing = [line for line in (function.text.span if function else ()) if (file, line) not in keys]
+            missing.sort(key=lambda line: abs(line - middle))
+            keys.update((file, line) for line in missing[: MOST_FULL_LINES - len(keys)])
         return tuple(map(self._line, self._in_reading_order(keys)))
 
     def _in_reading_order(self, keys: Iterable[_Key]) -> list[_Key]:

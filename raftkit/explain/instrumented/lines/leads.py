@@ -77,6 +77,11 @@ class Leads:
         searches = (self._typo, self._constructor, self._empty_branch, self._half_moved_log)
         return next(filter(None, ([*search()] for search in searches)), [])
 
+    @property
+    def has_timer(self) -> bool:
+        """Whether a timer may explain why a leader has stopped sending."""
+        return any(self._last_timer())
+
     def better_place(self) -> Statement | None:
         """Return where a missing step belongs, if that is not where the search for an obstacle has ended."""
         if self._missing is None:
@@ -172,20 +177,34 @@ class Leads:
             towards = program.leading_to(targets_of(self._history, self._missing))
             if any(map(self._ends.is_never_started, {program.sites[each].function for each in towards})):
                 yield from self._leads(constructor_statements(execution)[:1], FIRST)
-        if self._missing:
+        # A step that belongs right behind a recorded write, such as its save, waits for no other thread.
+        missing = self._missing
+        may_be_held_up = missing and (
+            missing.within_ns or missing.idle or not isinstance(missing.place, Write)
+        )
+        if may_be_held_up:
             waits = self._history.records_of(self._life, Waiting)
             sites += [program.sites[number] for _, wait in waits for number in wait.stack[:1]]
-        is_stopped = self._missing or self._step.flaw in (Flaw.CRASH, Flaw.WAIT)
+        is_stopped = may_be_held_up or self._step.flaw in (Flaw.CRASH, Flaw.WAIT)
         if is_stopped and (unset := self._unset_fields(sites)):
             yield from self._leads(place_for_fields(execution, unset), FIRST)
 
     def _unset_fields(self, sites: list[Site]) -> set[str]:
         """Return the fields that these statements need, and that no statement has set."""
-        needed = {name for site in sites for name in self._ends.needed_fields(site)}
+        # The server's constructor is not the place for a field of another class, such as its log.
+        outline, constructor = self._program.outline, constructor_statements(self._flow.execution)[:1]
+        classes = {outline.class_around(each.site.file, each.site.line) for each in constructor}
+        own = [site for site in sites if classes <= {"", outline.class_around(site.file, site.line)}]
+        needed = {name for site in own for name in self._ends.needed_fields(site)}
         writes = self._history.writes_of(self._life)
         needed -= {path.partition(".")[0] for path in writes if writes[path][-1].value not in (None, {})}
         ran = self._flow.execution.last_statements() if needed else []
-        return needed.difference(*(fields_set_by(each.site) for each in ran))
+        # Go often leaves a slice nil until a server leads. In Python, the constructor has to create each attribute.
+        setters = [
+            *(each.site for each in ran),
+            *(site for site in self._program.sites if site.file.endswith(".go")),
+        ]
+        return needed.difference(*map(fields_set_by, setters))
 
     def _half_moved_log(self) -> Iterator[Lead]:
         if move := find_half_move(self._history, self._step.place):
@@ -210,11 +229,15 @@ class Leads:
         """Yield the statement that has last set a timer, if a leader has stopped sending."""
         if self._missing is None or self._missing.what != SENDS or self._missing.idle is None:
             return
+        # A timer that was set before the server took its present role is the election timer.
+        promotion = self._life.last_write(Field.ROLE, self._missing.place.position)
+        since_ns = promotion.at_ns if promotion else 0
         timers = [
             write
             for writes in self._history.writes_of(self._life).values()
             for write in writes[1:]
-            if isinstance(write.value, TimeValue | float) and write.turn.at_ns <= self._missing.idle[0]
+            if isinstance(write.value, TimeValue | float)
+            and since_ns <= write.turn.at_ns <= self._missing.idle[0]
         ]
         if last := max(timers, key=lambda each: each.position, default=None):
             is_only_a_call = self._step.place is self._missing.place

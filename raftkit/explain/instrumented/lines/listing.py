@@ -5,23 +5,22 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import filterfalse
 
-from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.excerpt import LINES_OF_A_STATEMENT, Excerpt, Lead
 from raftkit.explain.instrumented.lines.flow import Flow, ValueUse
 from raftkit.explain.instrumented.lines.leads import Leads
 from raftkit.explain.instrumented.lines.omitted import instead_of
-from raftkit.explain.instrumented.lines.taken import Trail, path_to_origin
+from raftkit.explain.instrumented.lines.taken import Trail, find_deciding_call, path_to_origin
 from raftkit.explain.instrumented.lines.values import values_text
 from raftkit.field_rules.breaches import Inputs
 from raftkit.field_rules.recording.execution import Execution, Statement
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import Caught, Site, SiteKind
+from raftkit.field_rules.recording.program import ends_thread, mentions
+from raftkit.field_rules.recording.records import Caught, SiteKind
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine
-from raftkit.trace import Applied, SnapshotApplied
+from raftkit.trace import Applied, Persisted, RpcSent, SnapshotApplied
 from raftkit.trace.messages import key_of
 
 MOST_LINES = 7
@@ -57,7 +56,10 @@ def origin_of(history: History, step: Taken | Omitted, inputs: Inputs = ()) -> "
         flow = Flow(program, execution, taken.place)
         trail = Trail(flow.stack[:1], is_proved=False)
     missing = step if isinstance(step, Omitted) else None
-    return Origin(history, flow, taken, trail, names, missing).at_best_place() if trail.path else None
+    if not trail.path:
+        return None
+    origin = Origin(history, flow, taken, trail, names, missing).at_best_place()
+    return None if origin.is_only_last_request else origin
 
 
 def _written_name(history: History, step: Taken | Omitted, place: Place) -> str:
@@ -75,13 +77,6 @@ def _builder_of_apply_msg(execution: Execution, step: Taken) -> Statement | None
         if sets_wrong_field and mentions("command", [part.name for part in assigns]):
             return statement
     return None
-
-
-def _raises(site: Site) -> bool:
-    """Whether a statement ends the thread on purpose: ``raise``, ``panic(...)``, or Go's ``log.Fatalf(...)``."""
-    node = site.syntax
-    is_fatal_log = node.owner.key == "log" and node.method.startswith(("Fatal", "Panic"))
-    return node.form is Form.RAISE or node.callee in ("panic", "Exit") or is_fatal_log
 
 
 def _source_names(history: History, place: Place, inputs: Inputs) -> set[str]:
@@ -152,9 +147,17 @@ class Origin:
             self._history, flow, step, Trail(flow.stack[:1], is_proved=False), self._inputs, self._missing
         )
 
+    @property
+    def is_only_last_request(self) -> bool:
+        """Whether the search for a missing request has found only the request before it, which was right."""
+        place = self.step.place
+        if self._missing is None or place is not self._missing.place or not place.shows(RpcSent):
+            return False
+        return not self._far_leads.has_timer
+
     def _with_assertion(self) -> list[ValueUse]:
         """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
-        is_assertion = self.step.flaw is Flaw.CRASH and _raises(self.use.site)
+        is_assertion = self.step.flaw is Flaw.CRASH and ends_thread(self.use.site)
         return [self.use, *self.flow.conditions(self.use)[:1]] if is_assertion else [self.use]
 
     @property
@@ -214,9 +217,12 @@ class Origin:
     def _related(self) -> Iterator[ValueUse]:
         """Yield the statements to show, the most telling first. The excerpt takes as many as fit."""
         flow, step = self.flow, self.step
+        to_partner = flow.stack[1 : flow.stack.index(self._partner) + 1] if self._partner else []
+        if step.flaw is Flaw.CRASH:  # the lines around the call say more than those of an accessor
+            yield from reversed(to_partner)
         yield self.marked
         yield self.use
-        yield from self._caller_of_accessor
+        yield from reversed(to_partner)
         yield from self._way_from_step()
         yield from (flow.use(self._execution.unrecorded(number, step.place), 0) for number in step.also)
         use = self._with_assertion()[-1]
@@ -233,10 +239,26 @@ class Origin:
             yield from (caller, *self._tests(caller)[:1])
 
     @cached_property
+    def _partner(self) -> ValueUse | None:
+        """The line without which the marked one would mislead. Even the shortest excerpt has both.
+
+        For a write, a save or a crash in a small helper, that is the call. For a marked call, it is the write.
+        """
+        place, stack = self.step.place, self.flow.stack
+        if self.step.flaw is Flaw.CRASH:
+            return next(iter(self._caller_of_accessor), None)
+        if self.marked.statement is stack[0].statement:
+            return (
+                find_deciding_call(self.flow) if isinstance(place, Write) or place.shows(Persisted) else None
+            )
+        is_wrong_write = isinstance(place, Write) and self._missing is None
+        return stack[0] if is_wrong_write and self.marked in stack else None
+
+    @cached_property
     def _caller_of_accessor(self) -> list[ValueUse]:
         """For a crash in ``termAt(index)``, the line that has asked for that index."""
         stack = self.flow.stack if self.step.flaw is Flaw.CRASH else []
-        is_rejection = stack and _raises(stack[0].site) and self.flow.program.only_checks(stack[0].site)
+        is_rejection = stack and ends_thread(stack[0].site) and self.flow.program.only_checks(stack[0].site)
         if is_rejection and (caller := self._caller_of_class(stack)):
             return [caller]
         outside = [each for each in stack if not self.flow.program.is_accessor(each.site)] or stack[-1:]
@@ -245,7 +267,7 @@ class Origin:
     def _caller_of_class(self, stack: Sequence[ValueUse]) -> ValueUse | None:
         """Return the call into the class of the innermost frame, such as a ``Log`` that has rejected an index."""
         outline = self.flow.program.outline
-        classes = [outline.declaration_around(use.site.file, use.site.line).first.first.name for use in stack]
+        classes = [outline.class_around(use.site.file, use.site.line) for use in stack]
         for use, name in zip(stack, classes, strict=True):
             if name != classes[0]:
                 return use
@@ -311,6 +333,7 @@ class Origin:
         site = self.marked.site
         # The rule has proved a forbidden step, even if no single condition before it can be blamed.
         is_forbidden = self.step.flaw is Flaw.DECISION and self._missing is None
+        partner = next(self._lines(self._partner)) if self._partner else None
         code = Code(
             file=site.file,
             line=self._numbers(self.marked)[0],
@@ -320,11 +343,11 @@ class Origin:
             headline=headline,
             moment=self.moment_of(self.marked.statement),
             led_by=self._led_by(),
-            caller=next((line for use in self._caller_of_accessor for line in self._lines(use)), None),
+            caller=partner if self.step.flaw is Flaw.CRASH else None,
         )
         raised = {number for _, each in self._history.records_of(None, Caught) for number in each.stack}
         excerpt = Excerpt(self.flow.program, code, [*self._leads(extra)], {*raised, *self.step.place.stack})
-        lines = excerpt.ranked_lines()
+        lines = excerpt.ranked_lines(partner)
         return replace(code, excerpt=lines, in_full=excerpt.whole_function(lines))
 
     def _led_by(self) -> SourceLine | None:
@@ -350,7 +373,8 @@ class Origin:
 
     def _lines_that_fit(self, extra: tuple["Origin", ...]) -> list[tuple[tuple[int, int], SourceLine]]:
         """Return the lines of the most telling statements, each with its rank. A statement fits whole or not at all."""
-        marked, blamed, *related = [(self, use) for use in self._related()]
+        marked, blamed = (self, self.marked), (self, self.use)
+        related = [(self, use) for use in self._related()]
         effects = [(other, use) for other in extra for use in (other._path[0], other.use)]
         shown: dict[tuple[str, int], tuple[tuple[int, int], SourceLine]] = {}
         for origin, use in (marked, blamed, *effects, *related):

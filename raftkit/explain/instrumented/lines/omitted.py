@@ -14,6 +14,7 @@ from raftkit.explain.instrumented.lines.obstacles import BlockingCondition, find
 from raftkit.explain.instrumented.lines.targets import proven_targets, targets_of
 from raftkit.explain.instrumented.lines.waits import cancelling, idle_thread
 from raftkit.field_rules.recording.execution import LONGEST, Execution, Statement
+from raftkit.field_rules.recording.field_values import name_in_source
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
 from raftkit.field_rules.recording.program import Program, mentions
@@ -29,6 +30,7 @@ REACTION_NS = LATE_INDEX_NS // 2
 """What a thread does within this time after a message counts as its reaction to it."""
 ROUND_NS = LATE_INDEX_NS // 10
 """Statements within this time belong to one round of a loop."""
+_APPENDS = r"append|extend|^\+$"
 
 
 def instead_of(history: History, execution: Execution, step: Omitted) -> Taken:
@@ -62,21 +64,26 @@ class _OmissionSearch:
         self.distances = self.program.leading_to(self.targets)
         # After a request, the missing step is the next request. The thread that waits for the reply does not owe it.
         self.follows_request = step.place.shows(RpcSent)
-        self.own = [] if self.follows_request else reaction_to(execution, step.place)
+        # Nor does the constructor owe a step that may take time, such as the first election.
+        born = step.place.life.born
+        follows_start = born is not None and step.place.position <= born.position and step.within_ns > 0
+        self.own = [] if self.follows_request or follows_start else reaction_to(execution, step.place)
         # Sending may move a next index again, so its first write is the one that answers the reply.
         in_order = self.own if step.variables == (Field.NEXT,) else reversed(self.own)
         self.target_run = next((each for each in in_order if each.number in self.targets), None)
 
     @cached_property
     def others(self) -> list[Statement]:
-        """What ran while the step was due, except in the handlers of other requests."""
+        """What ran while the step was due, except in the handlers of other requests, and in ``start``."""
         place, within_ns = self.step.place, self.step.within_ns
         if not within_ns:
             return []
         # What the reply to a request leads to is not the next heartbeat.
         since_ns = place.at_ns + (REACTION_NS if self.follows_request else 0)
-        handlers = place.life.handler_threads() - {place.thread}
-        due = self.execution.after(place.position, None, place.at_ns + within_ns - 1)
+        starters = {mark.thread for mark in place.life.emitted if mark.shows(Started)}
+        handlers = (place.life.handler_threads() | starters) - {place.thread}
+        since = max(place.position, place.life.born.position if place.life.born else 0)
+        due = self.execution.after(since, None, place.at_ns + within_ns - 1)
         return [
             *islice((each for each in due if each.at_ns >= since_ns and each.thread not in handlers), LONGEST)
         ]
@@ -87,7 +94,10 @@ class _OmissionSearch:
         if blocking is None:
             return None
         if self.target_run is None:
-            return self._blame(blocking, self.are_targets_certain)
+            # A cut writes the log, too. But if an append is missing, it was right to skip the cut.
+            skips_append = self.program.is_about(self.program.sites[blocking.skipped[0]], _APPENDS)
+            may_be_right = self.step.variables == (Field.LOG,) and not skips_append
+            return self._blame(blocking, self.are_targets_certain and not may_be_right)
         # One target has run. The condition matters only if it has skipped a second one in the same function, as when
         # a handler cuts its log and then does not append.
         is_same_function = blocking.condition.site.function == self.target_run.site.function
@@ -246,9 +256,15 @@ class _OmissionSearch:
 def _flaw_of_write(history: History, place: Place) -> Flaw:
     """Say whether a write or its caller is shown for a step that should have followed it, such as a save.
 
-    A function that writes a field of the server could have saved, too. A method of a log class could not.
+    A function that writes a field of the server could have saved, too. A method of the field's own type could not,
+    such as one of a log class or of an atomic number.
     """
-    is_field_of_server = isinstance(place, Write) and "." not in history.layout.paths[place.variable]
+    if not isinstance(place, Write) or not place.stack:
+        return Flaw.STEP
+    path, program = history.layout.paths[place.variable], history.program
+    is_field_of_server = "." not in path and program.sets_own(
+        program.sites[place.stack[0]], name_in_source(path)
+    )
     return Flaw.EXACT if is_field_of_server else Flaw.STEP
 
 

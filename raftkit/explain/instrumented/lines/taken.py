@@ -3,7 +3,7 @@
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from itertools import chain
+from itertools import chain, pairwise
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import NO_SYNTAX, VARIABLE_MARK, Form, SyntaxNode
@@ -72,6 +72,20 @@ def _maker(flow: Flow, step: Taken, written: str) -> ValueUse:
     if value is None:
         return _up_to_deciding_caller(flow, step)[-1]
     return flow.stack[0] if isinstance(step.place, Write) else value
+
+
+def find_deciding_call(flow: Flow) -> ValueUse | None:
+    """Return the call that has led to a statement in a small helper, such as ``append`` or ``commit``.
+
+    A wrapper that only passes the call on is skipped. If all callers are such wrappers, the outermost one counts.
+    """
+    call = None
+    for inner, outer in pairwise(flow.stack):
+        is_helper = len(flow.program.functions[inner.site.function]) <= HELPER_STATEMENTS
+        if not is_helper or (call and flow.program.is_decided(inner.site)):
+            break
+        call = outer
+    return call
 
 
 def _trail_of_result(flow: Flow) -> Trail:

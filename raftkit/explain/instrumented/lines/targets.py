@@ -8,6 +8,8 @@ from raftkit.field_rules.recording.records import Site, SiteKind
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import Omitted
 
+_ROLES = "follow|cand|lead"
+
 
 def targets_of(history: History, step: Omitted) -> set[int]:
     """Return the statements that would take a missing step, by their numbers in ``Program.sites``."""
@@ -60,8 +62,12 @@ def _writing_targets(history: History, step: Omitted) -> set[int]:
     }
     if fitting := _with_value(program, writers, step.value):
         return fitting
-    # No statement names the wanted role. Those that have run have written other roles.
-    return writers - seen_writing if Field.ROLE in step.variables else writers
+    if Field.ROLE not in step.variables:
+        return writers
+    # No statement names the wanted role. Those that have run, or that name a role, write another one.
+    return {
+        number for number in writers - seen_writing if not program.is_about(program.sites[number], _ROLES)
+    }
 
 
 def _field_names(history: History, variables: tuple[Field, ...]) -> set[str]:

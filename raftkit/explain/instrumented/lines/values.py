@@ -51,6 +51,8 @@ def _change(write: Write) -> str:
         old, new = old + first_id, new + first_id
     if isinstance(new, Entries):
         return f"length {len(old) if isinstance(old, Entries) else 0} → {len(new)}"
+    if not isinstance(new, dict) and write is write.life.writes[write.variable][0]:
+        return f"→ {new}"  # the field did not exist before
     if not isinstance(new, dict):
         return f"{old} → {new}"
     changed = [*filter(write.concerns, new)]
