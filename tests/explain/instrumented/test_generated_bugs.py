@@ -2,29 +2,16 @@
 
 import ast
 from collections import Counter
-from dataclasses import replace
 from importlib import import_module
 
 import pytest
-from watching import watch
+from watching import last_screen, watch
 
 from raftkit.model import CodeBasis
-from raftkit.report.failure.short_failure import short_report
-from raftkit.report.reported_result import ReportedResult
-from raftkit.report.screen.last_screen import COLUMNS, ROWS, shrunk
 from raftkit.support.paths import impls_dir
 
 ROOT = impls_dir().parent
 SEED, DRAWN = 7, 24
-OTHER_ROWS = 3
-"""The count of defects, the row `more`, and the last line."""
-
-
-def last_screen(run):
-    record = ReportedResult(result=replace(run.result, failure=run.blamed()), repeat="raftkit test")
-    return "\n".join(
-        shrunk(lambda detail, _: short_report(record, COLUMNS, detail), COLUMNS, ROWS - OTHER_ROWS)
-    )
 
 
 def lines_in_loops(file):
@@ -53,7 +40,7 @@ def test_the_counts_do_not_fall(file, shown, right_lines, wrong_lines, tmp_path,
         raft.write_bytes(bug.apply((ROOT / file).read_bytes()))
         run = watch(raft, "TestInstallAndRestart", raft.parent)
         if run.result.failure:
-            screen = last_screen(run)
+            screen = last_screen(run.result, run.blamed())
             # The mark is on the wrong write or reply. The planted line is mostly the one that has led there.
             code = run.blamed().code
             blames = bool(code) and code.basis in (CodeBasis.RULE, CodeBasis.STALE)

@@ -1,9 +1,10 @@
 """Makes instrumented runs of edited Rafts in this process."""
 
 import re
+import runpy
 import shutil
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
@@ -20,6 +21,9 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.field_rules.wrong_step import STALL_NS
 from raftkit.model import Failure, Limits, Result, RunMode
+from raftkit.report.failure.short_failure import short_report
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.screen.last_screen import COLUMNS, ROWS, shrunk
 from raftkit.runner import RunRequest
 from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.runner.side_runs.saved_disks import SavedDisks
@@ -30,6 +34,8 @@ from raftkit.worlds.go import find_toolchain
 
 REFERENCE = impls_dir() / "reference" / "raft.py"
 SHORT = Path(__file__).parent / "short.yaml"
+OTHER_ROWS = 3
+"""The count of defects, the row `more`, and the last line."""
 
 
 @dataclass(frozen=True)
@@ -55,7 +61,13 @@ class WatchedRun:
 
 
 def watch(
-    implementation: Path, test: str, folder: Path, seed: int = 1, limits: Limits | None = None, **mode: int
+    implementation: Path,
+    test: str,
+    folder: Path,
+    seed: int = 1,
+    limits: Limits | None = None,
+    most_events: int = 0,
+    **mode: int,
 ) -> WatchedRun:
     """Run a test of short.yaml, or one that is named with its suite, as in ``storm::TestCrashStorm``."""
     suite, _, name = test.rpartition("::")
@@ -69,6 +81,8 @@ def watch(
         mode=RunMode(**{"schedule": 3, **mode}),
         trace_file=str(trace_file),
     )
+    if most_events:
+        request = request.under(most_events=most_events)
     disks = SavedDisks()
     result, recording = record(request, None, disks)
     return WatchedRun(result, list(read_trace(trace_file)), recording, disks)
@@ -82,6 +96,28 @@ def edited(folder: Path, *edits: tuple[str, str]) -> Path:
         text = text.replace(old, new)
     (folder / "raft.py").write_text(text)
     return folder / "raft.py"
+
+
+def finished_skeleton(folder: Path, *edits: tuple[str, str]) -> Path:
+    """Write the Python skeleton into a folder, with all its to-dos done. Each edit replaces a text that it has once."""
+    tests = Path(__file__).parents[2] / "end_to_end" / "skeleton"
+    follow = runpy.run_path(str(tests / "test_skeleton.py"))["follow"]
+    text = (impls_dir() / "skeleton" / "raft.py").read_text()
+    for answers in sorted((tests / "python").glob("*.txt")):
+        text = follow(text, answers, "#")
+    for old, new in edits:
+        assert text.count(old) == 1, old
+        text = text.replace(old, new)
+    (folder / "raft.py").write_text(text)
+    return folder / "raft.py"
+
+
+def last_screen(result: Result, failure: Failure) -> str:
+    """Return the report that a terminal of 80 by 24 shows for a failure."""
+    record = ReportedResult(result=replace(result, failure=failure), repeat="raftkit test")
+    return "\n".join(
+        shrunk(lambda detail, _: short_report(record, COLUMNS, detail), COLUMNS, ROWS - OTHER_ROWS)
+    )
 
 
 def go_lab(folder: Path, *edits: tuple[str, str]) -> Path:
