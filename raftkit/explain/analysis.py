@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from raftkit.explain._subject import context_of
 from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.from_trace.votes import vote_of_copy
+from raftkit.explain.go_words import go_text
 from raftkit.model import BareCause, Code, CodeBasis, Explanation, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash, rule_of
 from raftkit.trace.run_history import RunHistory
@@ -137,11 +138,16 @@ def advice_in_order(for_fact: str, for_hint: str) -> str:
     """Return the advice for a fact or a cause, followed by the advice for a hint."""
     if not for_fact or not for_hint:
         return for_fact or for_hint
-    if for_hint in for_fact:
+    if _is_part_of(for_hint, for_fact):
         return for_fact
     if for_hint.startswith(for_fact):
         return for_hint
     return f"{for_fact.removesuffix('.')}. For the hint: {for_hint}"
+
+
+def _is_part_of(text: str, earlier: str) -> bool:
+    """For a Go lab, the text of an earlier search already has Go's names."""
+    return text in earlier or go_text(text) in earlier
 
 
 def _is_proved_already(analysis: Analysis, cause: Cause, history: RunHistory) -> bool:
@@ -180,9 +186,12 @@ def _headline(cause: Cause, failure: Failure, history: RunHistory) -> str:
 
 
 def _with_added_hint(analysis: Analysis, hint: Hint) -> Analysis:
+    known = analysis.explanation
+    # The trace and the recording can show the same thing.
+    news = [sentence for sentence in hint.text.split(". ") if not _is_part_of(sentence, known.broken_by)]
     return replace(
         analysis,
-        explanation=replace(analysis.explanation, added_hint=hint.text),
+        explanation=replace(known, added_hint=". ".join(news)),
         advice=advice_in_order(analysis.advice, hint.advice),
     )
 

@@ -74,6 +74,13 @@ def test_a_cause_that_rests_on_a_wrong_message_is_withdrawn():
     assert "advice for one" not in failure.advice
 
 
+def test_a_hint_repeats_neither_the_sentences_nor_the_advice_of_the_cause():
+    cause = replace(found("one", Grounds.VIOLATION), text="It applied. It skipped", advice="call Start()")
+    hint = replace(found("two", Grounds.INFERENCE), text="It counted. It skipped", advice="call start()")
+    failure = explained(BROKEN_RULE, cause, hint)
+    assert (failure.explanation.added_hint, failure.advice) == ("It counted", cause.advice)
+
+
 def test_a_cause_replaces_a_hint_and_its_advice():
     failure = explained(BROKEN_RULE, found("one", Grounds.INFERENCE), found("two", Grounds.VIOLATION))
     assert (failure.explanation.cause, failure.explanation.added_hint, failure.advice) == (

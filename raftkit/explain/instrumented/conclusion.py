@@ -378,7 +378,7 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
         advice=stub.advice,
         code=stub.code,
         place=None,
-        grounds=Grounds.FACT if stub.is_due else Grounds.INFERENCE,
+        grounds=Grounds.FACT if stub.is_due and stub.is_empty else cause.grounds,
     )
 
 

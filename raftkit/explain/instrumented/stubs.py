@@ -28,13 +28,15 @@ class Stub(NamedTuple):
     """The function's head, a sentence for the cause, and what to do.
 
     Attributes:
-        is_due: Whether the failure surely needs it: it is a To do on the way, or has returned the wrong value.
+        is_due: Whether it is a To do on the way, or has returned the wrong value.
+        is_empty: Whether the function does nothing at all. Beside other code, a To do may be done elsewhere.
     """
 
     code: Code
     text: str
     advice: str
     is_due: bool = True
+    is_empty: bool = True
 
 
 class _ToDo(NamedTuple):
@@ -48,9 +50,10 @@ class _ToDo(NamedTuple):
 
 def find_stub(history: History, origin: Origin | None) -> Stub | None:
     """Return the stub that lies on the way to a step. Where no line is proved, any To do that is due comes next."""
-    program, due = history.program, _due_to_dos(history)
+    program = history.program
+    due = _due_to_dos(history) if _part_of_test(history) else []  # another test may need none of them
     # A To do that no statement leads to may have nothing to do with the failure.
-    unconnected = [stub._replace(is_due=False) for stub in due] if _part_of_test(history) else []
+    unconnected = [stub._replace(is_due=False) for stub in due]
     if origin is None:
         return next(iter(unconnected), None)
     is_proved = origin.basis is CodeBasis.RULE
@@ -149,7 +152,8 @@ def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
                 code = unwritten_code(
                     program, name, file, (head, at + 1), at + 1, f"{name} has an open To do"
                 )
-                yield to_do.part, Stub(code, f"Nothing is written yet at a To do in {name}", to_do.task)
+                text = f"Nothing is written yet at a To do in {name}"
+                yield to_do.part, Stub(code, text, to_do.task, is_empty=name not in program.functions)
 
 
 def _function_around(program: Program, file: str, at: int) -> tuple[str, int] | None:
