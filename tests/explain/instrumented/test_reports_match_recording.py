@@ -7,6 +7,7 @@
 
 import re
 import shutil
+import subprocess
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
@@ -19,7 +20,6 @@ import pytest
 from named_writes import Claim, check_report, find_write_in_helper
 from watching import WatchedRun, finished_skeleton, go_lab, last_screen, watch
 
-from raftkit.errors import ContractError
 from raftkit.model import SCHEDULE, CodeBasis, Failure
 from raftkit.model.failure_kinds import is_crash
 from raftkit.report.failure.crash_rows import own_frames
@@ -77,12 +77,17 @@ def check_run(run: WatchedRun, failure: Failure) -> Iterator[Claim]:
         yield Claim("helper", write.path, "" if is_shown else "the screen lacks the write or its call")
 
 
+def compiles(file: Path) -> bool:
+    """Go refuses some bugs, such as one that leaves a variable unused."""
+    if file.suffix != ".go":
+        return True
+    command = [import_module("line_mutations").GO, "build", "."]
+    return subprocess.run(command, cwd=file.parent, capture_output=True, check=False).returncode == 0
+
+
 def find_failed_run(implementation: Path, folder: Path) -> WatchedRun | None:
     for test in TESTS:
-        try:
-            run = watch(implementation, test, folder, most_events=MOST_EVENTS, schedule=SCHEDULE)
-        except ContractError:
-            return None  # Go refuses some bugs, such as one that leaves a variable unused
+        run = watch(implementation, test, folder, most_events=MOST_EVENTS, schedule=SCHEDULE)
         if run.result.failure:
             return run if run.result.failure.explanation else None
     return None
@@ -98,7 +103,7 @@ def check_sample(sample: Sample, bugs: list[Any], sound: Path, copy: Path, imple
         if number >= sample.bugs and checked >= wanted:
             break
         (copy / bug.file).write_bytes(bug.apply((sound / bug.file).read_bytes()))
-        if run := find_failed_run(implementation, copy):
+        if compiles(copy / bug.file) and (run := find_failed_run(implementation, copy)):
             failure = run.blamed()
             claims = [*check_run(run, failure)]
             checked.update(claim.source for claim in claims)
