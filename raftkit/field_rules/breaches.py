@@ -76,8 +76,6 @@ class Breach(Enum):
         "put commit_index and all entries from next_index on into every AppendEntries")
     ACCEPTED_ON_ANOTHER_LOG = LOGS, paper.LOG_MATCHING, ("prev_term",), "accepted entries after a mismatch", (
         "refuse unless the log has an entry at prev_log_index whose term is prev_log_term, in heartbeats too")
-    ENTRIES_REFUSED = WASTE, paper.LOG_MATCHING, (), "refused entries that match", (
-        "accept a request of current_term if the log has an entry at prev_log_index whose term is prev_log_term")
     ENTRIES_NOT_STORED = LOGS, paper.CONFLICT, (), "did not store entries correctly", (
         "cut the log only at the first entry whose term differs from the request's, append the entries that the log "
         "then lacks, and save")

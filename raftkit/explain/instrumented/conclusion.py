@@ -17,7 +17,7 @@ from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.from_trace.threads import after_failed_call
 from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
 from raftkit.explain.instrumented.chain import Chains
-from raftkit.explain.instrumented.deposed_leader import deposed_text, request_of_two_terms
+from raftkit.explain.instrumented.deposed_leader import request_of_two_terms
 from raftkit.explain.instrumented.facts import field_facts
 from raftkit.explain.instrumented.inputs import wrong_input
 from raftkit.explain.instrumented.lines import Origin, origin_of
@@ -28,7 +28,7 @@ from raftkit.explain.instrumented.snapshot_sender import with_remedy
 from raftkit.explain.instrumented.stale import find_stale_read, with_stale_read
 from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
 from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in
-from raftkit.explain.instrumented.unwritten import never_set, unwritten_function
+from raftkit.explain.instrumented.unwritten import unwritten_function
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
 from raftkit.field_rules.breaches import Breach, Inputs
 from raftkit.field_rules.recording.history import History
@@ -36,7 +36,7 @@ from raftkit.field_rules.recording.life import TraceMark, Write
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.applying import refused_snapshot
 from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
-from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep, remedies
+from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
 from raftkit.trace.copies import Copies
@@ -181,21 +181,6 @@ def _best_cause(
         if cause.grounds is Grounds.VIOLATION and _covers_failed_entry(failure, history, wrong):
             cause = replace(cause, text=f"{cause.text}. This includes index {failure.index}")
         return cause
-    if (
-        shown
-        and shown.basis is CodeBasis.CRASH
-        and (text := deposed_text(history, shown.step.place, shown.inputs))
-    ):
-        pattern = BugPattern.DEPOSED_LEADER_SENDS
-        code = shown.code(f"{shown.step.place.who} built a request after it was deposed")
-        cause = replace(
-            _at_step(failure, history, shown.step),
-            name=pattern.value,
-            text=text,
-            code=code,
-            place=shown.step.place,
-        )
-        return _as_pattern(cause, pattern, remedies.BUILD_AS_LEADER)
     if shown and (stale := find_stale_read(history, shown, None)):
         return with_stale_read(history, _at_step(failure, history, shown.step), stale)
     return _stub_alone(failure, history, shown)
@@ -299,7 +284,7 @@ def cause_of_step(
     cause = replace(
         _at_step(failure, history, wrong.step),
         name=wrong.name,
-        text=wrong.text + _lost_call_text(wrong.step) + remark + _never_set_text(history, wrong.step),
+        text=wrong.text + _lost_call_text(wrong.step) + remark,
         advice=_advice(wrong, origin),
         rule=wrong.rule or wrong.breach.rule,
         wrong_field=wrong.wrong_field,
@@ -355,12 +340,6 @@ def _lost_call_text(step: Taken | Omitted) -> str:
     if got is None or type(got.event) is not RpcFailed:
         return ""
     return f". That thread's last call, to S{got.event.target}, got no reply"
-
-
-def _never_set_text(history: History, step: Taken | Omitted) -> str:
-    """Say so if a write is missing, and the source has no statement that could make it."""
-    name = never_set(history, step) if isinstance(step, Omitted) else ""
-    return f". Only the constructor assigns {name}" if name else ""
 
 
 def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:

@@ -24,7 +24,7 @@ from raftkit.field_rules.rules.terms import wrong_reply_term
 from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, servers_text
 from raftkit.trace import Applied
 from raftkit.trace.calls import PaperCall
-from raftkit.trace.messages import MessageKind, normalize_name, places_to_retry
+from raftkit.trace.messages import MessageKind
 
 _RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
     Field.NEXT: lambda log: (min(log.base, 0) + 1, log.last + 1),
@@ -46,9 +46,7 @@ def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Wrong
     """Ask each check that fits the statement, the most specific first."""
     place, has_true_indexes = origin.step.place, history.layout.counts_commands
     yield from _never_made(history, origin)
-    yield from _base_not_restored(history, origin)
     yield from _wrong_term_in_reply(history, origin)
-    yield from _applied_from_low_commit(history, origin)
     if kind == "CommittedWithoutMajority" and has_true_indexes:
         yield from _unacknowledged(history, place)
     if kind == "UnknownCommand":
@@ -103,34 +101,6 @@ def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
     return assigned_at[-1] < born.position and life.fields.get(name) == {}
 
 
-def _base_not_restored(history: History, origin: Origin) -> Iterator[WrongStep]:
-    """Explain a step by a snapshot's index that a restart has set back to its first value, such as 9 to -1.
-
-    Where entries carry their indexes, the restored log looks right, so the rules for restarts see nothing.
-    """
-    place = origin.step.place
-    life, restart, log = place.life, place.life.born, place.life.first.log
-    earlier = [
-        each for each in history.lives if each.server == life.server and each.incarnation < life.incarnation
-    ]
-    if restart is None or log is None or log.base <= 0 or not earlier:
-        return
-    for path in history.layout.spare_bases():
-        name = path.rpartition(".")[2]
-        before = history.writes_of(earlier[-1]).get(path)
-        since = [each for each in history.writes_of(life).get(path, ()) if each.position < place.position]
-        if name not in origin.inputs or not before or before[-1].value != log.base or not since:
-            continue
-        position, turn, value, stack = since[-1]
-        if position < restart.position and value in (0, -1):
-            text = (
-                f"{place.who} restarted {restart.when} with {name} = {value}, but it was {log.base} before, "
-                f"and its log begins after index {log.base}"
-            )
-            step = Taken(Place(life, turn.thread, position, turn.at_ns, turn.line, stack), flaw=Flaw.UNKNOWN)
-            yield WrongStep(Breach.NOT_RESTORED, text, step)
-
-
 def _entry_without_command(history: History, place: Place) -> Iterator[WrongStep]:
     """Explain an applied entry that nobody asked for by the leader that appended it, as the paper's no-op is (§8)."""
     log = place.state.log
@@ -176,30 +146,6 @@ def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[WrongStep
         has_compared_its_value = any(value == reply.term for _, value in origin.use.statement.values)
         if has_compared_its_value and mentions("term$", origin.inputs):
             yield wrong
-
-
-def _applied_from_low_commit(history: History, origin: Origin) -> Iterator[WrongStep]:
-    """Explain an entry that is applied again by a commit index that began below the snapshot, or was lowered.
-
-    Neither does harm in a Raft that applies from ``lastApplied``. It does in one that applies from ``commitIndex + 1``.
-    """
-    place, name = origin.step.place, history.name(Field.COMMIT)
-    if not isinstance(place, TraceMark) or type(place.event) is not Applied or name not in origin.inputs:
-        return
-    life, index, restored = place.life, place.event.index, history.restored(place.life)
-    is_first_since_restart = (life.first.commit or 0) + 1 == index
-    lowering = life.last_write(Field.COMMIT, place.position, lambda write: write.new < (write.old or 0))
-    if life.born and is_first_since_restart and index <= restored:
-        text = (
-            f"{place.who} restarted {life.born.when} with {name} = {index - 1}, "
-            f"and a snapshot up to index {restored}"
-        )
-        yield WrongStep(Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(life.born, (Field.COMMIT,)))
-    elif lowering and lowering.new + 1 == index:
-        text = f"{lowering.who} lowered {name} from {lowering.old} to {lowering.new} {lowering.when}"
-        yield WrongStep(
-            Breach.WRONG_APPLY, text, Taken(lowering, flaw=Flaw.VALUE), advice="never lower commit_index"
-        )
 
 
 def _miscounted_votes(history: History, origin: Origin) -> Iterator[WrongStep]:
@@ -339,7 +285,7 @@ def _left_range(
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
         yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
     elif (write := life.slot_write(variable, peer, change.writes[-1].position)) and write in change.writes:
-        yield _set_out_of_range(history, write, slot, value, state.log)
+        yield _set_out_of_range(write, slot, value, state.log)
     elif variable is Field.APPLIED and is_crash:
         # An applier may catch up with a new snapshot by itself. Only a crash proves that this one does not.
         yield from _left_behind_snapshot(change, slot, value)
@@ -350,11 +296,10 @@ def _range_text(log: Log | None) -> str:
     return f"its log has the indexes after {log.base}, up to {log.last}"
 
 
-def _set_out_of_range(history: History, write: Write, slot: str, value: int, log: Log | None) -> WrongStep:
-    """Describe a write of an index outside the log. A next index may have come from the follower's hint."""
+def _set_out_of_range(write: Write, slot: str, value: int, log: Log | None) -> WrongStep:
+    """Describe a write of an index outside the log."""
     text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(log)}"
-    wrong = WrongStep(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
-    return _from_sender(history, wrong, value) if write.variable is Field.NEXT else wrong
+    return WrongStep(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
 
 
 def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[WrongStep]:
@@ -366,15 +311,3 @@ def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Itera
             f"and left {slot} at {last_applied}"
         )
         yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)))
-
-
-def _from_sender(history: History, found: WrongStep, value: int) -> WrongStep:
-    """Blame the follower for a next index that it has asked for."""
-    reply = _reply_at_hand(history, found.step.place)
-    hints = places_to_retry(reply.fields) if reply and not reply.is_yes else {}
-    key = next((key for key, hint in hints.items() if hint == value), None)
-    if reply is None or key is None:
-        return found
-    place: TraceMark = reply.place
-    text = f"{place.who} sent {key} = {value} in its refusal {place.when}. Then {found.text}"
-    return replace(found, text=text, step=Taken(place, f"^{normalize_name(key)}$"))

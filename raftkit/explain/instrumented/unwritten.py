@@ -1,21 +1,17 @@
 """Names the function that has to meet a requirement, unless the source has a statement that would do it."""
 
 from collections.abc import Iterable
-from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines import origin_of
 from raftkit.explain.instrumented.lines.constructor import with_end_of_constructor
 from raftkit.explain.instrumented.lines.loose_ends import LooseEnds
-from raftkit.explain.instrumented.lines.targets import targets_of
 from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place
 from raftkit.field_rules.recording.program import Program, mentions
 from raftkit.field_rules.recording.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
+from raftkit.field_rules.wrong_step import Flaw, Taken
 from raftkit.model import Code, CodeBasis
 
 MOST_LINES = 4
@@ -167,37 +163,6 @@ def unwritten_code(
     lines = tuple(program.line(file, number, name) for number in shown)
     return Code(
         file=file, line=marked, function=name, lines=lines, basis=CodeBasis.UNWRITTEN, headline=headline
-    )
-
-
-def never_set(history: History, step: Omitted) -> str:
-    """Return the name of the field that a step should write, if only the constructor has a statement that does."""
-    variables = [each for each in step.variables if each in history.layout.paths]
-    born = next((life.born for life in history.lives if life.born), None)
-    if not variables or born is None or step.place is step.place.life.born:
-        return ""
-    if _is_written_after_start(history, variables):
-        return ""
-    return "" if _has_writer_outside(history, step, born) else history.name(variables[0])
-
-
-def _is_written_after_start(history: History, variables: list[Field]) -> bool:
-    """Whether any server has changed one of these variables after its constructor returned."""
-    return any(
-        write.position > life.born.position
-        for life in history.lives
-        if life.born
-        for variable in variables
-        for write in life.writes[variable][-1:]
-    )
-
-
-def _has_writer_outside(history: History, step: Omitted, born: Place) -> bool:
-    """Whether the source has a statement that writes the step's variables outside the constructor."""
-    sites = history.program.sites
-    constructors = {sites[number].function for number in born.stack}
-    return any(
-        sites[number].function not in constructors for number in targets_of(history, replace(step, value=""))
     )
 
 

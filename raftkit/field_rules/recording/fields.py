@@ -179,10 +179,6 @@ class FieldReading:
         names = (text for text, each in self._votes.items() if each == server)
         return next(names, f"S{server}" if self._votes else str(server + first_id))
 
-    def spare_bases(self) -> list[str]:
-        """Return the fields that are named like the snapshot's index, if the log's start is read from none."""
-        return [] if Field.BASE in self.paths else self.named_like(Field.BASE, int)
-
     def _role_of(self, value: object) -> str | None:
         """Return the role that a value stands for. Once the leader's value is known, any unknown one is no leader."""
         if not isinstance(value, int | str):  # a field may change its type

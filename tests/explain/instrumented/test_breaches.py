@@ -102,7 +102,6 @@ BUGS = {
     ),
     Breach.NOT_SENT: Bug("entries, self.commit_index)", "entries, base)"),
     Breach.ACCEPTED_ON_ANOTHER_LOG: Bug("!= args.prev_log_term:", "> args.prev_log_term:", "TestOldLeader"),
-    Breach.ENTRIES_REFUSED: Bug("elif prev > self.log.last_index:", "elif prev >= self.log.last_index:"),
     Breach.ENTRIES_NOT_STORED: Bug(
         "self.log.append(entries[index - prev - 1 :])", "self.log.append(entries[index - prev :])"
     ),

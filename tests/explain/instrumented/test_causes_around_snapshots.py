@@ -5,12 +5,9 @@ from pathlib import Path
 import pytest
 from watching import edited, watch
 
-from raftkit.explain.instrumented.inputs import wrong_input
-from raftkit.explain.instrumented.lines import origin_of
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.rules.logs import wrong_entries
 from raftkit.field_rules.rules.snapshots import wrong_compactions
-from raftkit.field_rules.rules.tester import wrong_answer
 from raftkit.model import CodeBasis, remedies
 
 pytestmark = pytest.mark.slow
@@ -83,25 +80,6 @@ def test_an_unwritten_install_snapshot_explains_only_a_crash_at_a_next_index(
     assert (failure.explanation.cause == "no_install") is is_cause
     assert failure.explanation.is_hint is is_cause
     assert failure.code.basis is CodeBasis.CRASH
-
-
-def test_a_snapshot_index_that_is_lost_at_a_restart_is_named_where_entries_carry_theirs(
-    tmp_path: Path,
-) -> None:
-    edits = [
-        ("    command: Any\n", "    command: Any\n    index: int\n"),
-        ("Entry(self.current_term, command)", "Entry(self.current_term, command, self.log.last_index + 1)"),
-        ("self._is_dead = False", "self._is_dead, self.last_included_index = False, 0"),
-        ("self._save(snapshot)", "self._save(snapshot); self.last_included_index = index"),
-        ("self._save(data)", "self._save(data); self.last_included_index = index"),
-        ("return self.log.last_index, self", "return self.last_included_index + len(self.log.entries), self"),
-        ("base_index", "gone"),
-    ]
-    history = watch(edited(tmp_path, *edits), "TestSnapshot", tmp_path).history()
-    wrong_index = next(wrong_answer(history))
-    source = wrong_input(history, origin_of(history, wrong_index.step))
-    assert source.breach is Breach.NOT_RESTORED
-    assert "with last_included_index = 0, but it was 9 before" in source.text
 
 
 def test_a_gap_at_a_skipped_no_op_is_explained_by_that_entry(tmp_path: Path) -> None:

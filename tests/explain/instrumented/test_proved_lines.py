@@ -299,7 +299,7 @@ def test_empty_heartbeats_beside_refused_entries_withhold_nothing(tmp_path):
     refuses = "        if args.entries:\n            time.sleep(0.05)\n            return AppendEntriesReply(args.term, False, 1)\n"
     lab = edited(tmp_path, (beats, f"{sends}; {beats}"), (head, head + refuses))
     texts = accusations(watch(lab, "TestAgree", tmp_path).history())
-    assert {text.partition(":")[0] for text in texts} & {"NOT_SENT", "ENTRIES_REFUSED"} == {"ENTRIES_REFUSED"}
+    assert "NOT_SENT" not in {text.partition(":")[0] for text in texts}
 
 
 def test_a_vote_that_is_cleared_before_the_reply_is_not_called_unset(tmp_path):

@@ -80,15 +80,6 @@ def test_a_leader_without_install_snapshot_is_told_so(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_field_that_only_the_constructor_sets_is_named(tmp_path):
-    failure = watch(
-        emptied(tmp_path, "_commit", "pass", ("self.commit_index = index", "pass")), "TestAgree", tmp_path
-    ).blamed()
-    assert failure.explanation.is_hint
-    assert failure.explanation.broken_by.endswith("Only the constructor assigns commit_index")
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "test"),
     [

@@ -1,39 +1,15 @@
-"""A follower does not take the entries or the snapshot that it needs."""
+"""A follower does not take the snapshot that it needs."""
 
 from collections.abc import Iterator
 
 from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, History, Reply
+from raftkit.field_rules.recording.history import SNAPSHOT, History, Reply
 from raftkit.field_rules.recording.life import Life, TraceMark
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
 from raftkit.field_rules.rule import rule
-from raftkit.field_rules.rules.answers import SUCCESS, consistency_outcomes, follows_text, reply_text
-from raftkit.field_rules.wrong_step import ONCE_NS, STALL_NS, Flaw, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.field_rules.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns
 from raftkit.trace.calls import PaperCall
-
-
-@rule(Field.TERM)
-def refused_entries(history: History) -> Iterator[WrongStep]:
-    """Yield the refusals of requests whose term is current, and whose previous entry the follower has."""
-    for reply in history.replies(APPEND):
-        before = reply.request.state
-        if not reply.is_yes and before.term is not None and before.log and _is_wrongly_refused(reply):
-            text = (
-                f"{reply_text(reply)}, although its own term is {before.term}, and its log matches: "
-                f"{follows_text(reply.call)}"
-            )
-            yield WrongStep(Breach.ENTRIES_REFUSED, text, Taken(reply.place, SUCCESS, Flaw.REFUSAL), ONCE_NS)
-
-
-def _is_wrongly_refused(reply: Reply) -> bool:
-    """Whether a follower has refused a current request that matches its log, and that would have got it further."""
-    call, after = reply.call, reply.place.state
-    if (after.term or 0) > call.term or consistency_outcomes(reply) != {True}:
-        return False
-    # A refused heartbeat holds nothing up, unless it has news of a commit.
-    announces_commit = min(call.leader_commit or 0, call.covered_index) > (after.commit or 0)
-    return bool(call.brought_entries) or announces_commit
 
 
 @rule(Field.TERM)
