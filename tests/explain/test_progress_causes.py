@@ -141,6 +141,7 @@ def test_each_missing_stage_of_an_entry_is_found() -> None:
         told = story.crash(2).cause("NotCommitted")
         return told.cause, told.servers
 
+    assert cause(Story().start(0, 11, 0, 1)) == ("index_below_one", (0,))
     assert cause(idle(Story().start(0, 11, 1, 1), (0, 0))) == ("entry_not_sent", (0,))
     assert cause(idle(replicated(), (2, 1))) == ("majority_ignored", (0,))
     assert cause(idle(replicated(5), (2, 1))) == ("", ())

@@ -26,6 +26,9 @@ COMMIT_PATIENCE_NS = SECOND
 def missing_stage(context: FailureContext) -> Iterator[Cause]:
     """Follow the first entry that each lagging server lacks, and then the first that the leader has not applied."""
     history = context.history
+    for start in history.starts:
+        if start.index < 1:
+            yield _index_below_one_cause(start)
     for server in behind(history):
         yield from _on_the_way_to(history, server)
     yield from _at_the_leader(history)
@@ -158,6 +161,15 @@ def _majority_ignored(history: RunHistory, start: Started) -> Iterator[Cause]:
 
 
 # -- wording -----------------------------------------------------------------------
+
+
+def _index_below_one_cause(start: Started) -> Cause:
+    """Say that start() has returned an index before the first one."""
+    text = (
+        f"{who(start)}: start() accepted a command, but returned index {start.index}, where no entry can be"
+    )
+    advice = "let start() return the index of the new entry, and give the first entry index 1"
+    return Cause("index_below_one", (start.server,), text, advice, start)
 
 
 def _not_applied_cause(

@@ -125,7 +125,7 @@ def test_an_unsaved_snapshot_is_placed_at_its_cut_and_not_at_a_later_save(tmp_pa
 
 def test_a_leader_that_stops_sending_gets_no_line_of_its_last_request(tmp_path: Path) -> None:
     failure = explain_skeleton(tmp_path, "TestSnapshot", ("                self._send_to_all()\n", ""))
-    assert "nothing between" in named_step(failure)
+    assert "no request between" in named_step(failure)
     assert failure.code is None
 
 

@@ -10,7 +10,7 @@ from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.rules.requests import COMMIT, ENTRIES
 from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
-from raftkit.model import LATE_INDEX_NS
+from raftkit.model import LATE_INDEX_NS, seconds
 from raftkit.trace.calls import PaperCall
 
 
@@ -63,13 +63,13 @@ def _reach_of(place: TraceMark, call: PaperCall) -> Iterator[tuple[str, _Shortfa
 def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: int) -> WrongStep:
     """Describe a leader whose requests have fallen short since this one. ``what`` is ``ENTRIES`` or ``COMMIT``."""
     place, sent_index, due_index = request
+    since = f"t={seconds(place.at_ns)}"
     if what == COMMIT:
-        sent = f"{sent_index} as the commit index, although it has committed index {due_index}"
+        sent = f"no commit index above {sent_index}, although it has committed index {due_index}"
     else:
         sent = f"nothing after index {sent_index}, although its log reaches index {due_index}"
     text = (
-        f"{place.who}, the leader of term {term}, sent S{peer} {sent}, {place.when}. "
-        "No later request that got a reply goes further"
+        f"{place.who}, the leader of term {term}, sent S{peer} {sent}, in all answered requests since {since}"
     )
     is_append = place.sent and place.sent.is_append  # a snapshot has no such field
     step = Taken(place, what) if is_append else Taken(place, flaw=Flaw.UNKNOWN)
