@@ -25,6 +25,16 @@ def written_up_to(part: str, beginning: str) -> str:
     raise AssertionError(f"no answer of {part} begins with: {beginning}")
 
 
+@pytest.mark.parametrize(
+    ("file", "new_log"),
+    [("skeleton/raft.py", "Log(index, term)"), ("skeleton_go/raft.go", "Log{base: index, baseTerm: term}")],
+)
+def test_the_to_do_of_install_snapshot_says_how_to_replace_the_log(file: str, new_log: str) -> None:
+    """Cutting the log and then compacting it raises an error, because the index is beyond its end."""
+    section = (impls_dir() / file).read_text().partition("-- Snapshots\n\n")[2]
+    assert new_log in section.partition("\n\n")[0]
+
+
 @pytest.mark.nightly
 @pytest.mark.parametrize(
     ("test", "beginning", "basis", "advice"),
