@@ -18,7 +18,8 @@ def limit_rows(failure: Failure, *, is_brief: bool = False) -> list[tuple[str, s
     """Return the limit and what was measured, each with its label. Other failures have no such rows.
 
     Args:
-        is_brief: Whether an excerpt needs the room. Each row then has only its first clause, with the number.
+        is_brief: Whether an excerpt needs the room. Each row then has only its first clause, so a check must put
+            the number and the period there.
     """
     is_deadline = is_overdue(failure.kind) or failure.kind in _OTHER_DEADLINES
     if not failure.expected or not (is_deadline or has_trait(failure.kind, Trait.BUDGET)):
