@@ -5,6 +5,7 @@ from history import show
 
 from raftkit.model import MS, Remark
 from raftkit.oracles import NoEarlyElections
+from raftkit.report.checks.remarks import RemarksTold
 from raftkit.trace import Event, FaultBegan, RpcReplied, RpcSent
 
 APPEND = "append_entries"
@@ -78,3 +79,9 @@ def test_the_check_is_skipped_if_only_an_unknown_message_excuses_the_elections(e
     oracle = NoEarlyElections()
     show(oracle, [RpcSent(9, 9, 0, 1, "ping", 9, {}), *events])
     assert bool(oracle.record.unknown.not_judged(["early_elections"])) == is_skipped
+
+
+def test_only_the_remark_advises_the_option_that_makes_it_a_failure() -> None:
+    (remark,) = judge(*HASTY)
+    assert "--fail-on-remarks" not in remark.advice  # the failure takes it over
+    assert "--fail-on-remarks shows the code" in " ".join(" ".join(RemarksTold([(remark,)]).lines()).split())

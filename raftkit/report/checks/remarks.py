@@ -13,6 +13,8 @@ WIDTH = 80
 """Characters of a line."""
 _GAP = " " * 10
 ADVICE = "a test with remarks still passes, unless you add --fail-on-remarks"
+_MORE_ADVICE = {"EarlyElection": "; --fail-on-remarks shows the code"}
+"""By kind, what only the remark says. With that option, its own advice becomes the advice of a failure."""
 
 
 class RemarksTold:
@@ -63,7 +65,7 @@ class RemarksTold:
             *_wrapped("remark: ", remark.summary + runs),
             *_wrapped("  wanted  ", remark.expected),
             *_wrapped("  seen    ", remark.observed),
-            *_wrapped("  try     ", remark.advice),
+            *_wrapped("  try     ", remark.advice + _MORE_ADVICE.get(remark.kind, "")),
         ]
 
 
