@@ -9,7 +9,8 @@ first, then defects with a cause, then unsafe ones, then those that fail the mos
 storms have found, those that can cost points come first.
 
 A limit is the exception to the order of the parts, because no later part builds on it. Too many RPCs in 2B are listed
-after the bugs of 2C and 2D, but still before the functions that these parts need and that are not written yet.
+after the last bug of 2C and 2D, and so after every unwritten function that comes before that bug. An unwritten
+function alone does not postpone a limit.
 """
 
 from collections.abc import Iterable, Sequence
@@ -179,6 +180,27 @@ def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
     for record in filter(is_guessed, records):
         by_folder[record.like].likely.append(record)
     return defects
+
+
+def with_examined_likes(records: Sequence[ReportedResult]) -> list[ReportedResult]:
+    """Point each stored failure that was never examined to an examined one of the same check, if there is one.
+
+    A batch keeps several runs with the same symptom, and looks for the line in only one of them.
+    """
+    examined: dict[tuple[str, str], str] = {}
+    for record in sorted(records, key=lambda each: not each.failure.code):
+        if _is_examined(record.failure):
+            examined.setdefault(_check(record.failure), record.folder)
+    return [
+        record
+        if _is_examined(record.failure) or own_frames(record.failure)
+        else replace(record, like=examined.get(_check(record.failure), ""))
+        for record in records
+    ]
+
+
+def _is_examined(failure: Failure) -> bool:
+    return bool(failure.code or failure.fields or failure.watch_note)
 
 
 def findings_in(defects: Sequence[Defect], known: Sequence[ReportedResult] = ()) -> list[ReportedResult]:

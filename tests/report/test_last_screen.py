@@ -31,6 +31,8 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.console import Console
 from raftkit.report.screen.folding import fit
 from raftkit.report.screen.last_screen import shrunk
+from raftkit.runs.past.history import DefectReport
+from raftkit.runs.past.stored_defects import stored_defects
 
 UNKNOWN = Explanation(source="", rule="")
 
@@ -257,6 +259,29 @@ def test_each_finding_of_a_failed_run_has_one_line() -> None:
     assert (sum("raftkit why a2d" in row for row in above + below), len(below)) == (3, 2)
     in_passed_run = caused("C2D", "c70", code(70))
     assert [each.failure.code.line for each in findings_in(defects, [in_passed_run])] == [50, 90]
+
+
+def test_a_long_command_does_not_cut_the_words_or_the_place_of_a_finding() -> None:
+    vote = code(50, headline="S2 forgot its vote within a term")
+    step = UnrelatedStep(cause="vote_forgotten", text="x", advice="", code=vote)
+    record = replace(caused("A2D", "wrong_apply", code(20), findings=(step,)), argument="folder/" * 6)
+    rows = printed([record])
+    first = rows.index("finding: S2 forgot its vote within a term (raft.go:50)")
+    assert rows[first + 1].endswith(f"raftkit why {record.argument}")
+
+
+@pytest.mark.parametrize("stored", [[], [DefectReport(folder="B2C")]], ids=["killed", "1.6.0"])
+def test_a_stored_run_that_was_never_examined_is_no_defect_of_its_own(stored: list[DefectReport]) -> None:
+    bare = replace(UNKNOWN, cause="vote_not_kept")
+    records = [
+        failed("A2C", explanation=bare),
+        caused("B2C", "not_saved", code(20)),
+        failed("C2C", "NoLeader"),
+        failed("D2C", watch_note="no statement was found"),
+    ]
+    defects = stored_defects(stored, records)
+    assert [defect.tests for defect in defects] == [["B2C", "A2C"], ["C2C"], ["D2C"]]
+    assert [each.folder for each in defects[0].likely] == ["A2C"]
 
 
 @pytest.mark.parametrize("cause", ["S0 did it", ""])

@@ -21,7 +21,7 @@ from raftkit.report.failure.short_failure import (
 from raftkit.report.failure.source_listing import line_style
 from raftkit.report.files.places import report_json
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.screen.defect_list import finding_row, why_command
+from raftkit.report.screen.defect_list import finding_description, finding_row, why_command
 from raftkit.report.screen.folding import wrap_words
 from raftkit.report.screen.last_screen import ROWS, count_rows, shrunk
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
@@ -106,9 +106,18 @@ def closing_findings(
 
 
 def beside_defects(
-    checks: CheckSummary, defects: Sequence[Defect], width: int, *, is_verbose: bool = False
+    checks: CheckSummary,
+    defects: Sequence[Defect],
+    width: int,
+    *,
+    is_verbose: bool = False,
+    listed: Sequence[ReportedResult] = (),
 ) -> tuple[list[str], list[str]]:
-    """Return the lines on findings that stand above the defects, and those below. Each finding has one line."""
+    """Return the lines on findings that stand above the defects, and those below. Each finding has one line.
+
+    Args:
+        listed: Findings that the caller has already listed.
+    """
     failed = {defect_key(defect.shown) for defect in defects}
     above: list[str] = []
     # A finding at a defect's line needs no second report. But the last line counts it, so it is listed, after the rest.
@@ -120,7 +129,7 @@ def beside_defects(
 
     records = [finding.record for finding in of_passed_runs]
     in_report = shown_finding(defects[0].shown.failure) if defects else None
-    for record in findings_in(defects, [finding.record for finding in checks.findings]):
+    for record in findings_in(defects, [*listed, *(finding.record for finding in checks.findings)]):
         if in_report and record.failure.code == in_report.code:
             continue
         records.append(record)
@@ -132,6 +141,19 @@ def beside_defects(
         return above, rows
     below, rest = rows[: MOST_REMINDERS - 1], rows[MOST_REMINDERS - 1 :]
     return [*above, *rest], [*below, f"{LABEL}{len(rest)} more; see above"]
+
+
+def findings_above(record: ReportedResult, width: int, most: int) -> list[str]:
+    """Return a heading and up to ``most`` lines for the findings in a full report that has scrolled away."""
+    lines = [f"  {finding_description(each, width)}" for each in findings_in([Defect([record])])]
+    if not lines:
+        return []
+    heading = "1 finding; its report is above:"
+    if len(lines) > 1:
+        heading = f"{len(lines)} findings; their reports are above:"
+    if len(lines) > most:
+        lines[most - 1 :] = [f"  and {len(lines) - most + 1} more"]
+    return [heading, *lines]
 
 
 def failed_run_report(record: ReportedResult, width: int) -> list[str]:

@@ -46,9 +46,17 @@ def defect_rows(defects: Sequence[Defect], width: int) -> list[str]:
 
 
 def finding_row(label: str, record: ReportedResult, width: int) -> str:
-    """Return the line of a finding. It has failed no test, so it names none."""
-    command = why_command(record)
-    return label + _joined(_description(record, _spare(width - len(label), command)), command)
+    """Return the line of a finding. It has failed no test, so it names none.
+
+    The line may be wider than ``width``. The screen then wraps it, and the command gets a row of its own.
+    """
+    return label + _joined(finding_description(record, width - len(label)), why_command(record))
+
+
+def finding_description(record: ReportedResult, width: int) -> str:
+    """Return what a finding is, and its place. It may take two rows if its kind cannot stand in for the sentence."""
+    rows = 2 if record.failure.kind in _VAGUE_KINDS else 1
+    return _description(record, rows * width)
 
 
 def _columns(defect: Defect, width: int) -> tuple[str, str, str]:

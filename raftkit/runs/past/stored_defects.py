@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from raftkit.report.defects import Defect, find_defects
+from raftkit.report.defects import Defect, find_defects, with_examined_likes
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runs.past.history import DefectReport, RunOfDefect
 
@@ -20,7 +20,7 @@ def stored_defects(stored: Sequence[DefectReport], records: Sequence[ReportedRes
         if own:
             own.sort(key=lambda record: record.folder != report.folder)
             defects.append(Defect(own, [ungrouped.pop(run) for run in report.likely if run in ungrouped]))
-    defects += find_defects(ungrouped.values())
+    defects += find_defects(with_examined_likes([*ungrouped.values()]))
 
     # A bare `raftkit why` opens the first stored defect, so that one must be shown, whichever release has chosen it.
     first_folders = [report.folder for report in stored[:1]]

@@ -15,7 +15,8 @@ from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.finding_text import finding_rate
+from raftkit.report.checks.check_summary import CheckSummary
+from raftkit.report.checks.finding_text import beside_defects, finding_rate, findings_above
 from raftkit.report.ending import Counts, RunVerdict, count_texts, skipped_texts, verdict_word
 from raftkit.report.failure.advised_commands import more_lines, with_argument
 from raftkit.report.failure.decided import load_decided
@@ -25,7 +26,7 @@ from raftkit.report.failure.server_logs import server_logs
 from raftkit.report.failure.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.screen.defect_list import finding_row, why_command
-from raftkit.report.screen.last_screen import COLUMNS, closing_lines, shrunk
+from raftkit.report.screen.last_screen import COLUMNS, closing_lines, count_rows, shrunk
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
@@ -45,6 +46,8 @@ _INDENT = "    "
 _SPARE = frozenset({"when", "virtual s", "seed"})
 """Columns that a narrow terminal does without: a run's id has its time and its seed."""
 _WIDE = 120
+_MOST_FINDINGS = 6
+"""Lines for findings at the end of ``raftkit why``. The failure needs the rest of the screen."""
 
 
 def runs_table(runs: Sequence[SavedRun], *, last: str = "", width: int | None = None) -> Iterator[str]:
@@ -180,7 +183,10 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
         verdicts = Counter(record.result.verdict for record in failed)
         failures = Counts.of(verdicts, excused=0, missing=0)
         more = more_lines(defects[0].shown)
-        yield from ("", *closing_lines(defects, failures, more, width, has_counts=False), *more)
+        shown = [_record(run, run.load_test(finding)) for finding in findings]
+        above, reminder = beside_defects(CheckSummary(), defects, width or COLUMNS, listed=shown)
+        below = [*more, *reminder]
+        yield from ("", *above, *closing_lines(defects, failures, below, width, has_counts=False), *below)
 
 
 def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
@@ -209,9 +215,11 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
 
 
 def failure_in_short(run: SavedRun, width: int, rows: int) -> list[str]:
-    """Return the headline, the cause and the advice of the failure that ``failure_lines`` shows, in so many rows."""
+    """Return the headline, cause, advice and findings of the failure that ``failure_lines`` shows, in so many rows."""
     record = _record(run, run.load_test(TestReport(folder=run.case)))
-    return shrunk(lambda detail, _: in_short(record, width, detail), width, rows)
+    findings = findings_above(record, width, _MOST_FINDINGS)
+    rows -= count_rows(findings, width)
+    return [*shrunk(lambda detail, _: in_short(record, width, detail), width, rows), *findings]
 
 
 def explanation_lines(

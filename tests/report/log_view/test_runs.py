@@ -7,13 +7,15 @@ import shutil
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 from logs_data import DATA
 
 from raftkit.errors import RaftkitError
+from raftkit.model import Code, Explanation, Failure, UnrelatedStep
 from raftkit.runs.past.history import past_runs
 from raftkit.runs.past.lookup import find_run, find_trace
-from raftkit.runs.past.text import run_text
+from raftkit.runs.past.text import failure_in_short, run_text
 
 OLD, NEW, PASSED = "20260301T101500Z-7-1", "20260302T101500Z-8-2", "20260302T101501Z-9-3"
 
@@ -226,6 +228,41 @@ def test_a_failure_is_wrapped_once_for_a_narrow_terminal() -> None:
     rows = [line for line in run_text(find_run(folder.name), 80) if "word" in line]
 
     assert (len(rows), max(map(len, rows)) <= 80) == (3, True)
+
+
+def with_findings(test: str, count: int) -> dict[str, Any]:
+    """A failure at line 1, with findings at the lines from 10 on."""
+
+    def code(line: int) -> Code:
+        return Code(file="raft.py", line=line, function=f"f{line}", lines=(), headline="S1 did not save")
+
+    steps = [UnrelatedStep(cause=f"c{n}", text="x", advice="", code=code(10 + n)) for n in range(count)]
+    explanation = Explanation(source="", rule="", broken_by="S0 did it").with_findings(steps)
+    failure = Failure(kind="Wrong", summary="wrong", explanation=explanation, code=code(1))
+    return result(test, "failed", failure=msgspec.to_builtins(failure))
+
+
+def test_several_defects_end_with_the_findings_of_the_failed_runs() -> None:
+    folder = make_run("20260401T000000Z-1-1", [with_findings("TestA2A", 1), result("TestB2A", "failed")])
+    rows = list(run_text(find_run(folder.name), 80))
+
+    assert "other defects:" in rows
+    assert rows[-1].startswith("finding: S1 did not save (raft.py:10)  raftkit why ")
+
+
+@pytest.mark.parametrize(
+    ("count", "last"),
+    [
+        (1, ["1 finding; its report is above:", "  S1 did not save (raft.py:10)"]),
+        (50, ["  S1 did not save (raft.py:14)", "  and 45 more"]),
+    ],
+)
+def test_the_last_screen_of_why_names_the_findings(count: int, last: list[str]) -> None:
+    folder = make_run("20260401T000000Z-1-1", [with_findings("TestA2A", count)])
+    rows = failure_in_short(find_run(f"{folder.name}/TestA2A"), 80, 23)
+
+    assert "  cause   S0 did it" in rows
+    assert rows[-2:] == last
 
 
 BROKEN = [b"", b"{", b"[]", b"\xff\x00", b'{"tests": 3}', b'{"tests": [null]}', b"[" * 100_000]
