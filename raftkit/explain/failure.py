@@ -11,7 +11,7 @@ from raftkit.explain.analysis import add_cause, analysis_of, with_analysis
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
-from raftkit.explain.go_source import copied_timer, empty_ticker
+from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, unsent_field
 from raftkit.explain.go_words import result_in_go
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
@@ -35,6 +35,7 @@ FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
     silent_adapter,
     empty_ticker,
     copied_timer,
+    unsent_field,
 )
 """Each knows more than those before it, and a recording more than all. ``analysis.py`` weighs their results."""
 
@@ -118,7 +119,11 @@ def _explained(run: FailedRun) -> Result:
                 failure = with_analysis(facts, analysis)
         failure = _with_facts(failure, run.recorded, analysis.shown)
 
-    return replace(run.result, failure=failure)
+    result = replace(run.result, failure=failure)
+    if analysis.explanation.cause == UNSENT_FIELD:
+        # The usual advice for a field that messages lack is to declare its name. That cannot help here.
+        result = replace(result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged))
+    return result
 
 
 def _with_line_of_step(run: FailedRun) -> Failure:

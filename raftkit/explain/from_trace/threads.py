@@ -5,15 +5,13 @@ from textwrap import indent
 
 from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
 from raftkit.explain.last_wait import LastWait
-from raftkit.model import MS, SECOND, Failure, remedies, seconds
+from raftkit.model import SECOND, Failure, remedies, seconds
 from raftkit.model.paper_rules import RELEASE
 from raftkit.trace import (
-    Event,
     FaultBegan,
     FaultEnded,
     LockOverCall,
     Raised,
-    RpcFailed,
     ServerCrashed,
 )
 from raftkit.trace.causality import server_of
@@ -22,9 +20,7 @@ from raftkit.trace.run_history import RunHistory
 LONG_NS = SECOND
 """A lock that is held so long over calls stops a server."""
 
-AT_ONCE_NS = MS
-"""An exception within this time after a failed call comes from the code that handles its result."""
-
+CHECK_REPLY = "check the result: call() returns None if no reply comes"
 _APPLY = "write apply_ch.put(ApplyMsg(command_valid=True, command=c, command_index=i))"
 _AWAIT = "write `await` before this call; in a thread, call time.sleep instead"
 _ON_MISUSE = {
@@ -52,36 +48,21 @@ def exception(context: FailureContext) -> Iterator[Cause]:
         server = failure.servers[0]
         step = history.latest(Raised, server) or next(reversed(history.of(server)), None)
         text = f"S{server} at t={seconds(failure.where.at_ns)}"
-        yield Cause("exception", (server,), text, misuse(failure, history, step), step, is_bare=True)
+        yield Cause("exception", (server,), text, misuse(failure), step, is_bare=True)
 
 
-def misuse(failure: Failure, history: RunHistory, raised: Event | None) -> str:
+def misuse(failure: Failure) -> str:
     """Return how to use the part of raftkit's interface that an exception is about; empty if it is about none."""
     if failure.kind == "NeverAwaited":
         return _AWAIT
     if failure.kind not in ("AttributeError", "TypeError"):
         return ""
-    if raised and (advice := after_failed_call(failure, _call_that_just_failed(history, raised))):
-        return advice
     return next((advice for words, advice in _ON_MISUSE.items() if words in failure.summary), "")
 
 
-def after_failed_call(failure: Failure, last_message: Event | None) -> str:
-    """Return the advice for an error such as that of ``reply.term``, if the last call has failed and returned None."""
-    is_about_none = failure.kind in ("AttributeError", "TypeError") and "'NoneType'" in failure.summary
-    if not is_about_none or type(last_message) is not RpcFailed:
-        return ""
-    return f"check the result: call() returns None if no reply comes, as for the request to S{last_message.target}"
-
-
-def _call_that_just_failed(history: RunHistory, raised: Event) -> RpcFailed | None:
-    """Return a call of the raising server that failed in the moment before its exception."""
-    for event in reversed(history.events[: history.line(raised)]):
-        if event.at_ns < raised.at_ns - AT_ONCE_NS:
-            break
-        if type(event) is RpcFailed and event.source == server_of(raised):
-            return event
-    return None
+def is_about_none(failure: Failure) -> bool:
+    """Whether an exception is such as ``reply.term`` raises, if the call has failed and returned None."""
+    return failure.kind in ("AttributeError", "TypeError") and "'NoneType'" in failure.summary
 
 
 def deadlock(context: FailureContext) -> Iterator[Cause]:

@@ -14,7 +14,7 @@ from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, Grounds, Hint
-from raftkit.explain.from_trace.threads import after_failed_call
+from raftkit.explain.from_trace.threads import CHECK_REPLY, is_about_none
 from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
 from raftkit.explain.instrumented.chain import Chains
 from raftkit.explain.instrumented.deposed_leader import request_of_two_terms
@@ -37,7 +37,8 @@ from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rules.applying import refused_snapshot
 from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
 from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep
-from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.model import paper_rules as paper
+from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
 from raftkit.trace.copies import Copies
 
@@ -54,9 +55,7 @@ def causes_in_recording(failure: Failure, history: History, copies: Copies | Non
     own = own_step(history, failure)
     shown = origin_of(history, own) if own else None
     if shown:
-        # The trace has no threads, so it misses a failed call if the thread has waited for a lock since.
-        got = shown.step.place.message_at_hand()
-        advice = after_failed_call(failure, got.event if got else None)
+        advice = CHECK_REPLY if is_about_none(failure) and shown.uses_reply else ""
         yield Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
     yield _wrong_step(failure, history, shown, copies)
 
@@ -72,7 +71,7 @@ def _wrong_step(failure: Failure, history: History, shown: Origin | None, copies
         mistakes = [each for each in steps.mistakes if each.breach.rule is not cause.rule]
         return replace(cause, findings=[*_findings(failure, history, cause, mistakes)])
     uses = (shown,) if shown and crash_inputs else ()
-    if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
+    if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)) and to_do.code:
         # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
         finding = UnrelatedStep(cause="open_to_do", text=to_do.text, advice=to_do.advice, code=to_do.code)
         cause = Cause("", (), "", findings=[finding])
@@ -206,8 +205,10 @@ def _stub_alone(failure: Failure, history: History, shown: Origin | None) -> Cau
     if not known.is_hint and stub.grounds is Grounds.INFERENCE:
         return stub  # it becomes the hint beside the cause from the trace
     step = history.events[known.cause_line - 1] if known.cause_line else None
-    text = f"{known.broken_by}. {stub.text}"
-    return replace(stub, name=known.cause, servers=known.servers, text=text, step=step)
+    stub = replace(stub, name=known.cause, servers=known.servers, step=step)
+    if known.is_hint and stub.grounds is Grounds.FACT:
+        return replace(stub, hint=Hint(known.broken_by))
+    return replace(stub, text=f"{known.broken_by}. {stub.text}")
 
 
 def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongStep:
@@ -232,7 +233,7 @@ def _unwritten(
             continue
         if found := unwritten_function(history, requirement):
             cause = replace(cause, code=found.code, key_lines=_with_end(failure, {line}))
-            if to_do := to_do_in(history, found.code.function):
+            if (to_do := to_do_in(history, found.code.function)) and to_do.code:
                 cause = replace(cause, code=replace(to_do.code, headline=found.code.headline))
             elif not found.is_certain:
                 return cause
@@ -292,11 +293,18 @@ def cause_of_step(
         with_crash=uses[0].code("", (origin,)) if origin and _is_crash(uses) else None,
         grounds=grounds,
         hint=hint,
-        doubts_messages=is_linked and wrong.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM),
+        doubts_messages=is_linked and _misleads_trace(failure, wrong),
         witness=witness,
     )
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
     return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
+
+
+def _misleads_trace(failure: Failure, wrong: WrongStep) -> bool:
+    """Whether a step is a wrong message from which the trace's finders would read a false state of its server."""
+    if wrong.breach is Breach.WRONG_APPLY:  # they take each applied index for a committed one
+        return rule_of(failure.kind) in (paper.COMMIT, paper.COMMIT_OWN_TERM, paper.FOLLOWER_COMMIT)
+    return wrong.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM)
 
 
 def _is_crash(uses: tuple[Origin, ...]) -> bool:
@@ -348,17 +356,13 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
         cause = replace(cause, place=origin.step.place)
     if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
         return cause
-    if cause.grounds is not Grounds.INFERENCE and not stub.is_due:
-        return replace(cause, hint=cause.hint or Hint(stub.text))
-    return replace(
-        cause,
-        name=cause.name or STUB,
-        text=". ".join(filter(None, (cause.text, stub.text))),
-        advice=stub.advice,
-        code=stub.code,
-        place=None,
-        grounds=Grounds.FACT if stub.is_due and stub.is_empty else cause.grounds,
-    )
+    is_guess = cause.grounds is Grounds.INFERENCE
+    if stub.code is None or not (is_guess or stub.is_due):
+        return replace(cause, hint=cause.hint or Hint(stub.text)) if cause.name else cause
+    cause = replace(cause, name=cause.name or STUB, advice=stub.advice, code=stub.code, place=None)
+    if is_guess and stub.is_due and stub.is_empty:
+        return replace(cause, text=stub.text, hint=Hint(cause.text), grounds=Grounds.FACT)
+    return replace(cause, text=". ".join(filter(None, (cause.text, stub.text))))
 
 
 def _inputs(wrong: WrongStep) -> Inputs:

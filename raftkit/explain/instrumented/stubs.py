@@ -28,11 +28,11 @@ class Stub(NamedTuple):
     """The function's head, a sentence for the cause, and what to do.
 
     Attributes:
-        is_due: Whether it is a To do on the way, or has returned the wrong value.
+        is_due: Whether it is a To do on the way, or an empty function that a proved line calls.
         is_empty: Whether the function does nothing at all. Beside other code, a To do may be done elsewhere.
     """
 
-    code: Code
+    code: Code | None
     text: str
     advice: str
     is_due: bool = True
@@ -71,12 +71,12 @@ def next_to_do(history: History, origin: Origin) -> Stub | None:
 
 
 def _in_functions(stubs: list[Stub], functions: list[str]) -> Iterator[Stub]:
-    return (stub for name in functions for stub in stubs if stub.code.function == name)
+    return (stub for name in functions for stub in stubs if stub.code and stub.code.function == name)
 
 
 def to_do_in(history: History, function: str) -> Stub | None:
     """Return the first To do of a function that is due."""
-    return next((stub for stub in _due_to_dos(history) if stub.code.function == function), None)
+    return next(_in_functions(_due_to_dos(history), [function]), None)
 
 
 def _due_to_dos(history: History) -> list[Stub]:
@@ -107,34 +107,26 @@ def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
     body = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
     if sites and not body:
         return None  # its whole job may be to lock, or to unlock
-    if not (words := _hollow_text(body, is_proved=is_proved)):
+    if flag := _returned_flag(body):
+        # That may be all that the function has to do. So it is only mentioned, and gets no excerpt and no advice.
+        return Stub(
+            None, f"On the way, the server calls {name}, which always returns {flag}", "", is_due=False
+        )
+    if body:
         return None
-    code = unwritten_code(
-        program, name, file, sorted({line, *(site.line for site in body)}), line, f"{name} {words}"
-    )
+    code = unwritten_code(program, name, file, [line], line, f"{name} is empty")
     return Stub(
-        code, f"On the way, the server calls {name}, which {words}", f"write {name}", is_due=is_proved
+        code, f"On the way, the server calls {name}, which is empty", f"write {name}", is_due=is_proved
     )
 
 
-def _hollow_text(body: list[Site], *, is_proved: bool) -> str:
-    """Say that a function's body is empty, or only returns a constant; nothing if it does more.
-
-    A number that is returned may be a setting, such as a timeout. It counts only as the proved source of a wrong value.
-    """
-    if not body:
-        return "is empty"
-    only = body[0].syntax
-    if (
-        len(body) > 1
-        or only.form is not Form.RETURN
-        or len(only.parts) != 1
-        or only.first.form is not Form.CONSTANT
-    ):
+def _returned_flag(body: list[Site]) -> str:
+    """Return the constant of a function that does nothing but return true or false; otherwise nothing."""
+    if len(body) != 1:
         return ""
-    constant = only.first.name
-    is_flag, is_number = constant.lower() in ("true", "false"), constant.lstrip("-").isdigit()
-    return f"always returns {constant}" if is_flag or (is_number and is_proved) else ""
+    only = body[0].syntax
+    returns_constant = only.form is Form.RETURN and len(only.parts) == 1 and only.first.form is Form.CONSTANT
+    return only.first.name if returns_constant and only.first.name.lower() in ("true", "false") else ""
 
 
 def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:

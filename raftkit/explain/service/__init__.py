@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE, find_cause
 from raftkit.explain.cause import Cause, FailureContext, Grounds, at
-from raftkit.explain.from_trace.threads import misuse
+from raftkit.explain.from_trace.threads import CHECK_REPLY, is_about_none, misuse
 from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._calls import deciding_request, describe_call
 from raftkit.explain.service._operations import (
@@ -25,7 +25,7 @@ from raftkit.explain.service._threads import threads_of_call
 from raftkit.explain.service._waiting import stuck_call
 from raftkit.explain.service._wrong_answers import OF_ONE_WRITE, wrong_answer
 from raftkit.explain.value_text import format_value
-from raftkit.model import ExplanationStep, Layer, machine_name
+from raftkit.model import MS, ExplanationStep, Layer, machine_name
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.paper_rules import SERVICE_DUTIES
 from raftkit.trace import (
@@ -33,6 +33,7 @@ from raftkit.trace import (
     Event,
     Raised,
     Restored,
+    RpcFailed,
     ServerCreated,
     SnapshotApplied,
     SnapshotTaken,
@@ -198,5 +199,12 @@ def _of_server(context: FailureContext) -> Cause:
         return snapshots_too_large(history)
     if raised := history.latest(Raised, server):
         text = f"{machine_name(server, history.size)} at {at(raised)}"
-        return Cause("exception", (server,), text, misuse(failure, history, raised), raised, is_bare=True)
+        advice = CHECK_REPLY if _follows_failed_call(context, raised) else misuse(failure)
+        return Cause("exception", (server,), text, advice, raised, is_bare=True)
     return NO_CAUSE
+
+
+def _follows_failed_call(context: FailureContext, raised: Raised) -> bool:
+    """Whether an error about None has come within a millisecond after a call of its machine has failed."""
+    failed = (each for each in context.history.all(RpcFailed) if each.source == raised.server)
+    return is_about_none(context.failure) and any(0 <= raised.at_ns - each.at_ns <= MS for each in failed)

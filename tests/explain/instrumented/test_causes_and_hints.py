@@ -213,3 +213,44 @@ def test_a_cut_of_several_entries_names_the_one_at_which_the_test_has_failed(tmp
     failure = reported(tmp_path, "2B::TestConcurrentStarts2B", (stores, cuts)).failure
     assert "deleted index 2" in failure.explanation.broken_by
     assert failure.explanation.broken_by.endswith(f"This includes index {failure.index}")
+
+
+def test_another_none_after_a_lost_reply_gets_no_advice_about_the_reply(tmp_path):
+    check = "            if reply is not None:\n"
+    other = f"            if reply is None:\n                self.lost[peer] += 1\n{check}"
+    lost = "self._is_dead = False", "self._is_dead, self.lost = False, None"
+    failure = reported(tmp_path, "2A::TestReElection2A", (check, other), lost).failure
+    assert (marked(failure), failure.advice) == ("self.lost[peer] += 1", "")
+
+
+def test_a_helper_that_returns_a_number_changes_nothing_in_a_report(tmp_path):
+    helper = "    def _note_match(", "    def _offset(self):\n        return 0\n\n    def _note_match("
+    plain = reported(tmp_path, "TestAgree", NO_MAJORITY).failure
+    failure = reported(
+        tmp_path, "TestAgree", helper, (NO_MAJORITY[0], "index = have[-1] + self._offset()")
+    ).failure
+    assert (failure.explanation.broken_by, failure.advice) == (plain.explanation.broken_by, plain.advice)
+    assert failure.code.headline == plain.code.headline
+
+
+def test_an_index_that_is_applied_wrongly_is_not_called_committed(tmp_path):
+    failure = reported(
+        tmp_path, "TestAgree", ("enumerate(entries, first)", "enumerate(entries, first + 1)")
+    ).failure
+    assert failure.kind == "CommittedWithoutMajority"
+    assert (failure.explanation.cause, failure.explanation.is_proved) == ("wrong_apply", False)
+    assert "majority" not in failure.advice
+
+
+def test_a_term_that_a_helper_lowers_is_marked_at_the_write_and_shown_with_the_call(tmp_path):
+    obeys = "            if args.term < self.current_term:\n                return AppendEntriesReply("
+    edits = (
+        (obeys, f"            self._set_term(args.term)\n{obeys}"),
+        (
+            "    def _follow(",
+            "    def _set_term(self, term):\n        self.current_term = term\n\n    def _follow(",
+        ),
+    )
+    record = reported(tmp_path, "2A::TestReElection2A", *edits)
+    assert record.failure.code.function == "_set_term"
+    assert "self._set_term(args.term)" in "".join(short_report(record, 100, Detail(source=2)))

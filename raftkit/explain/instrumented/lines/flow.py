@@ -83,7 +83,7 @@ def _value_of(site: Site, part: Assignment) -> SyntaxNode:
     return site.syntax
 
 
-def _is_rpc(use: ValueUse) -> bool:
+def is_rpc(use: ValueUse) -> bool:
     """Whether an expression is the contract's ``peer.call(method, args)``, or Go's ``Call``."""
     return use.syntax.method in ("call", "Call") and len(use.syntax.arguments) > 1
 
@@ -226,7 +226,7 @@ class Flow:
 
     def _direct_sources(self, use: ValueUse, *, with_slots: bool) -> Iterator[ValueUse]:
         """Yield the source of each name in an expression; of names in brackets only if ``with_slots``."""
-        if _is_rpc(use):
+        if is_rpc(use):
             return  # its result is the reply, or the sign that none came, and is not computed from the request
         for name in use.reads:
             if (with_slots or name not in use.slots) and (source := self.source(use, name)):

@@ -6,7 +6,7 @@ from functools import cached_property
 from itertools import filterfalse
 
 from raftkit.explain.instrumented.lines.excerpt import LINES_OF_A_STATEMENT, Excerpt, Lead
-from raftkit.explain.instrumented.lines.flow import Flow, ValueUse
+from raftkit.explain.instrumented.lines.flow import Flow, ValueUse, is_rpc
 from raftkit.explain.instrumented.lines.leads import Leads
 from raftkit.explain.instrumented.lines.omitted import instead_of
 from raftkit.explain.instrumented.lines.taken import Trail, find_deciding_call, path_to_origin
@@ -186,6 +186,11 @@ class Origin:
             for each in (use, *(source for _, source in self.flow.sources(use)))
         ]
         return {name for each in uses for name in each.reads}
+
+    @property
+    def uses_reply(self) -> bool:
+        """Whether its value comes from the result of an RPC."""
+        return any(map(is_rpc, (self.use, *(source for _, source in self.flow.sources(self.use)))))
 
     @property
     def remark(self) -> str:

@@ -68,6 +68,8 @@ def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: st
 
 def _maker(flow: Flow, step: Taken, written: str) -> ValueUse:
     """Return the statement that has put a wrong value into a message or a field, or the call that has asked for it."""
+    if isinstance(step.place, Write) and step.place.variable not in (Field.LOG, Field.ROLE):
+        return flow.stack[0]  # the report names the old and the new number, and only this line has them
     value = _value_expression(flow, step, written)
     if value is None:
         return _up_to_deciding_caller(flow, step)[-1]
