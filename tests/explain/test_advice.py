@@ -7,8 +7,7 @@ from stories import Story, replicated
 from telling import MUTANTS, told
 
 from raftkit.explain.failure import from_trace
-from raftkit.explain.from_trace.threads import misuse
-from raftkit.model import MS, Failure
+from raftkit.model import MS, Basis, Blame, Failure, Layer
 from raftkit.trace import (
     Event,
     Persisted,
@@ -22,7 +21,6 @@ from raftkit.trace import (
     StateRead,
     TestBegan,
 )
-from raftkit.trace.run_history import RunHistory
 
 BEGAN = TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain")
 
@@ -116,11 +114,21 @@ def test_without_a_cause_there_is_no_advice(kind: str) -> None:
 
 
 @pytest.mark.parametrize(("failed_ms", "is_told"), [(9, True), (2, False)])
-def test_a_none_is_blamed_on_a_call_only_if_one_has_just_failed(failed_ms: int, is_told: bool) -> None:
-    raised = Raised(9 * MS, 0, "AttributeError", "")
-    history = RunHistory([BEGAN, RpcFailed(failed_ms * MS, 1, 0, 2, "request_vote", "lost"), raised])
-    failure = Failure(kind="AttributeError", summary="'NoneType' object has no attribute 'term'")
-    assert misuse(failure, history, raised).endswith("for the request to S2") is is_told
+def test_a_none_in_a_service_is_blamed_on_a_call_only_if_one_has_just_failed(
+    failed_ms: int, is_told: bool
+) -> None:
+    events = [
+        BEGAN,
+        RpcFailed(failed_ms * MS, 1, 0, 2, "get", "lost"),
+        Raised(9 * MS, 0, "AttributeError", ""),
+    ]
+    failure = Failure(
+        kind="AttributeError",
+        summary="'NoneType' object has no attribute 'value'",
+        servers=(0,),
+        blame=Blame(Layer.SERVICE, Basis.LINE, ""),
+    )
+    assert ("returns None" in from_trace(failure, events).advice) is is_told
 
 
 @pytest.mark.parametrize("saves", [False, True])

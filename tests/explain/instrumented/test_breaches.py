@@ -239,10 +239,12 @@ def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_p
         assert "stayed a candidate" in told.also_seen[0]
         assert told.findings == ()
         return
-    assert found.name == breach.name.lower(), told
-    assert told.cause == found.name or told.added_hint.startswith(found.text)
-    assert bool(found.advice) == (breach not in WITHOUT_ADVICE)
-    assert found.advice in failure.advice
+    # The trace can show the same mistake, or an effect of it. Then the recording adds only the line, or a hint.
+    name, advice = (found.name, found.advice) if found.name else (told.cause, failure.advice)
+    assert name == breach.name.lower(), told
+    assert told.cause == name or told.added_hint.startswith(found.text)
+    assert bool(advice) == (breach not in WITHOUT_ADVICE)
+    assert advice in failure.advice
     function, line = bug.place()
     is_shown = any(shown.line == line for shown in failure.code.lines)
     assert failure.code.function == function or is_shown, failure.code

@@ -1,5 +1,6 @@
 """``cause`` is for what is proved, a pattern gives a ``hint``, and the mark is on the recorded line."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -13,6 +14,7 @@ from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import Detail, short_report
 from raftkit.report.files.places import report_json
 from raftkit.report.reported_result import ReportedResult
+from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
 
@@ -254,3 +256,14 @@ def test_a_term_that_a_helper_lowers_is_marked_at_the_write_and_shown_with_the_c
     record = reported(tmp_path, "2A::TestReElection2A", *edits)
     assert record.failure.code.function == "_set_term"
     assert "self._set_term(args.term)" in "".join(short_report(record, 100, Detail(source=2)))
+
+
+def test_a_lost_reply_gets_its_advice_in_an_event_loop(tmp_path):
+    source = (impls_dir() / "reference_asyncio/raft.py").read_text()
+    unchecked, count = re.subn(
+        r"(reply = await .*call_async.*\n)( +)", r"\1\2reply.term\n\2", source, count=1
+    )
+    assert count == 1
+    (tmp_path / "raft.py").write_text(unchecked)
+    failure = watch(tmp_path / "raft.py", "2A::TestReElection2A", tmp_path).blamed()
+    assert "call() returns None" in failure.advice

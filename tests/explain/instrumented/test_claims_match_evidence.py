@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from watching import accusations, edited, go_lab, marked, watch
+from watching import accusations, edited, go_lab, hint_of, marked, watch
 
 from raftkit.field_rules.recording.history import VOTE
 from raftkit.field_rules.recording.log import Entries, Log
@@ -135,7 +135,7 @@ def test_a_last_applied_that_is_too_high_is_marked_where_it_is_set(tmp_path: Pat
 @slow
 def test_a_last_applied_that_is_never_raised_is_named(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "TestAgree", ("rf.lastApplied = rf.commitIndex", ""))
-    assert "lastApplied has been 0 since the server started" in failure.explanation.broken_by
+    assert "lastApplied has been 0 since the server started" in hint_of(failure)
     assert "rf.lastApplied" in marked(failure)
     assert failure.code.basis is CodeBasis.PATH
 

@@ -85,7 +85,7 @@ def _value_of(site: Site, part: Assignment) -> SyntaxNode:
 
 def is_rpc(use: ValueUse) -> bool:
     """Whether an expression is the contract's ``peer.call(method, args)``, or Go's ``Call``."""
-    return use.syntax.method in ("call", "Call") and len(use.syntax.arguments) > 1
+    return use.syntax.method in ("call", "call_async", "Call") and len(use.syntax.arguments) > 1
 
 
 class Flow:
