@@ -16,7 +16,7 @@ from raftkit.explain._subject import context_of
 from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.from_trace.votes import vote_of_copy
 from raftkit.explain.go_words import go_text
-from raftkit.model import FOR_HINT, BareCause, Code, CodeBasis, Explanation, Failure, FieldFact
+from raftkit.model import BareCause, Code, CodeBasis, Explanation, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash, rule_of
 from raftkit.trace.run_history import RunHistory
 
@@ -142,7 +142,7 @@ def advice_in_order(for_fact: str, for_hint: str) -> str:
         return for_fact
     if for_hint.startswith(for_fact):
         return for_hint
-    return f"{for_fact.removesuffix('.')}. {FOR_HINT}{for_hint}"
+    return f"{for_fact.removesuffix('.')}. For the hint: {for_hint}"
 
 
 def _is_part_of(text: str, earlier: str) -> bool:

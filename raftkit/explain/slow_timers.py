@@ -57,11 +57,15 @@ def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> C
     shortest, longest = (f"{ns / SECOND:.1f}" for ns in (min(timeouts_ns), max(timeouts_ns)))
     span = longest if shortest == longest else f"{shortest} to {longest}"
     outcome = "passes" if faster.failure is None else f"ends with {faster.failure.kind}"
+    # If some servers are quick enough, the others may have missed their timeouts, and not have long ones.
+    are_all_slow = min(timeouts_ns) > FITTING_NS
+    start = "The timers are too slow for this test: new" if are_all_slow else "New"
     text = (
-        f"The timers are too slow for this test: new servers wait {span} s before their first election. "
+        f"{start} servers wait {span} s before their first election. "
         f"With clocks {factor} times as fast, the test {outcome}."
     )
     advice = (
         f"add --clock-factor {factor} to test this Raft as it is, or choose election timeouts of 0.5 to 1 s"
     )
-    return Cause("slow_timers", (), text, advice, is_final=True, grounds=Grounds.FACT, clock_factor=factor)
+    grounds = Grounds.FACT if are_all_slow else Grounds.INFERENCE
+    return Cause("slow_timers", (), text, advice, is_final=True, clock_factor=factor, grounds=grounds)

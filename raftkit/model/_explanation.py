@@ -4,8 +4,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-FOR_HINT = "For the hint: "
-"""Separates the advice for a hint from that for the failure or its cause."""
 SLOW_CALLS = "slow_calls"
 """The cause of a test of a service that took too long, although no call is stuck."""
 SAVED_SIZES = "saved_sizes"

@@ -59,8 +59,19 @@ def test_slow_timers_are_named_with_the_factor_that_helps(tmp_path: Path, test: 
     cause = r"wait 1\d\.\d to 1\d\.\d s .* 20 times as fast, the test passes"
     assert re.search(cause, failure.explanation.broken_by)
     assert "--clock-factor 20" in failure.advice
+    assert failure.explanation.is_proved
     first, second = run(slow, test, FASTER), run(slow, test, FASTER)
     assert (first.verdict, first.trace_digest) == (Verdict.PASSED, second.trace_digest)
+
+
+@pytest.mark.slow
+def test_slow_timers_are_only_a_hint_if_one_server_is_quick(tmp_path: Path) -> None:
+    one_is_quick = {
+        **SLOW,
+        "random.uniform(*ELECTION_TIMEOUT_SECONDS)": "(random.uniform(11, 19) if self._me else 0.5)",
+    }
+    failure = run(reference(tmp_path, one_is_quick), "TestReElection2A").failure
+    assert (failure.explanation.cause, failure.explanation.is_proved) == ("slow_timers", False)
 
 
 @pytest.mark.slow

@@ -196,8 +196,9 @@ def _committed_without_majority_cause(
     """Say that a leader committed an index, and which few followers had acknowledged it."""
     followers = acknowledgements.keys() - {commit.leader}
     acknowledged = f"only {listed_servers(followers)}" if followers else "no other server"
+    did = "applied" if type(commit.step) is Applied else "committed"  # its commit index may still be lower
     text = (
-        f"it committed index {commit.log_index} in term {commit.term}, though {acknowledged} had acknowledged it "
+        f"it {did} index {commit.log_index} in term {commit.term}, though {acknowledged} had acknowledged it "
         f"in that term. A majority is {history.quorum.majority} servers"
     )
     advice = "commit an index only when a majority has acknowledged that index in current_term"

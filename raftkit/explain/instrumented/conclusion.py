@@ -39,11 +39,12 @@ from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
 from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
-from raftkit.trace import RpcDelivered, RpcFailed, RpcReplied
+from raftkit.trace import Applied, RpcDelivered, RpcFailed, RpcReplied
 from raftkit.trace.copies import Copies
 
 STUB = "stub"
 """The name of a cause that is only an empty function or an open To do."""
+_OF_COMMITS = (paper.COMMIT, paper.COMMIT_OWN_TERM, paper.FOLLOWER_COMMIT)
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
 MOST_MISTAKES = 50
@@ -293,17 +294,21 @@ def cause_of_step(
         with_crash=uses[0].code("", (origin,)) if origin and _is_crash(uses) else None,
         grounds=grounds,
         hint=hint,
-        doubts_messages=is_linked and _misleads_trace(failure, wrong),
+        doubts_messages=is_linked and _misleads_trace(failure, history, wrong),
         witness=witness,
     )
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
     return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
 
 
-def _misleads_trace(failure: Failure, wrong: WrongStep) -> bool:
+def _misleads_trace(failure: Failure, history: History, wrong: WrongStep) -> bool:
     """Whether a step is a wrong message from which the trace's finders would read a false state of its server."""
-    if wrong.breach is Breach.WRONG_APPLY:  # they take each applied index for a committed one
-        return rule_of(failure.kind) in (paper.COMMIT, paper.COMMIT_OWN_TERM, paper.FOLLOWER_COMMIT)
+    place = wrong.step.place
+    if wrong.breach is Breach.WRONG_APPLY and isinstance(place, TraceMark) and type(place.event) is Applied:
+        # They take an applied index for a committed one. But an index that is out of turn may just be misnumbered.
+        previous = history.trace.latest(Applied, place.server, before=place.event)
+        is_in_turn = place.event.index == (previous.index if previous else 0) + 1
+        return not is_in_turn and rule_of(failure.kind) in _OF_COMMITS
     return wrong.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM)
 
 

@@ -15,7 +15,6 @@ from pathlib import Path
 
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import (
-    FOR_HINT,
     MOST_EXCERPT_LINES,
     MOST_FIELD_FACTS,
     NO_STATEMENT,
@@ -213,10 +212,7 @@ class _Rows:
         elif label == "seen" and text != short_server_names(_general(failure)):
             text = ""  # it would repeat what was measured
         yield from self.text(label, text, detail.cause)
-        # A hint must explain its excerpt and its advice. Any other gives way to the lines of the cause.
-        is_referred_to = (failure.code and failure.code.is_hint) or FOR_HINT in failure.advice
-        if detail.prose >= LONGEST_TEXT or is_referred_to:
-            yield from self.text("hint", added_hint(failure), detail.cause)
+        yield from self.text("hint", added_hint(failure), detail.cause)
         yield from self.text("witness", failure.witness, detail.prose)
         yield from self.text("crash", failure.crash, detail.prose)
         yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)

@@ -267,3 +267,25 @@ def test_a_lost_reply_gets_its_advice_in_an_event_loop(tmp_path):
     (tmp_path / "raft.py").write_text(unchecked)
     failure = watch(tmp_path / "raft.py", "2A::TestReElection2A", tmp_path).blamed()
     assert "call() returns None" in failure.advice
+
+
+def test_a_leader_that_applies_before_it_notes_a_wrong_commit_keeps_its_cause(tmp_path):
+    applies = "self._apply_ch.put(ApplyMsg(True, self.log.between(have[-1], have[-1])[0].command, have[-1]))"
+    early = NO_MAJORITY[0], f"{NO_MAJORITY[0]}\n        if have[-1] > index:\n            {applies}"
+    told = reported(tmp_path, "TestAgree", early).failure.explanation
+    assert (told.cause, told.is_proved) == ("committed_without_majority", True)
+    assert "it committed" not in told.broken_by
+
+
+@pytest.mark.nightly
+def test_a_helper_that_waits_on_a_condition_does_not_leak_its_callers_lock(tmp_path):
+    lab = go_lab(
+        tmp_path,
+        ("rf.changed.Wait()", "rf.awaitChange()\n\t\t\tapplyCh <- <-make(chan ApplyMsg)"),
+        (
+            "// isAnswerTo says",
+            "func (rf *Raft) awaitChange() {\n\trf.changed.Wait()\n}\n\n// isAnswerTo says",
+        ),
+    )
+    failure = watch(lab, "TestAgree", tmp_path).blamed()
+    assert (failure.explanation.cause, failure.code.function) == ("lock_held", "applier")

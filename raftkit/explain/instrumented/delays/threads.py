@@ -27,10 +27,22 @@ def held_locks(history: History) -> Iterator[WrongStep]:
     for end, lock in history.records_of(None, HeldLock):
         if not lock.taken:
             continue  # it was not taken by a statement of the implementation
-        has_function_ended = lock.left != NO_SITE or not lock.now
+        has_function_ended = not lock.now or (lock.left != NO_SITE and not _takes_it_back(history, lock))
         describe = _not_released if has_function_ended else _held_while_waiting
-        named = msgspec.structs.replace(lock, name=lock.name or "a lock")  # a library's has no name
+        # A library's lock has no name, and the name in `cond.Wait()` is not that of the lock.
+        is_named = lock.name and not history.program.is_about(history.program.sites[lock.taken[0]], "^wait$")
+        named = msgspec.structs.replace(lock, name=lock.name if is_named else "a lock")
         yield describe(history, named, _where_taken(end, lock))
+
+
+def _takes_it_back(history: History, lock: HeldLock) -> bool:
+    """Whether the function that took a lock had first given up its caller's. Then it rightly returns with the lock."""
+    program = history.program
+    statements = (
+        program.sites[number] for number in program.functions[program.sites[lock.taken[0]].function]
+    )
+    first = next((site for site in statements if program.is_about(site, "^(r?(un)?lock|wait)$")), None)
+    return first is not None and program.is_about(first, "^(r?unlock|wait)$")
 
 
 def _where_taken(end: Place, lock: HeldLock) -> Place:
