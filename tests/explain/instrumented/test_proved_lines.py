@@ -298,8 +298,10 @@ def test_empty_heartbeats_beside_refused_entries_withhold_nothing(tmp_path):
     head = "    def append_entries(self, args: AppendEntriesArgs) -> AppendEntriesReply:\n"
     refuses = "        if args.entries:\n            time.sleep(0.05)\n            return AppendEntriesReply(args.term, False, 1)\n"
     lab = edited(tmp_path, (beats, f"{sends}; {beats}"), (head, head + refuses))
-    texts = accusations(watch(lab, "TestAgree", tmp_path).history())
-    assert "NOT_SENT" not in {text.partition(":")[0] for text in texts}
+    history = watch(lab, "TestAgree", tmp_path).history()
+    outcomes = {(call.is_heartbeat, call.is_accepted) for call in history.trace.appends}
+    assert {(True, True), (False, False)} <= outcomes  # heartbeats are accepted, and entries are refused
+    assert "NOT_SENT" not in {text.partition(":")[0] for text in accusations(history)}
 
 
 def test_a_vote_that_is_cleared_before_the_reply_is_not_called_unset(tmp_path):
