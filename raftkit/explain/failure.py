@@ -109,9 +109,8 @@ def _explained(run: FailedRun) -> Result:
             run = replace(run, failure=with_analysis(facts, analysis))
     failure = run.failure
     if run.recorded:
-        from raftkit.explain.instrumented.conclusion import (
-            causes_in_recording,
-        )  # the rules are slow to import
+        # The rules are slow to import, and only an instrumented run needs them.
+        from raftkit.explain.instrumented.conclusion import causes_in_recording
 
         if not analysis.explanation.is_final:
             for cause in causes_in_recording(failure, run.recorded, run.copies):

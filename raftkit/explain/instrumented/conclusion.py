@@ -178,7 +178,7 @@ def _best_cause(
         wrong, is_linked = proof.as_cause(replace(wrong, may_be_safe=True)), True
     if wrong:
         cause = cause_of_step(failure, history, wrong, uses, is_linked=is_linked)
-        if cause.grounds is Grounds.VIOLATION and _covers_failed_entry(failure, history, wrong):
+        if cause.grounds is Grounds.VIOLATION and _deletes_failed_entry(failure, history, wrong):
             cause = replace(cause, text=f"{cause.text}. This includes index {failure.index}")
         return cause
     if shown and (stale := find_stale_read(history, shown, None)):
@@ -186,16 +186,11 @@ def _best_cause(
     return _stub_alone(failure, history, shown)
 
 
-def _covers_failed_entry(failure: Failure, history: History, wrong: WrongStep) -> bool:
-    """Whether a step has deleted or committed several entries, the failure's among them, and names only another one."""
-    if failure.index is None or not history.layout.counts_commands:
+def _deletes_failed_entry(failure: Failure, history: History, wrong: WrongStep) -> bool:
+    """Whether a step has deleted the failure's entry together with an earlier one. Its text names only the first."""
+    if wrong.breach is not Breach.ENTRY_DELETED or not wrong.entries or failure.index is None:
         return False
-    place = wrong.step.place
-    if wrong.breach is Breach.ENTRY_DELETED and wrong.entries:
-        return failure.index in wrong.entries[1:]
-    if isinstance(place, Write) and place.variable is Field.COMMIT:
-        return bool((place.old or 0) < failure.index < place.new)
-    return False
+    return history.layout.counts_commands and failure.index in wrong.entries[1:]
 
 
 def _stub_alone(failure: Failure, history: History, shown: Origin | None) -> Cause:
@@ -320,7 +315,7 @@ def _as_pattern(cause: Cause, pattern: BugPattern, remedy: str) -> Cause:
     """Give a cause the remedy for all forms of its bug. A check at the marked line would leave the others."""
     if cause.code and cause.code.basis is CodeBasis.UNWRITTEN:
         return cause
-    hint = cause.hint and Hint(cause.hint.text)
+    hint = cause.hint and Hint(cause.hint.text)  # the remedy replaces the hint's advice, too
     return replace(cause, advice=remedy, hint=hint, code=cause.code and replace(cause.code, pattern=pattern))
 
 

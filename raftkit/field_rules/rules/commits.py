@@ -41,13 +41,14 @@ def wrong_commits(history: History) -> Iterator[WrongStep]:
             continue  # a leader has committed this very entry before, and was judged then
         text = f"{write.who} set {history.name(Field.COMMIT)} to {index} {write.when}, but"
         commit = _Commit(write, log, index, text)
+        first_index = max(change.before.commit or 0, log.base, 0) + 1
         if history.has_won(write, state):
-            first_index = max(change.before.commit or 0, log.base, 0) + 1
             for wrong in _by_leader(history, commit):
                 yield _with_committed_range(wrong, first_index, index)
             continue
         for wrong in _by_follower(history, commit):
             is_sure = _lasts(commit) and not _was_due_in_its_term(history, commit)
+            wrong = _with_committed_range(wrong, first_index, index)
             yield wrong if is_sure else replace(wrong, may_be_safe=True)
 
 
