@@ -11,6 +11,7 @@ import typer
 
 from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
 from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, DiskModel, Limits, OracleSet
+from raftkit.report.screen.color import ColorChoice, set_color_choice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.files import take_standard_output
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
@@ -169,6 +170,16 @@ JsonOption = Annotated[
         callback=take_standard_output,
     ),
 ]
+ColorOption = Annotated[
+    ColorChoice,
+    typer.Option(
+        metavar="WHEN",
+        help="Whether to colour the output: yes, no or auto. With auto, a terminal gets colours and a pipe does "
+        "not, unless PY_COLORS, NO_COLOR or FORCE_COLOR is set.",
+        callback=set_color_choice,
+    ),
+]
+"""A command only has to declare this option: the callback applies it."""
 PageOption = Annotated[
     bool,
     typer.Option("--page", help="Also show the progress on a web page, which only this machine can open."),

@@ -12,6 +12,7 @@ from raftkit.cli.completion import complete_tests
 from raftkit.cli.naming import name_tests_as_asked, or_default
 from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import (
+    ColorOption,
     GoRunOption,
     KeywordOption,
     LastFailedOption,
@@ -28,6 +29,7 @@ from raftkit.cli.options import (
 from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
 from raftkit.course.name_filter import NO_LAB_DEMANDS
 from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile, Result
+from raftkit.report.screen.color import ColorChoice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import (
     draw_seed,
@@ -89,6 +91,7 @@ def run_tests(
         ),
     ] = Profile.LAB,
     watch: WatchOption = False,
+    color: ColorOption = ColorChoice.AUTO,
     no_storm: Annotated[
         bool,
         typer.Option(

@@ -16,6 +16,7 @@ import msgspec
 from raftkit.commands.debug.dry_run import DryRun
 from raftkit.commands.debug.probe_files import run_folder
 from raftkit.errors import RaftkitError
+from raftkit.report.screen.color import should_color
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go.delve import Delve
@@ -91,7 +92,8 @@ def _started(
     ]
     environment = os.environ | run.settings | {"TMPDIR": str(run_folder(run.program))}
     environment["GOTRACEBACK"] = "none"  # Delve stops at a panic, and has `stack`
-    if not sys.stdout.isatty() or os.environ.get("NO_COLOR"):
+    # In a pipe, forced colour is not passed on: with another TERM, Delve would also use its line editor.
+    if not (sys.stdout.isatty() and should_color(sys.stdout)):
         environment["TERM"] = "dumb"  # Delve's only switch for colours
     sys.stdout.flush()
     errors = subprocess.STDOUT if stdout is None else None  # the time of each stop belongs to the session

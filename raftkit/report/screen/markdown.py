@@ -1,5 +1,6 @@
 """Lays out a page of the manual for a terminal."""
 
+import sys
 import textwrap
 from pathlib import Path
 from typing import ClassVar
@@ -9,6 +10,7 @@ from rich.markdown import Markdown, MarkdownElement, TableElement
 from rich.table import Table
 from rich.theme import Theme
 
+from raftkit.report.screen.terminal import terminal_console
 from raftkit.support.manual import CODE_BLOCK, spell_out_links
 
 
@@ -30,7 +32,8 @@ class _Prose(Markdown):
 
 def laid_out(markdown: str, page: Path, width: int) -> str:
     """Return the text, with colours if the terminal has them. Code is never wrapped, so that it can be pasted."""
-    console = Console(width=width, theme=Theme({"markdown.code": "cyan"}))  # rich's has a black background
+    theme = Theme({"markdown.code": "cyan"})  # rich's has a black background
+    console = terminal_console(sys.stdout, width=width, theme=theme)
     blocks = []
     for place, part in enumerate(CODE_BLOCK.split(markdown)):  # prose and code take turns
         if place % 2:

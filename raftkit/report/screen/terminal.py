@@ -1,13 +1,17 @@
-"""Where lines go: a terminal with colours and a live line, or a pipe with plain text."""
+"""Where lines go: a terminal, which also has a live line, or a pipe."""
 
 import os
 import sys
 from collections.abc import Callable, Iterable
-from typing import Any, Protocol, TextIO
+from typing import TYPE_CHECKING, Any, Literal, Protocol, TextIO
 
 from raftkit.course.names import rename_tests
+from raftkit.report.screen.color import should_color
 from raftkit.report.screen.folding import fit
 from raftkit.support.workflow_commands import escape_commands
+
+if TYPE_CHECKING:
+    from rich.console import Console
 
 
 class Screen(Protocol):
@@ -35,18 +39,22 @@ class Screen(Protocol):
 
 
 class PlainScreen:
-    """For pipes and files: lines alone, no control codes."""
+    """For pipes and files: only finished lines. They have no control codes, unless colour is forced."""
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
+        self._is_colored = should_color(stream)
         self.is_broken = False
 
     def line(self, text: str, style: str = "") -> None:
         """Print a line; once the output has lost its reader, print nothing more."""
         if self.is_broken:
             return
+        text = escape_commands(fit(rename_tests(text), self.width))
+        if style and self._is_colored:
+            text = _with_color_codes(text, style)
         try:
-            self._stream.write(escape_commands(fit(rename_tests(text), self.width)) + "\n")
+            self._stream.write(text + "\n")
             self._stream.flush()
         except OSError as error:
             self.is_broken = True
@@ -66,14 +74,30 @@ class PlainScreen:
         """Nothing to take away."""
 
 
+def _with_color_codes(text: str, style: str) -> str:
+    from rich.color import ColorSystem
+    from rich.style import Style
+
+    # Each line gets its own codes, so that it keeps its colour after grep or tail.
+    rich_style = Style.parse(style)
+    lines = [rich_style.render(line, color_system=ColorSystem.STANDARD) for line in text.split("\n")]
+    return "\n".join(lines)
+
+
+def terminal_console(stream: TextIO, **settings: Any) -> "Console":
+    """Return a rich console for a terminal. ``should_color`` decides on its colours, and not rich's own rules."""
+    from rich.console import Console
+
+    color_system: Literal["auto"] | None = "auto" if should_color(stream) else None
+    return Console(file=stream, force_terminal=True, color_system=color_system, no_color=False, **settings)
+
+
 class TerminalScreen:
-    """A screen on a terminal: colours, unless NO_COLOR says otherwise, and a live line at the bottom."""
+    """A screen on a terminal, with a live line at the bottom."""
 
     def __init__(self, stream: TextIO) -> None:
-        from rich.console import Console
-
         self._stream = stream
-        self._console = Console(file=stream, highlight=False, markup=False, emoji=False)
+        self._console = terminal_console(stream, highlight=False, markup=False, emoji=False)
         self._live: Any = None
         self.is_broken = False
 
