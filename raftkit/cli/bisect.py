@@ -23,6 +23,7 @@ from raftkit.cli.options import (
     SeedsOption,
     parse_jobs,
     parse_option,
+    parse_run_count,
     parse_runs,
     read_filter,
     refuse_jobs_with,
@@ -95,7 +96,7 @@ def bisect(
     name_tests_as_asked(new, *names or (), keyword, go_run)
     return run_bisect(
         (old, new),
-        parse_option("--neighbourhood", parse_runs, neighbourhood) or 0,
+        parse_option("--neighbourhood", parse_run_count, neighbourhood) or 0,
         BatchOptions(
             names=names or [],
             seeds=tuple(parse_option("--seeds", parse_seeds, seeds) or ()),

@@ -146,14 +146,12 @@ def _folder(what: str, folder: Path, needed: str) -> DoctorLine:
 
 
 def _machine() -> list[DoctorLine]:
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return [
-        DoctorLine(
-            "cores",
-            DoctorStatus.OK,
-            f"{cores}, so up to {cores} tests run at the same time (-j changes this)",
-        )
-    ]
+    from raftkit.runs.batch.workers.cores_and_signals import cores, visible_cores
+
+    usable, visible = cores(), visible_cores()
+    count = f"{usable} of {visible} (CPU quota)" if usable < visible else str(usable)
+    jobs = "one test runs at a time" if usable == 1 else f"up to {usable} tests run at the same time"
+    return [DoctorLine("cores", DoctorStatus.OK, f"{count}, so {jobs} (-j changes this)")]
 
 
 def _runs_folder() -> list[DoctorLine]:

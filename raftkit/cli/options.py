@@ -88,6 +88,8 @@ def topics(text: str) -> frozenset[str]:
 
 
 MOST_JOBS = 1024
+_XDIST_ALL_CORES = ("auto", "logical")
+"""The values of pytest-xdist's ``-n`` that ask for one worker for each core."""
 JOBS_NAMES = ("--jobs", "-j", "-p")
 OUTPUT_NAMES = ("--output", "--out", "-o")
 """An option has the same names in every command. Of two long names, ``--help`` shows the first."""
@@ -117,7 +119,7 @@ JobsOption = Annotated[
     typer.Option(
         *JOBS_NAMES,
         metavar="N",
-        help="How many tests to run at the same time. Default: one for each core.",
+        help="How many tests to run at the same time. Default: one for each core, within a container's CPU quota.",
     ),
 ]
 DaskOption = Annotated[
@@ -129,7 +131,11 @@ DaskOption = Annotated[
 
 
 def parse_jobs(text: str) -> int:
-    """Return a number of processes."""
+    """Return a number of processes. ``auto`` means one for each core."""
+    if text in _XDIST_ALL_CORES:
+        from raftkit.runs.batch.workers.cores_and_signals import cores
+
+        return cores()
     return whole_number("number of jobs", text, MOST_JOBS)
 
 
@@ -227,7 +233,17 @@ def refuse_beside_last_failed(given: dict[str, object]) -> None:
 
 
 def parse_runs(text: str) -> int:
-    """Return a number of runs."""
+    """Return the value of ``-n``, which users of pytest-xdist may take for the number of workers."""
+    if text in _XDIST_ALL_CORES:
+        raise ValueError(
+            f"{text!r} is not a number of runs: -n sets how often a test runs. "
+            f"To run tests on all cores, use -j {text}"
+        )
+    return parse_run_count(text)
+
+
+def parse_run_count(text: str) -> int:
+    """Return a number of runs, such as ``1000`` or ``1,000``."""
     return whole_number("number of runs", text.replace("_", "").replace(",", ""), MOST_RUNS)
 
 

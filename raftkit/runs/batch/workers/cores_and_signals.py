@@ -6,9 +6,17 @@ import signal
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
+from raftkit.support.processes.cpu_quota import cpu_quota_cores
+
 
 def cores() -> int:
-    """Return how many cores this process may use."""
+    """Return how many cores this process can keep busy. In a container, a CPU quota can lower that number."""
+    quota = cpu_quota_cores()
+    return visible_cores() if quota is None else min(quota, visible_cores())
+
+
+def visible_cores() -> int:
+    """Return how many cores this process may run on, whatever its quota is."""
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
     return os.cpu_count() or 1
