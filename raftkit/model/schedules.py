@@ -1,10 +1,28 @@
-"""What each schedule means: one row for each change in how a seed is turned into a run.
+"""The versions of the simulator, called schedules: one row for each change in how a seed is turned into a run.
 
-A recorded run must repeat, so raftkit keeps the old behaviour beside the new. Code asks for a row by its name, as in
-``schedules.SLOW_PLACES.is_in(mode.schedule)``, and never compares the numbers. A released schedule gets no new row.
+A recorded run must repeat under every later release. So it stores the number of its schedule, and raftkit keeps the old
+behaviour beside the new. Every addition must keep these invariants:
 
-A change gets a row only if a recorded run would otherwise not repeat. A corrected judgement needs none, unless the
-run would then end at another place.
+1. A released schedule never changes. Do not add a row to it, and do not remove or edit one. If a release has had
+   today's ``SCHEDULE``, raise that number first.
+2. Schedules are cumulative: a change is in every schedule from its ``since`` on. To take one back, add another row.
+3. Only this file compares the numbers. Other code asks for a row by name, as in
+   ``schedules.SLOW_PLACES.is_in(mode.schedule)``. ``tests/architecture/test_schedule_table.py`` checks that.
+4. A change gets a row only if a recorded run would otherwise not repeat. A corrected judgement needs none, unless the
+   run would then end at another place.
+
+Zero and the negative numbers are not older versions. They belong to the side runs that learn the names in an
+implementation's messages (``raftkit/runner/side_runs/learn_fields.py``). These runs should be simple, without injected
+delays, so they have only the rows with ``is_in_learning``. But their result affects the trace of the main run, so they
+must be versioned, too. One number says both things: the sign marks a learning run, and the magnitude is its version.
+
+    main run    its learning runs    their rows: those with is_in_learning, and
+    1 to 7      0                    since <= 7
+    8           -8                   since <= 8
+    9           -9                   since <= 9
+
+Schedules 1 to 7 share the number 0, because learning runs had no version of their own before schedule 8. Users can
+choose only the positive numbers. A comparison such as ``schedule >= 8`` would be wrong for -9, hence rule 3.
 """
 
 from dataclasses import dataclass
@@ -14,7 +32,7 @@ SCHEDULE = 9
 FIRST_SCHEDULE = 1
 """Computing takes no time, and messages have no extra delays or copies. Stored data that names no schedule has it."""
 LEARNING_SCHEDULE = 0
-"""For the runs that learn the names in messages. They are as plain as the first, whatever the command's schedule is."""
+"""The schedule of the learning runs for schedules 1 to 7. Later ones have negative numbers, as explained above."""
 _LAST_WITH_SHARED_LEARNING = 7
 _LAST_WITH_NEWEST_GOTEST_NAMES = 8
 KNOWN_SCHEDULES = range(FIRST_SCHEDULE, SCHEDULE + 1)
@@ -31,7 +49,8 @@ class ScheduleChange:
         """Whether runs of this schedule have the change."""
         if schedule > LEARNING_SCHEDULE:
             return schedule >= self.since
-        return self.is_in_learning and max(-schedule, _LAST_WITH_SHARED_LEARNING) >= self.since
+        main_schedule = _LAST_WITH_SHARED_LEARNING if schedule == LEARNING_SCHEDULE else -schedule
+        return self.is_in_learning and main_schedule >= self.since
 
 
 def learning_schedule(schedule: int) -> int:

@@ -1,15 +1,29 @@
-"""The one place that decides whether a suspicion becomes a finding.
+"""Decides whether a suspected violation has enough independent evidence, a *witness*, to be reported as a fact.
 
-What a log holds, what a save holds, and who leads are easy to misread from fields. For example, a compaction looks like
-a deletion if the start of the log has an unknown name. So on these subjects a rule only suspects, and needs a witness
-that has read no field:
+The rules in ``field_rules/rules/`` infer the meaning of an implementation's fields. The contents of a log, the contents
+of a save, and who leads are easy to misread. For example, a compaction looks like a deletion if the log's first index
+is in a field with an unknown name. So on these subjects a rule only raises a suspicion, and a witness must confirm it:
 
-- ``by_harm``: the run has failed at that very entry or term, or the term has a second leader.
-- ``by_messages``: the messages were all read, and show the mistake by themselves.
-- ``by_copy``: a copy of the server, started from its disk, breaks a promise.
+- ``by_messages``: the trace shows the mistake by itself.
+- ``by_copy``: a clone of the server, started from its disk, has lost a term, a vote or an entry that it had promised.
+- ``by_harm``: the term has a second leader, or a check has failed at that very entry or term.
 
-Rules on votes, terms and commits need none. An oracle reads only messages, and so is its own witness, unless it misses
-a save: see ``raftkit/runner/judging/missed_saves.py``.
+Every addition must keep these invariants:
+
+1. The evidence does not come from the server's fields, or one misreading would confirm itself. The suspicion says where
+   to look: at which server, time, term or entries. The answer comes from the trace, a clone, or a failed check.
+2. Doubt confirms nothing. If a message that matters cannot be read, a clone does not answer, or ``MOST_COPIES`` is used
+   up, that witness returns the empty string. A missed bug is better than a false accusation. One case needs no answer
+   from a clone: the trace shows that the server did not save at all between receiving a value and promising it.
+3. The evidence is about the suspected step: the same server, term or entries. Some other mistake in the run does not
+   count. This is why ``CopyWitness.of_log`` also tests the save before the step.
+4. A witness only confirms. It returns a sentence for the report, and never makes a suspicion or changes the trace.
+5. ``is_suspicion`` alone says which steps need a witness. A new ``Breach`` about logs, saves or leaders must join
+   one of the sets below, or it is reported without evidence.
+
+An unconfirmed suspicion is dropped in a passing run (``field_rules/check.py``), and is at most a hint in a failed one
+(``explain/instrumented/proof.py``). Rules on votes, terms and commits need no witness. Neither does an oracle, which
+reads only the trace, unless it misses a save: see ``raftkit/runner/judging/missed_saves.py``.
 """
 
 from raftkit.field_rules.breaches import Breach
