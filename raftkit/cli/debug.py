@@ -166,7 +166,7 @@ def open_debugger(run: str | None, options: DebugOptions) -> Exit:
 def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: Limits, mode: RunMode) -> int:
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
 
-    from raftkit.contract import default_implementation, title_of
+    from raftkit.contract import default_implementation, title_of, with_tested_subclass
     from raftkit.report.failure.failure_layout import failure_text
     from raftkit.report.reported_result import ReportedResult, repeat_command
     from raftkit.report.screen.lab_output import ending, heading
@@ -182,8 +182,9 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     restart_like_runner_child()  # the test runs in this process
     named = impl or default_implementation()
     spec = check_implementation(named, impls=impls_dir())
-    if not impl:
-        print_text(f"raftkit: {title_of(named)}")
+    title = with_tested_subclass(impl or title_of(named), spec)
+    if title != impl:
+        print_text(f"raftkit: {title}")
     failed = 0
     for seed in seeds:
         for test in find_tests(names, suites_dir=suites_dir()):

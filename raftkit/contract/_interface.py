@@ -13,6 +13,7 @@ from raftkit.contract._app_source import declared_cluster_size, declared_saving,
 from raftkit.contract._mismatches import all_mismatches
 from raftkit.contract._optional_parts import has_method, optional_parts
 from raftkit.contract._other_raft import ADAPTER
+from raftkit.contract._raft_class import RAFT_METHODS, RAFT_NAME
 from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import Clerk, KVServer, SnapshottingRaft
 from raftkit.contract.app_adapter import AppAdapter
@@ -120,6 +121,8 @@ def find_class(module: ModuleType, class_name: str = "") -> type:
     of them are made from does not count), or among several the one called ``Raft``. Classes that the
     module imports from elsewhere count when it has none of its own.
 
+    ``_tested_subclass.py`` calls this with empty classes that have only a name, bases and those two methods.
+
     Raises:
         ContractError: None fits, or several do.
     """
@@ -136,7 +139,7 @@ def find_class(module: ModuleType, class_name: str = "") -> type:
         )
     classes = _classes(module)
     fitting = _fitting(classes) or _fitting(_classes(module, imported=True))
-    named = [cls for cls in classes if cls.__name__ == "Raft"]
+    named = [cls for cls in classes if cls.__name__ == RAFT_NAME]
     if len(fitting) == 1:
         return fitting[0]
     if len(named) == 1 and (not fitting or named[0] in fitting):
@@ -380,13 +383,14 @@ def _classes(module: ModuleType, *, imported: bool = False) -> list[type]:
     )
 
 
+def has_raft_methods(cls: type) -> bool:
+    """Whether a class defines or inherits ``start`` and ``get_state``."""
+    return all(hasattr(cls, name) for name in RAFT_METHODS)
+
+
 def _fitting(classes: list[type]) -> list[type]:
     """Those that look like an implementation, and are not merely what another is made from."""
-    fitting = [
-        cls
-        for cls in classes
-        if (hasattr(cls, "start") and hasattr(cls, "get_state")) or issubclass(cls, AppAdapter)
-    ]
+    fitting = [cls for cls in classes if has_raft_methods(cls) or issubclass(cls, AppAdapter)]
     return [cls for cls in fitting if not any(cls in other.__mro__[1:] for other in fitting)]
 
 

@@ -9,8 +9,8 @@ from raftkit.course.import_statements import read_imports
 
 LARGEST_BYTES = 1 << 20
 """A longer file is not read: it cannot have been written by hand."""
-_NAME = "Raft"
-_METHODS = {"start", "get_state"}
+RAFT_NAME = "Raft"
+RAFT_METHODS = ("start", "get_state")
 _WORTH_PARSING = re.compile(rb"\bclass[ \t]+Raft\b|\bdef[ \t]+get_state\b")
 _BROKEN_BUT_RAFT = re.compile(rb"^class[ \t]+Raft\b", re.MULTILINE)
 _CLASS_OF_SERVICE = re.compile(rb"^class[ \t]+(?:KVServer|Clerk)\b", re.MULTILINE)
@@ -78,4 +78,4 @@ def _parse(text: bytes) -> ast.Module | None:
 
 def _is_raft(node: ast.ClassDef) -> bool:
     methods = {each.name for each in node.body if isinstance(each, ast.FunctionDef | ast.AsyncFunctionDef)}
-    return node.name == _NAME or methods >= _METHODS
+    return node.name == RAFT_NAME or methods.issuperset(RAFT_METHODS)

@@ -11,7 +11,7 @@ from textwrap import wrap
 from raftkit.commands.explore.bounds import Bounds
 from raftkit.commands.explore.search import BrokenRun, Exploration
 from raftkit.commands.shrink.suite_tree import suite_text
-from raftkit.contract import locate, title_of
+from raftkit.contract import locate, title_of, with_tested_subclass
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
@@ -80,7 +80,7 @@ def run_explore(options: ExploreOptions) -> int:
         journal = _journal(location.spec, options, stack)
         search = Exploration(request, _sound(request), options.bounds, options.jobs or cores(), journal)
         stack.callback(search.close)
-        screen.line(f"raftkit: {sanitize_line(title_of(named))}")
+        screen.line(f"raftkit: {sanitize_line(with_tested_subclass(title_of(named), location.spec))}")
         progress = _Progress(search)
         screen.live(progress.text)
         try:

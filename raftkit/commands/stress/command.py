@@ -10,7 +10,7 @@ import typer
 from raftkit.commands.stress.failure_search import SuiteFailureSearch
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.stress.next_step import next_step
-from raftkit.contract import SAVING, locate
+from raftkit.contract import SAVING, locate, with_tested_subclass
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
 from raftkit.report.screen.terminal import open_screen, print_text
@@ -229,7 +229,11 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
 def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> list[Line]:
     """Say what is tested, and with which seeds; ``names`` are those that people gave the versions."""
     spec = progress.spec
-    tested = " → ".join(sanitize_line(name) for name in names or spec.titles)
+    titles = [
+        with_tested_subclass(title, version.spec)
+        for title, version in zip(names or spec.titles, spec.versions, strict=True)
+    ]
+    tested = " → ".join(sanitize_line(title) for title in titles)
     tests = f"{len(spec.tests)} tests" if len(spec.tests) > 1 else spec.tests[0].name
     done = f", {pluralize(progress.before, 'run')} done already" if progress.before else ""
     head = [(f"raftkit: {tested}   {tests}, seeds {spec.seeds}, {jobs} at a time{done}", "bold")]
