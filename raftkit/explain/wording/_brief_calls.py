@@ -4,7 +4,7 @@ from raftkit.explain.value_text import format_value
 from raftkit.explain.wording._calls import mark_text, name_of, says_yes
 from raftkit.explain.wording._sentence import safe
 from raftkit.model import seconds
-from raftkit.trace.calls import Call, Handling
+from raftkit.trace.calls import Call, Handling, is_shown_as_heartbeat
 from raftkit.trace.messages import number
 
 
@@ -24,10 +24,10 @@ def brief_request(call: Call, *, has_indexes: bool = True) -> str:
         return head + last + (mark_text(call, " ") if call.is_vote_request else "")
     prev = _place(" prev", number(args, "prev_index"), call.prev_term) if has_indexes else ""
     commit = _place(" commit", call.leader_commit, None) if has_indexes else ""
-    count = call.entry_count
-    if count == 0:
+    if is_shown_as_heartbeat(call):
         return f"heartbeat T{call.term}{prev}{commit}"
-    entries = "" if count is None else f" +{count} {'entry' if count == 1 else 'entries'}"
+    count = call.entry_count
+    entries = "" if not count else f" +{count} {'entry' if count == 1 else 'entries'}"
     return head + prev + entries + commit
 
 

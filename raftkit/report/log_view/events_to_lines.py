@@ -26,7 +26,7 @@ from raftkit.trace import (
     TestBegan,
     TraceError,
 )
-from raftkit.trace.calls import Call, CallReader, Handling
+from raftkit.trace.calls import Call, CallReader, Handling, is_shown_as_heartbeat
 from raftkit.trace.messages import MessageKind
 from raftkit.trace.servers import Servers, ShownRole
 
@@ -203,8 +203,7 @@ class _Story:
 
 
 def _request_line(call: Call) -> Line:
-    is_heartbeat = call.is_append and call.term is not None and call.entry_count == 0
-    topic = _HEARTBEAT_TOPIC if is_heartbeat else _TOPICS[call.kind]
+    topic = _HEARTBEAT_TOPIC if is_shown_as_heartbeat(call) else _TOPICS[call.kind]
     line = Line(
         call.sent_ns, topic, brief_request(call), LineStyle.PLAIN, call.source, call.target, call.term
     )

@@ -23,8 +23,8 @@ GUTTER = 17
 _TOPIC_CELLS = 5
 LEAST_CELL = 9
 """Cells of text below which a column is no use."""
-COMFORTABLE_CELL = 20
-"""The cells of text from which columns are the default."""
+COMFORTABLE_CELL = 18
+"""The cells of text from which columns are the default. Three servers have so many on a page of 80."""
 MOST_ROWS = 15
 """Rows of one line in a column; what is longer is cut."""
 HEADER_EVERY = 40

@@ -8,6 +8,7 @@ names that implementations give their methods and fields are in ``raftkit/trace/
 
 from raftkit.trace.calls._call import Call, Handling, SentEntry
 from raftkit.trace.calls._contents import may_hold_entries, plain_values
+from raftkit.trace.calls._heartbeats import is_shown_as_heartbeat
 from raftkit.trace.calls._outline import outline_of
 from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
 from raftkit.trace.calls._reader import MOST_CALLS, CallReader
@@ -22,6 +23,7 @@ __all__ = [
     "PaperCall",
     "SentEntry",
     "as_paper_call",
+    "is_shown_as_heartbeat",
     "may_hold_entries",
     "outline_of",
     "plain_values",

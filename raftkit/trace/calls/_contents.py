@@ -31,7 +31,7 @@ def may_hold_entries(value: Any, name: object = "", depth: int = 0) -> bool:
     if type(value) in (list, tuple):
         return _list_may_hold_entries(value, name, depth)
     if type(value) is str:
-        return bool(value) and (_is_named_as_data(name) or _LABEL.fullmatch(value) is None)
+        return bool(value) and (is_named_as_data(name) or _LABEL.fullmatch(value) is None)
     if value is None or type(value) in (bool, int, float):
         return False
     return bool(value)
@@ -40,14 +40,15 @@ def may_hold_entries(value: Any, name: object = "", depth: int = 0) -> bool:
 def _list_may_hold_entries(items: list[Any] | tuple[Any, ...], name: object, depth: int) -> bool:
     if not items:
         return False
-    if len(items) > LONGEST_PLAIN_LIST or _is_named_as_data(name):
+    if len(items) > LONGEST_PLAIN_LIST or is_named_as_data(name):
         return True
     if any(type(item) in (dict, list, tuple) for item in items):
         return True
     return any(may_hold_entries(item, name, depth + 1) for item in items)
 
 
-def _is_named_as_data(name: object) -> bool:
+def is_named_as_data(name: object) -> bool:
+    """Whether the name of a field suggests entries, a command or a snapshot."""
     return _NAMES_OF_DATA.search(str(name)) is not None
 
 
