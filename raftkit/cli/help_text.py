@@ -38,10 +38,14 @@ OPTION_GROUPS = {
     "--calm --schedule -s",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
     "Output": "--quiet --verbose --output --out --trace --keep --archive --json --junit --page --update --headers "
-    "--follow --color --pager --width --help",
+    "--log-level --follow --color --pager --width --help",
 }
 """Each heading, with its options by their longest names."""
-OTHER_HEADINGS = {("logs", "--columns"): "Output", ("gotest", "--harsh"): "What to check"}
+OTHER_HEADINGS = {
+    ("logs", "--columns"): "Output",
+    ("logs", "--log-level"): "Which lines to show",
+    ("gotest", "--harsh"): "What to check",
+}
 """Where an option means something else in one command."""
 SYNONYMS = ("--fail-fast", "--until-fail", "--output", "--out")
 """Long names of which an option has two. Both together would make the help's first column too wide."""

@@ -1,5 +1,6 @@
 """``raftkit logs``: a trace, or a log in the labs' style, one column a server."""
 
+from dataclasses import replace
 from typing import Annotated
 
 import typer
@@ -7,8 +8,8 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.options import duration_ns, parse_option, pattern, servers, terms, topics
-from raftkit.cli.tracing import traced_source
+from raftkit.cli.options import duration_ns, log_level, parse_option, pattern, servers, terms, topics
+from raftkit.cli.tracing import Notes, trace_for_logs
 
 
 def logs(
@@ -49,6 +50,15 @@ def logs(
             "--just", "-j", metavar="TOPIC,...", help="Show only these topics or levels, such as VOTE,error."
         ),
     ] = "",
+    level_text: Annotated[
+        str | None,
+        typer.Option(
+            "--log-level",
+            metavar="LEVEL",
+            help="Show your log records of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a number. "
+            "If the trace of a Python Raft may lack some, raftkit repeats the run to get them.",
+        ),
+    ] = None,
     server: Annotated[str, typer.Option(metavar="LIST", help="Show only these servers, such as 0-2,4.")] = "",
     term: Annotated[
         str, typer.Option(metavar="RANGE", help="Show only these terms, such as 3, 3..5, 3.. or ..5.")
@@ -123,6 +133,7 @@ def logs(
     from raftkit.runs.past.log_session import LogsOptions, show_logs
     from raftkit.runs.past.log_source import is_stdin
 
+    level = log_level(level_text)
     first, last = parse_option("--from", duration_ns, start), parse_option("--to", duration_ns, end)
     if first is not None and last is not None and last < first:
         raise typer.BadParameter(f"{end} is before {start}", param_hint="--to")
@@ -140,17 +151,20 @@ def logs(
         raise typer.BadParameter(
             "this option does not work with --follow: the file still grows", param_hint="--around-failure"
         )
-    notes: list[str] = []
+    notes = Notes()
     if not is_stdin(source):
         source, note = choose_failure(source)
         if note:
-            notes.append(note)
+            notes.lines.append(note)
     answer_about_run(source or "last")
-    traced = traced_source(source, notes)
+    trace = trace_for_logs(source, level, notes)
+    # A run has applied its own level to the exact numbers of its records, of which a trace has only rounded names.
+    if trace.log_level != level:
+        wanted = replace(wanted, log_level=level)
     return show_logs(
         LogsOptions(
-            source=traced,
-            notes=tuple(notes),
+            source=trace.path,
+            notes=tuple(notes.lines),
             wanted=wanted,
             columns=columns,
             follow=follow,

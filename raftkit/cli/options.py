@@ -8,9 +8,11 @@ from pathlib import Path
 from typing import Annotated, TypeVar
 
 import typer
+from msgspec import UNSET
 
 from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
 from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, DiskModel, Limits, OracleSet
+from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.report.screen.color import ColorChoice, set_color_choice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.files import take_standard_output
@@ -31,6 +33,13 @@ def required(option: str, parse: Callable[[str], _T], text: str) -> _T:
         return parse(text)
     except ValueError as error:
         raise typer.BadParameter(str(error), param_hint=option) from None
+
+
+def log_level(text: str | None) -> LogLevel:
+    """Parse the value of ``--log-level``, which is None if the option was not given."""
+    if text is None:
+        return UNSET
+    return required("--log-level", parse_log_level, text)
 
 
 def whole_number(what: str, text: str, most: int, least: int = 1) -> int:

@@ -28,6 +28,7 @@ from raftkit.cli.options import (
     ScheduleOption,
     TestLimitOption,
     is_typed,
+    log_level,
 )
 from raftkit.errors import RaftkitError
 from raftkit.model import SCHEDULE, Clock, DiskModel, OracleSet, RunMode
@@ -130,6 +131,7 @@ class SuiteOptions:
     race: RaceOption = False
     clock_factor: ClockFactorOption = 1
     disk: DiskOption = DiskModel.KILL
+    log_level: Annotated[str | None, typer.Option(metavar="LEVEL", help=RUN_OPTIONS["--log-level"])] = None
 
     def mode(self, common: CommonOptions) -> RunMode:
         """Return the mode that these options and the common ones ask for."""
@@ -143,6 +145,7 @@ class SuiteOptions:
             race=self.race,
             clock_factor=self.clock_factor,
             disk=self.disk,
+            log_level=log_level(self.log_level),
         )
         return common.complete_mode(mode)
 

@@ -1,12 +1,38 @@
 """Commands that read a past run first get it what it still lacks: its trace, its line, or what it needs."""
 
+import shlex
+from collections.abc import Callable, Iterable
 from contextlib import closing, suppress
 from typing import TYPE_CHECKING
 
+from msgspec import UNSET
+
 from raftkit.errors import NoSuchRun
+from raftkit.model.log_levels import LogLevel
+from raftkit.support.text import sanitize_line
 
 if TYPE_CHECKING:
     from raftkit.runs.past.history import SavedRun
+    from raftkit.runs.past.log_source import RecordedTrace
+
+
+class Notes:
+    """Prints notes about a trace on standard error, and keeps their lines for a pager, which covers the screen."""
+
+    def __init__(self) -> None:
+        self.lines: list[str] = []
+
+    def add(self, text: str) -> None:
+        """Print a sentence as a note."""
+        self.add_lines([sanitize_line(f"note: {text}")])
+
+    def add_lines(self, lines: Iterable[str]) -> None:
+        """Print lines that are safe for a terminal, as they are."""
+        from raftkit.report.screen.terminal import print_error
+
+        for line in lines:
+            print_error(line)
+            self.lines.append(line)
 
 
 def trace_if_needed(name: str | None) -> None:
@@ -27,11 +53,37 @@ def trace_if_needed(name: str | None) -> None:
                 trace_saved(run.path / run.case)
 
 
-def traced_source(name: str | None, notes: list[str] | None = None) -> str | None:
-    """Return what to read for this name. A test that has left no trace is run again, and its new trace is returned.
+def traced_source(name: str | None) -> str | None:
+    """Return what to read for this name. A test that has left no trace is run again, and its new trace is returned."""
+    trace = _trace_again_if_needed(name, Notes().add, UNSET)
+    return name if trace is None else trace.path
 
-    Notes on that run are printed, and also added to ``notes``.
-    """
+
+def trace_for_logs(name: str | None, log_level: LogLevel, notes: Notes) -> "RecordedTrace":
+    """Return what ``raftkit logs`` reads. A run is also repeated if its trace may lack the lines of ``log_level``."""
+    from raftkit.commands.trace_at_level import hidden_lines_of_failure, trace_at_level
+    from raftkit.report.hidden_lines import hidden_lines_note
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.past.log_source import RecordedTrace, resolve
+
+    if trace := _trace_again_if_needed(name, notes.add, log_level):
+        if trace.hidden_log_level is not UNSET:
+            command = shlex.join(["raftkit", "logs", str(name)])
+            notes.add_lines(hidden_lines_note(trace.hidden_log_level, command))
+        return trace
+
+    source = resolve(name, or_output=True)
+    if log_level is UNSET:
+        notes.add_lines(hidden_lines_of_failure(source, str(name)))
+        return RecordedTrace(source)
+    with interrupt_on_signals():
+        return trace_at_level(source, log_level, notes.add)
+
+
+def _trace_again_if_needed(
+    name: str | None, note: Callable[[str], None], log_level: LogLevel
+) -> "RecordedTrace | None":
+    """Return the new trace of a test that has left none; None if the name means something else."""
     from raftkit.runs.past.lookup import fitting_cases, split_name
 
     trace_if_needed(name)
@@ -40,25 +92,16 @@ def traced_source(name: str | None, notes: list[str] | None = None) -> str | Non
     try:
         run, test = split_name(name)
     except NoSuchRun:  # it may be a file, and otherwise the command itself says so
-        return name
+        return None
     if not test or "/" in test or fitting_cases(run, test):
-        return name
+        return None
 
     from raftkit.commands.trace_again import trace_again
-    from raftkit.report.screen.terminal import print_error
     from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.gotest.replay import run_traced
-    from raftkit.support.text import sanitize_line
-
-    def note(text: str) -> None:
-        line = sanitize_line(f"note: {text}")
-        print_error(line)
-        if notes is not None:
-            notes.append(line)
 
     with interrupt_on_signals():
-        trace = trace_again(run, test, note, run_traced)
-    return str(trace or name)
+        return trace_again(run, test, note, run_traced, log_level)
 
 
 def find_line_if_needed(failure: "SavedRun") -> None:

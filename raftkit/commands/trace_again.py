@@ -3,13 +3,16 @@
 import shutil
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
 
+from raftkit.commands.trace_at_level import note_if_level_only_hides
 from raftkit.course.names import name_among
 from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
+from raftkit.model.log_levels import DEFAULT_LEVEL, LogLevel
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating.recipe import Recipe, SavedFailure, recipe, use_recorded_go
@@ -18,8 +21,9 @@ from raftkit.runs.batch.plan.spec import load_spec
 from raftkit.runs.batch.record.journal import earlier_runs
 from raftkit.runs.batch.record.run_folder import case_folder, suite_of
 from raftkit.runs.past.history import STRESS_FILE, SavedRun
+from raftkit.runs.past.log_source import RecordedTrace
 from raftkit.runs.past.replay import changes_since, replay_file
-from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, load_untraced
+from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, load_untraced, was_made_at
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
@@ -29,13 +33,15 @@ def trace_again(
     name: str,
     note: Callable[[str], None],
     run_gotest: Callable[[SavedFailure, Recipe, Path], Result],
-) -> Path | None:
+    log_level: LogLevel = msgspec.UNSET,
+) -> RecordedTrace | None:
     """Repeat a test with today's code, and return its trace; None if the run does not know that test.
 
     Args:
         name: ``TestBasicAgree2B-7``, or ``TestBasicAgree2B`` for its lowest seed.
         note: Is told why the trace may not be the one that the user expects.
         run_gotest: Traces a lab's own test in a scratch folder.
+        log_level: Replaces the level of the stored command.
 
     Raises:
         RaftkitError: The test cannot be repeated.
@@ -53,6 +59,8 @@ def trace_again(
         changes = changes_since(stored.implementation, "that run") + use_recorded_go(stored.implementation)
         for change in changes:
             note(f"{change}, so this is a new run of seed {first.seed}")
+        if first.suite and log_level is not msgspec.UNSET:  # a lab's own test has no such option
+            stored = msgspec.structs.replace(stored, mode=replace(stored.mode, log_level=log_level))
         if first.suite:
             result = _run_suite(stored, first, scratch.path)
         else:
@@ -65,7 +73,10 @@ def trace_again(
             note(
                 f"seed {first.seed} has not given the same run again; the suite or a library may have changed"
             )
-        return Path(shutil.copyfile(result.trace_file, replay_file(run.path, f"{first.name}.jsonl")))
+        if log_level is not msgspec.UNSET and log_level < DEFAULT_LEVEL:
+            note_if_level_only_hides(stored.implementation.spec, result.trace_file, note)
+        trace = shutil.copyfile(result.trace_file, replay_file(run.path, f"{first.name}.jsonl"))
+        return RecordedTrace(str(trace), stored.mode.log_level, result.hidden_log_level)
 
 
 def _of_test(folder: Path, test: str, seed: str) -> UntracedRuns | None:
@@ -116,7 +127,7 @@ def _of_batch(folder: Path, test: str, seed: str, scratch: Path) -> UntracedRuns
 
 
 def _refuse_unrepeatable(stored: UntracedRuns, untraced: UntracedRun, run: SavedRun) -> None:
-    if not stored.were_made_at(run.path):
+    if not was_made_at(stored.started_in, run.path):
         raise NoSuchRun(
             f"{untraced.name} has no trace, and is not run again: its folder has been moved, and may name any code",
             advice="run the test with that seed yourself, and then give this command again",

@@ -4,10 +4,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from msgspec import UNSET
+
 from raftkit.model._failure import TOTAL_LIMIT, Failure, Remark
 from raftkit.model._optional_parts import INFERRED
 from raftkit.model._run_mode import Clock
 from raftkit.model._time import SECOND
+from raftkit.model.log_levels import LogLevel
 from raftkit.model.slow_places import INCONCLUSIVE
 
 
@@ -95,6 +98,7 @@ class Result:
         commits: How far the highest applied index moved.
         events: Lines of its trace, whether it was written or not.
         log_lines: How many of these the servers have logged or printed.
+        hidden_log_level: The lowest level of a line that the default level of Python's ``logging`` has hidden.
         trace_digest: SHA-256 of the trace's bytes; empty when there is no trace.
         trace_file: Where the trace was left, or empty.
         failure: The evidence, for every verdict but passed.
@@ -132,6 +136,7 @@ class Result:
     clock: Clock = Clock.VIRTUAL
     printed_lines: int = 0
     log_lines: int = 0
+    hidden_log_level: LogLevel = UNSET
     drawn: str = ""
     slow_ns: int = 0
     unpaused_ns: int = 0

@@ -2,7 +2,10 @@
 
 from dataclasses import replace
 
+from msgspec import UNSET
+
 from raftkit.model import SCHEDULE, SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model.log_levels import log_level_text
 from raftkit.support.option_values import duration_text, size_text
 
 WHICH_ORACLES = (
@@ -39,6 +42,8 @@ RUN_OPTIONS = {
     "example, a new file can vanish unless its folder was synced.",
     "--schedule": "The version of raftkit's scheduler. A seed repeats a run only with the same version, so use "
     "a lower one for a seed that you found with an older raftkit.",
+    "--log-level": "Keep the log records of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a number. "
+    "As in pytest, this lowers the level of Python's root logger, which is WARNING by default.",
     "--check-determinism": "Run every test twice with the same seed, and check that all events are the same.",
 }
 USUAL_LIMITS = {
@@ -93,4 +98,7 @@ def mode_options(mode: RunMode) -> list[str]:
         f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
         "--fail-on-remarks": mode.fail_on_remarks,
     }
-    return [name for name, is_chosen in chosen.items() if is_chosen]
+    options = [name for name, is_chosen in chosen.items() if is_chosen]
+    if mode.log_level is not UNSET:
+        options.append(f"--log-level={log_level_text(mode.log_level)}")
+    return options

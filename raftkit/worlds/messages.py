@@ -523,7 +523,9 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
     """What a server logged or printed, or a note that ``breakpoint()`` was ignored. ``fields`` is a MessagePack map.
 
     A line with ``at_ns`` has not stopped its world, because a stop can change the order of what follows. It has waited
-    for the next output. ``shown`` and ``own_level`` are as in the event ``Logged``.
+    for the next output. ``shown`` and ``own_level`` are as in the event ``Logged``. ``level_number`` is the exact level
+    of a record, if its library has numbers. A line that ``is_hidden`` has only that number, and goes into no trace: the
+    default level of ``logging`` has dropped it.
     """
 
     server: int
@@ -535,6 +537,8 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
     at_ns: int | None = None
     shown: dict[str, str] = {}
     own_level: str = ""
+    level_number: int | None = None
+    is_hidden: bool = False
 
 
 MOST_WAITING_LINES = 10_000

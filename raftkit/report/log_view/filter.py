@@ -7,7 +7,12 @@ from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from msgspec import UNSET
+
+from raftkit.model.log_levels import LogLevel, is_below
+from raftkit.model.log_topics import level_of_topic
 from raftkit.report.log_view.line import Line, LineStyle
+from raftkit.trace.log_lines import level_of
 
 DROP = "DROP"
 """The topic that an RPC has beside its own when it came to nothing."""
@@ -61,6 +66,7 @@ class LogFilter:
         to_ns: and up to then.
         around_end_ns: Only what happened so long before the end.
         pattern: Only lines in which it is found.
+        log_level: No records of the implementation below this level.
     """
 
     just: frozenset[str] = frozenset()
@@ -71,6 +77,7 @@ class LogFilter:
     to_ns: int | None = None
     around_end_ns: int | None = None
     pattern: re.Pattern[str] | None = None
+    log_level: LogLevel = UNSET
 
     @property
     def picks(self) -> bool:
@@ -84,11 +91,20 @@ class LogFilter:
             topics.add(DROP)
         if (self.just and not topics & self.just) or topics & self.ignore:
             return False
+        if self.log_level is not UNSET and is_below(_level_of(line), self.log_level):
+            return False
         if self.servers and line.server not in self.servers and line.target not in self.servers:
             return False
         if self.terms and (line.term is None or not self.terms[0] <= line.term <= self.terms[1]):
             return False
         return self.pattern is None or self.pattern.search(f"{line.topic} {line.words}") is not None
+
+
+def _level_of(line: Line) -> str | None:
+    """Return the level of a line of the implementation. raftkit's own lines have none, even with the topic WARN."""
+    if line.logged is not None:
+        return level_of(line.logged)
+    return level_of_topic(line.topic) if line.is_from_text_log else None
 
 
 def filter_lines(lines: Iterable[Line | None], wanted: LogFilter) -> Iterator[Line | None]:

@@ -60,7 +60,7 @@ def plain_line(text: str, at_ns: int) -> Line:
     if topic == "TEST" or server is None:
         return Line(at_ns, topic, words, LineStyle.STEP)
     term = _TERM.search(words)
-    line = Line(at_ns, topic, _without(words, server), _look(topic), int(server[1]))
+    line = Line(at_ns, topic, _without(words, server), _look(topic), int(server[1]), is_from_text_log=True)
     line.term = int(term[1]) if term else None
     return line
 

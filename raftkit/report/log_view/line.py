@@ -73,6 +73,7 @@ class Line:
         life: What each server's lifeline looks like at that moment, one character a server.
         servers: How many servers there are, if the run has clerks, too; else 0.
         logged: The event, if the line is the implementation's own.
+        is_from_text_log: Whether it comes from a Go lab's log, and not from a trace.
         labels: Further words by which a filter may choose it, such as its level.
     """
 
@@ -94,6 +95,7 @@ class Line:
     life: str = ""
     servers: int = 0
     logged: Logged | None = None
+    is_from_text_log: bool = False
     labels: frozenset[str] = frozenset()
 
     def name(self, machine: int | None) -> str:

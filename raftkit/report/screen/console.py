@@ -10,6 +10,8 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING
 from zlib import crc32
 
+from msgspec import UNSET
+
 from raftkit.course.names import shown_part
 from raftkit.model import APP_PART_UNREAD, MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report.checks.app_notes import covered_lines, variable_lines
@@ -18,6 +20,7 @@ from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.report.ending import CommandEnding, Counts, count_texts, skipped_texts
 from raftkit.report.failure.advised_commands import more_lines, with_argument
+from raftkit.report.hidden_lines import hidden_lines_note
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen import lab_output
 from raftkit.report.screen.lab_output import LEGEND, heading
@@ -178,6 +181,8 @@ class Console:
         self._warnings_of_passes: list[str] = []
         """They wait for the summary: among the lines of the tests, they would scroll away unread."""
         self._covered: list[str] = []
+        self._repeat_by_hidden_level: dict[int, str] = {}
+        """For each level of hidden log lines, the repeat command of the first run that had them."""
 
     def first_line(self, seeds_text: str, why: str) -> None:
         """Say what is tested and with which seed, before anything else."""
@@ -203,6 +208,8 @@ class Console:
         ``is_explained_later`` gets its report from :meth:`explained`.
         """
         result = record.result
+        if result.hidden_log_level is not UNSET:
+            self._repeat_by_hidden_level.setdefault(result.hidden_log_level, record.repeat)
         if result.app_variables and not self._covered:
             for line in () if self.is_quiet else variable_lines(result.app_variables):
                 self._screen.line(line)
@@ -295,6 +302,10 @@ class Console:
         self._screen.close()
         if not self.is_quiet and any(result.servers for result in results):
             self._screen.line(LEGEND, "dim")
+        if self._in_full and self._repeat_by_hidden_level:
+            level, repeat = min(self._repeat_by_hidden_level.items())
+            for line in hidden_lines_note(level, f"{repeat} -v"):
+                self._screen.line(line, "yellow")
         last = last_line(
             ending,
             results,

@@ -2,12 +2,15 @@
 
 from dataclasses import replace
 
+from msgspec import UNSET
+
 from raftkit.cluster import Cluster
 from raftkit.model import Failure, Remark, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.runner.judging.failures import traced_reason
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.setup.isolation import isolation_warnings
+from raftkit.runner.setup.left_out import why_level_only_hides
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.trace import TestEnded
 
@@ -53,6 +56,7 @@ def result_of_run(run: SimulatedRun, judgement: Judgement) -> Result:
         commits=run.group.logs.highest_applied,
         events=cluster.trace.lines,
         log_lines=cluster.trace.log_lines,
+        hidden_log_level=cluster.hidden_log_level,
         trace_digest=cluster.trace.digest,
         trace_file=run.request.trace_file,
         failure=failure,
@@ -83,4 +87,7 @@ def _warnings(run: SimulatedRun) -> tuple[str, ...]:
         warnings += isolation_warnings()
     if cluster.met_breakpoint:
         warnings.append(_BREAKPOINT_IGNORED)
+    level_warning = why_level_only_hides(run.request.location.language, run.schedule)
+    if level_warning and run.request.mode.log_level is not UNSET:
+        warnings.append(level_warning)
     return tuple(warnings)

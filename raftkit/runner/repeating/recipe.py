@@ -12,6 +12,7 @@ import msgspec
 import raftkit
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Limits, RunMode, with_stored_schedule
+from raftkit.model.log_levels import LogLevel
 from raftkit.report.reported_result import repeat_stored
 from raftkit.runner.repeating.tested_source import Implementation, find_location, text_digest
 from raftkit.support.paths import RESULT_FILE
@@ -59,6 +60,8 @@ class SavedFailure(msgspec.Struct, kw_only=True):
     repeat: str = ""
     trace_digest: str = ""
     trace_file: str = ""
+    started_in: str = ""
+    hidden_log_level: LogLevel = msgspec.UNSET
     failure: dict[str, Any] | None = None
     recipe: Recipe | None = None
 

@@ -43,6 +43,7 @@ def assemble_test(
         tells_reach=request.location.is_app and schedules.APP_CONNECTIONS.is_in(schedule),
         keeps_records=schedules.LOG_RECORDS.is_in(schedule),
         keeps_own_levels=schedules.OWN_LEVELS.is_in(schedule),
+        log_level=request.mode.log_level,
         reports_claimed_leadership=schedules.CLAIMED_LEADERSHIP.is_in(schedule),
         network_salt=request.conditions.network_salt,
         timeouts=test.timeouts,

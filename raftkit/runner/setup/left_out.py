@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from raftkit.contract import SAVING, SNAPSHOTS, Edition, Location
-from raftkit.contract.languages import Ability
+from raftkit.contract.languages import Ability, Language
 from raftkit.course.name_filter import NO_LAB_DEMANDS, parse_keywords
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import (
@@ -167,6 +167,15 @@ def refuse_mode(location: Location, mode: RunMode, *, debugged: bool = False) ->
     if mode.apart:
         advice = "with --apart, servers run one after another, which is not possible in real time"
         raise refusal("--clock real and --apart", "one of them", advice)
+
+
+def why_level_only_hides(language: Language, schedule: int) -> str:
+    """Return a sentence if ``--log-level`` cannot turn on any lines in such a run; else an empty string."""
+    if Ability.INLINE not in language.can:
+        return f"in {language.title}, --log-level only hides lines; to get more, set the level in your code"
+    if not schedules.FREE_PYTHON_LOGS.is_in(schedule):
+        return f"under --schedule={schedule}, --log-level has no effect on logging, whose lines would change the run"
+    return ""
 
 
 def can_seek_races(location: Location, mode: RunMode) -> bool:

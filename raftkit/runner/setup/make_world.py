@@ -108,10 +108,16 @@ def _python_worlds(
             debugger=debugger,
             deviations=deviations,
             schedule=schedule,
+            log_level=request.mode.log_level,
         )
     limits, make_watchdog = request.limits, shared_watchdog(request.limits)
     order = partial(
-        spawn_request_for, location, instrument=instrument, deviations=deviations, schedule=schedule
+        spawn_request_for,
+        location,
+        instrument=instrument,
+        deviations=deviations,
+        schedule=schedule,
+        log_level=request.mode.log_level,
     )
     return lambda seed: SandboxWorld(
         SandboxProcess(order(seed, limits, hidden_from(request)), limits, make_watchdog),

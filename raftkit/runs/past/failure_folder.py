@@ -41,9 +41,14 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     ):  # a drawn suite is written there before it runs
         shutil.copyfile(recipe.suite, folder / SUITE_COPY)
     head = {"schema_version": SCHEMA_VERSION}
-    AtomicFile(folder / RESULT_FILE).write_value(
+    stored = (
         head | json_test(record) | {"started_in": current_folder(), "recipe": msgspec.to_builtins(recipe)}
     )
+    if record.result.hidden_log_level is not msgspec.UNSET:
+        stored["hidden_log_level"] = (
+            record.result.hidden_log_level
+        )  # for `raftkit logs`; the trace does not say it
+    AtomicFile(folder / RESULT_FILE).write_value(stored)
 
 
 def replace_failure(folder: Path, failure: Failure, **fields: object) -> None:

@@ -26,9 +26,9 @@ from raftkit.report.log_view import (
 from raftkit.report.screen.pager import Write, paged
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.repeating.recipe import load_failure
-from raftkit.runs.past.log_source import STDIN, open_source, resolve
+from raftkit.runs.past.log_source import STDIN, open_source
 from raftkit.support.exit_codes import Exit
-from raftkit.support.paths import OUTPUT_FILE
+from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 from raftkit.trace import TraceError, read_trace
@@ -49,7 +49,8 @@ Lines = Iterator[Line | None]
 class LogsOptions:
     """What the user asked for, understood."""
 
-    source: str | None
+    source: str
+    """A file, or ``-``."""
     wanted: LogFilter
     columns: int | None = None
     follow: bool = False
@@ -76,8 +77,7 @@ def show_logs(options: LogsOptions) -> int:
 
 
 def _write_json(options: LogsOptions) -> int:
-    source = resolve(options.source, or_output=True)
-    with open_source(source, grows=options.follow) as lines, paged(False) as write:
+    with open_source(options.source, grows=options.follow) as lines, paged(False) as write:
         for text in json_lines(lines, options.wanted):
             if text is None:
                 sys.stdout.flush()
@@ -87,7 +87,7 @@ def _write_json(options: LogsOptions) -> int:
 
 
 def _show(options: LogsOptions) -> int:
-    source = resolve(options.source, or_output=True)
+    source = options.source
     shown = None  # stays so if the reader leaves before the end
     topics: set[str] = set()
     is_paged, at_end = options.pager and not options.follow, _opens_at_failure(source, options.wanted)
@@ -128,9 +128,11 @@ def _wrong_step(source: str, wanted: LogFilter) -> Line | None:
         return None
     at_ns = known.cause_ns
     if at_ns is None:
+        # The line's number is that in the recorded trace. A repeat of the run may have more log lines.
+        recorded = Path(source).with_name(TRACE_FILE)
         with suppress(TraceError):  # the lines before the damage are still shown
             at_ns = next(
-                (each.at_ns for each in islice(read_trace(Path(source)), known.cause_line - 1, None)), None
+                (each.at_ns for each in islice(read_trace(recorded), known.cause_line - 1, None)), None
             )
     if at_ns is None or (wanted.to_ns is not None and wanted.to_ns < at_ns):
         return None

@@ -11,7 +11,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import chain
 from pathlib import Path
+from typing import NamedTuple
 
+from msgspec import UNSET
+
+from raftkit.model.log_levels import LogLevel
 from raftkit.report.log_view import Line, events_to_lines, plain_lines
 from raftkit.report.screen.terminal import print_error
 from raftkit.runs.past.lookup import find_trace
@@ -67,6 +71,19 @@ PATIENCE_SECONDS = 1.0
 """After this long without input we say what we wait for."""
 
 Bytes = Iterator[bytes | None]
+
+
+class RecordedTrace(NamedTuple):
+    """A file or ``-``, with what the trace itself does not say about its log lines.
+
+    Attributes:
+        log_level: The ``--log-level`` of its run.
+        hidden_log_level: As in ``Result``.
+    """
+
+    path: str
+    log_level: LogLevel = UNSET
+    hidden_log_level: LogLevel = UNSET
 
 
 def is_stdin(source: str | None) -> bool:

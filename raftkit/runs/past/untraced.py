@@ -46,11 +46,12 @@ class UntracedRuns(msgspec.Struct, frozen=True, kw_only=True):
         with suppress(OSError):
             AtomicFile(folder / UNTRACED_FILE).write(msgspec.json.encode(self))
 
-    def were_made_at(self, folder: Path) -> bool:
-        """Whether a run's folder is still where its command has put it, and so does not come from another person."""
-        if os.path.realpath(self.started_in) != self.started_in:
-            return False
-        return folder in map(Path.resolve, Path(self.started_in, RUNS).glob("*"))
+
+def was_made_at(started_in: str, folder: Path) -> bool:
+    """Whether a run's folder is still where its command has put it, and so does not come from another person."""
+    if os.path.realpath(started_in) != started_in:
+        return False
+    return folder in map(Path.resolve, Path(started_in, RUNS).glob("*"))
 
 
 def load_untraced(folder: Path) -> UntracedRuns | None:

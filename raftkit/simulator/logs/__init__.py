@@ -1,8 +1,8 @@
 """A server's logging, from schedule 8 on: it changes no run, and its records stay records.
 
 ``_packages`` recognises the packages that log or print, and ``_libraries`` loads them for one server. ``_records`` and
-``_loguru`` take what they emit, ``_locks`` has the locks of loggers, and ``_files`` their files.
-``instrument/_log_code.py`` finds the user's own code that only logs.
+``_loguru`` take what they emit, ``_levels`` applies ``--log-level``, ``_locks`` has the locks of loggers, and
+``_files`` their files. ``instrument/_log_code.py`` finds the user's own code that only logs.
 """
 
 from raftkit.simulator.logs._files import lead_pathlib_to_logs

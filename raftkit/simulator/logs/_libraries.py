@@ -15,12 +15,16 @@ from random import Random
 from types import MethodType, ModuleType
 from typing import TYPE_CHECKING, Any
 
+from msgspec import UNSET
+
 from raftkit.model import Instrumentation, schedules
+from raftkit.model.log_levels import LogLevel
 from raftkit.simulator._kernel import SPIN_TICKS
 from raftkit.simulator.instrument import compile_source
 from raftkit.simulator.instrument._log_statements import LOG_LOCK, LOG_TICK, RESTORE_TICKS, SAVE_TICKS
 from raftkit.simulator.logs import _loguru
 from raftkit.simulator.logs._files import lead_pathlib_to_logs, make_folder, make_folders, open_file
+from raftkit.simulator.logs._levels import HiddenLineWatch, apply_log_level
 from raftkit.simulator.logs._locks import LogLock
 from raftkit.simulator.logs._packages import imported_packages, log_package_place, runs_tested_code
 from raftkit.simulator.logs._records import LogRecord, RecordCatcher, note_given, with_capture
@@ -56,6 +60,8 @@ class ServerLogging:
     Attributes:
         has_folder: Whether the server has files of its own. Then a log file is one of them.
         finds_packages: Whether the schedule has ``LOG_PACKAGES``. Before, only the libraries with records are known.
+        level: The value of ``--log-level``. Set it before the server imports ``logging``.
+        on_hidden_line: Without that, gets the level of a line that the default level has hidden.
     """
 
     def __init__(
@@ -73,6 +79,8 @@ class ServerLogging:
         self._keeps_own_levels = schedules.OWN_LEVELS.is_in(schedule)
         self.records = RecordCatcher(on_print, on_record)
         self.has_folder = False
+        self.level: LogLevel = UNSET
+        self.on_hidden_line: Callable[[int], None] = _do_nothing
         lead_pathlib_to_logs()
 
     def package_place(self, name: str) -> Path | None:
@@ -202,6 +210,7 @@ class ServerLogging:
                 module.makedirs, module.mkdir = _as_builtin(make_folders), _as_builtin(make_folder)
             case "logging":
                 self._connect_handlers(module.Handler)
+                self._connect_levels(module)
             case "logging.handlers":
                 _leave_out_queues_and_files(module)
             case "structlog._base":
@@ -217,6 +226,12 @@ class ServerLogging:
         """Every handler inherits ``handle``. A handler of our own would make ``basicConfig`` do nothing."""
         handle = base.handle
         base.handle = lambda handler, record: self.records.handle(partial(handle, handler), record)
+
+    def _connect_levels(self, logging: ModuleType) -> None:
+        if self.level is UNSET:
+            HiddenLineWatch(self._space.is_own_module, self.on_hidden_line).connect(logging)
+        else:
+            apply_log_level(logging, self.level, self.records)
 
     def _connect_structlog(self, base: Any) -> None:
         """Every wrapper class inherits these two methods, which structlog documents for that purpose."""

@@ -42,4 +42,5 @@ def _from_loguru(record: dict[str, Any]) -> LogRecord:
     fields = dict(record["extra"])
     if record["exception"]:
         fields["exc_info"] = tuple(record["exception"])
-    return LogRecord(level_of_number(record["level"].no), record["message"], fields)
+    number = record["level"].no
+    return LogRecord(level_of_number(number), record["message"], fields, number)

@@ -1,7 +1,7 @@
 """Takes the records of ``logging`` and structlog in the place of the text that their handlers write.
 
 The user's own set-up still decides which records count: its levels, filters and processors run as they are. A record is
-taken once, when the first handler has accepted it, or when structlog prints it.
+taken once, when the first handler has accepted it, or when structlog prints it. Only ``--log-level`` adds others.
 """
 
 import logging
@@ -21,11 +21,13 @@ class LogRecord(msgspec.Struct):
     Attributes:
         level: Its name in lower case.
         fields: With ``logger`` if that has a name, and ``exc_info`` as the libraries take it.
+        level_number: Its exact level, if the library has numbers. A level of the user's own lies between two names.
     """
 
     level: str
     message: object
     fields: dict[str, Any]
+    level_number: int | None = None
 
 
 class LibraryCall(msgspec.Struct):
@@ -79,6 +81,10 @@ class RecordCatcher:
         else:
             self._on_record(_from_logging(record if accepted is True else accepted))
         return accepted
+
+    def capture(self, record: logging.LogRecord) -> None:
+        """Take a record of ``logging``, unless a handler has accepted it already."""
+        self.handle(lambda _: True, record)
 
     def write_record(self, call: LibraryCall, write: Callable[[], None]) -> None:
         """Call a function that may write a record as text. If it does, take the record instead of the text."""
@@ -159,7 +165,7 @@ def _from_logging(record: logging.LogRecord) -> LogRecord:
     except Exception as error:  # logging reports that, and goes on
         message = str(record.msg)
         fields |= {"args": record.args, "logging_error": f"{type(error).__name__}: {error}"}
-    return LogRecord(level_of_number(record.levelno), message, fields)
+    return LogRecord(level_of_number(record.levelno), message, fields, record.levelno)
 
 
 def level_of_number(number: int) -> str:

@@ -73,12 +73,22 @@ class ServerLog:
         has_level_field = "level" in record.fields and level_named(record.fields["level"]) != level
         if self._keeps_own_levels and has_level_field:
             fields = dict(record.fields)
-            self._write(take_topic(fields, level), message, fields, own_level=level)
+            self._write(
+                take_topic(fields, level), message, fields, own_level=level, level_number=record.level_number
+            )
             return
         fields = {"level": level} | record.fields
         if level_named(fields["level"]):  # else the field is the user's, and means something else
             fields["level"] = level
-        self._write(take_topic(fields, level), message, fields)
+        self._write(take_topic(fields, level), message, fields, level_number=record.level_number)
+
+    def on_hidden_line(self, level_number: int) -> None:
+        """Tell the harness that the default level of ``logging`` has dropped a line."""
+        server = self._server
+        if not server.cut:
+            server.world.log(
+                LogLine(server.number, server.incarnation, "", "", level_number=level_number, is_hidden=True)
+            )
 
     def on_old_structlog(self, level: str, line: dict[str, Any]) -> None:
         """Take a line of structlog in schedules 6 and 7. Only raftkit's own topics count there."""
@@ -93,7 +103,14 @@ class ServerLog:
             fields.setdefault("error", f"{type(error).__name__}: {error}")
         self._write(topic, str(text), fields)
 
-    def _write(self, topic: str, text: str, fields: dict[str, Any], own_level: str = "") -> None:
+    def _write(
+        self,
+        topic: str,
+        text: str,
+        fields: dict[str, Any],
+        own_level: str = "",
+        level_number: int | None = None,
+    ) -> None:
         server = self._server
         if server.cut:
             return
@@ -119,6 +136,7 @@ class ServerLog:
                 _encode(plain),
                 shown=shown,
                 own_level=own_level,
+                level_number=level_number,
             )
         )
 

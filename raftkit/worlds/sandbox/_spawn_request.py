@@ -7,6 +7,7 @@ import msgspec
 
 from raftkit.contract import DataModel, Location, Service
 from raftkit.model import Instrumentation, Limits, schedules
+from raftkit.model.log_levels import LogLevel
 
 ADDRESS_FACTOR = 4
 """Address space that a world may add, in times of its memory limit: growth in small steps is measured."""
@@ -68,6 +69,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
         cpu_seconds: Processor time after which the kernel ends it.
         deviations: How many choices of the scheduler are the seed's; None for all.
         schedule: What the seed is turned into.
+        log_level: The value of ``--log-level``.
         tools: Of a program in another language, what it needs beside its folder: its interpreter's place. None for a
             world of Python's.
         service: The code of a key/value service, and the Raft below it; empty for a Raft.
@@ -85,6 +87,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     instrument: Instrumentation = Instrumentation.BUDGET
     deviations: int | None = None
     schedule: int = schedules.SCHEDULE
+    log_level: LogLevel = msgspec.UNSET
     tools: list[str] | None = None
     command: Command | None = None
     service: tuple[PythonFile, ...] = ()
@@ -133,6 +136,7 @@ def spawn_request_for(
     instrument: Instrumentation = Instrumentation.BUDGET,
     deviations: int | None = None,
     schedule: int = schedules.SCHEDULE,
+    log_level: LogLevel = msgspec.UNSET,
 ) -> SpawnRequest:
     """Order a world for an implementation; with an empty seed, only a look at its shape.
 
@@ -152,5 +156,6 @@ def spawn_request_for(
         instrument=instrument,
         deviations=deviations,
         schedule=schedule,
+        log_level=log_level,
         service=() if service is None else (PythonFile.of(service.code), PythonFile.of(service.raft)),
     )

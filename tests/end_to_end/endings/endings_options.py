@@ -13,7 +13,7 @@ WITHOUT_EFFECT = {
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",
-    "It changes only what is shown or kept.": "--quiet --verbose --color --page --keep --archive --trace",
+    "It changes only what is shown or kept.": "--quiet --verbose --color --page --keep --archive --trace --log-level",
     "It changes only where the runs are made.": "--dask",
     "The command then goes on until the user ends it.": "--watch --loop -s",
 }
