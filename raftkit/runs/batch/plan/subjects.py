@@ -14,6 +14,7 @@ from raftkit.runner.repeating.tested_source import (
     SourceScope,
     implementation,
 )
+from raftkit.runner.setup.subject import require_utf8_paths
 from raftkit.runs.batch.plan.spec import PlannedTest
 from raftkit.runs.past.test_names import run_names
 from raftkit.suite import Test, find_tests, suites_dir
@@ -62,6 +63,7 @@ def name_of_raft(named: str | None, command: str) -> str:
         RaftkitError: A service without a Raft of its own is named.
     """
     named = named or default_implementation()
+    require_utf8_paths(named)
     if (service := locate(named, impls=impls_dir()).service) and service.on_reference:
         raise only_for_rafts(command)
     return name_for_tests(named, service=False)
