@@ -1,5 +1,6 @@
 """From the names that people type to tests."""
 
+import os
 import re
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
@@ -9,8 +10,17 @@ from raftkit.errors import SuiteError
 from raftkit.model import KV, SAVES
 from raftkit.suite._loader import load_suite
 from raftkit.suite._model import Suite, Test
-from raftkit.suite._yaml_nodes import MAX_BYTES, suggest
-from raftkit.support.paths import LEARNING, LEARNING_SUITE, advice_on_code, is_code
+from raftkit.suite._search import suites_below, suites_with_test
+from raftkit.suite._yaml_nodes import suggest
+from raftkit.support.paths import (
+    LEARNING,
+    LEARNING_SUITE,
+    SUITE_SUFFIXES,
+    advice_on_code,
+    is_code,
+    split_test_name,
+    suite_argument,
+)
 
 PARTS = ("2A", "2B", "2C", "2D")
 """The lab's parts, in the order in which they run."""
@@ -26,8 +36,8 @@ def find_tests(names: Sequence[str], *, suites_dir: Path) -> list[Test]:
 
     A name is a part (``2C``, its newer name ``3C``, or any suite or folder of suites below the suites' folder:
     ``chaos``), a test (``TestFigure82C``, also ``TestFigure83C``, ``figure82c`` or ``figure8``), a file
-    (``my.yaml``), a folder, or a test in a file (``my.yaml::TestName``; its name is enough if the file lies in the
-    current folder). Upper and lower case do not matter.
+    (``my.yaml``, with any suffix), a folder, or a test in a file (``my.yaml::TestName``; its name is enough if the
+    file lies in the current folder). Upper and lower case do not matter.
     No names at all mean the lab's four parts.
 
     Returns:
@@ -49,16 +59,14 @@ class _Library:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        self.read: dict[str, Suite] = {}
+        self.read: dict[Path, Suite] = {}
+        """By their real paths, so that a file with two names runs once."""
 
     def find(self, name: str) -> Iterable[Test]:
         """Find the tests that one name means."""
-        file, separator, test = name.partition("::")
-        if separator and file == LEARNING and not Path(file).is_file():
-            return self.pick(test, self.load(LEARNING_SUITE).tests)
-        if separator:
-            suite = self.suite_named(file) or self.load(Path(file))
-            return self.pick(test, suite.tests)
+        file, test_name = split_test_name(name)
+        if test_name is not None:
+            return self.pick(test_name, self.suite_before_test(file).tests)
         if ending := service_part(name):
             return [test for test in self.part(KV).tests if test.id.endswith(ending)]
         if name.lower() == SAVES and (own := self.tests_below(name)):
@@ -69,40 +77,49 @@ class _Library:
             return tests
         if is_code(name):
             raise SuiteError(f"`{name}` is not a test or suite", file="", advice=advice_on_code(name))
-        if Path(name).suffix.lower() in (".yaml", ".yml") or "/" in name:
+        if name.lower().endswith(SUITE_SUFFIXES) or "/" in name:
             return self.load(Path(name)).tests
         if (part := name[-2:]) in PARTS and (
             exact := [test for test in self.part(part).tests if test.id == name]
         ):
             return exact  # without reading the other parts
         lab = [test for part in PARTS for test in self.part(part).tests]
-        tests = lab if _is_among(name, lab, _NAMES[:-1]) else self.all_tests(self.folder)
+        tests = lab if _is_among(name, lab, _NAMES[:-1]) else self.tests_in(_bundled_below(self.folder))
         if not _is_among(name, tests, _NAMES[:-1]):  # a user's own test goes before another edition's name
             tests = self.tests_here(name) or tests
+        if os.path.isfile(name) and not _is_among(name, tests, _NAMES):
+            return self.load(Path(name)).tests  # last, so that a stray file `figure8` hides no test
         return self.pick(name, tests)
+
+    def suite_before_test(self, name: str) -> Suite:
+        """Read the suite that is named before ``::``."""
+        if name == LEARNING and not os.path.isfile(name):
+            return self.load(LEARNING_SUITE)
+        return self.suite_named(name) or self.load(Path(name))
 
     def tests_here(self, name: str) -> list[Test]:
         """Read the suites in the current folder that mention a test: other YAML files are no business of ours."""
-        files = [path for path in sorted(Path().glob("*.y*ml")) if _mentions(path, name)]
-        return [test for path in files for test in self.load(path).tests]
+        return self.tests_in(suites_with_test(Path(), name))
 
     def tests_below(self, name: str) -> list[Test]:
         """Read the suites of a folder, by its name below the suites' folder or its path; none for what is no folder."""
-        for folder in (self.folder / name.lower(), Path(name)) if name.strip("./") else ():
-            if folder.is_dir():
-                return self.all_tests(folder)
-        return []
+        if not name.strip("./"):
+            return []  # "." or "..": whoever types this means the implementation there
+        is_explicit_path = name.startswith(("/", "./", "../"))
+        if not is_explicit_path and os.path.isdir(self.folder / name.lower()):
+            return self.tests_in(_bundled_below(self.folder / name.lower()))
+        return self.tests_in(suites_below(Path(name))) if os.path.isdir(name) else []
 
-    def all_tests(self, folder: Path) -> list[Test]:
-        """Read every suite below a folder."""
-        return [test for path in sorted(folder.rglob("*.yaml")) for test in self.load(path).tests]
+    def tests_in(self, files: Iterable[Path]) -> list[Test]:
+        """Read suites, and return all their tests."""
+        return [test for file in files for test in self.load(file).tests]
 
     def suite_named(self, name: str) -> Suite | None:
         """Find a suite by its part, or by its path below the suites' folder without the ending."""
         if part := part_named(name):
             return self.part(part)
         wanted = name.lower()
-        for path in sorted(self.folder.rglob("*.yaml")):
+        for path in _bundled_below(self.folder):
             if path.relative_to(self.folder).with_suffix("").as_posix().lower() == wanted:
                 return self.load(path)
         return None
@@ -113,10 +130,10 @@ class _Library:
 
     def load(self, path: Path) -> Suite:
         """Read a suite once, named as people would type it."""
-        name = _shown(path)
-        if name not in self.read:
-            self.read[name] = load_suite(name)
-        return self.read[name]
+        file = _real_path(path)
+        if file not in self.read:
+            self.read[file] = load_suite(_shown(path))
+        return self.read[file]
 
     def pick(self, wanted: str, tests: Sequence[Test]) -> list[Test]:
         """Find the one test that is meant, or all that its ``draw`` makes; an exact name goes before a short one."""
@@ -143,26 +160,20 @@ class _Library:
 
     def place_of(self, test: Test) -> tuple[int, int]:
         """Order tests by suite, the lab's first, then by their line."""
-        order = [_shown(self.folder / f"{part}.yaml") for part in PARTS]
-        order += [path for path in self.read if path not in order]
-        return order.index(test.suite), test.line
+        order = [_real_path(self.folder / f"{part}.yaml") for part in PARTS]
+        order += [file for file in self.read if file not in order]
+        return order.index(_real_path(Path(test.suite))), test.line
+
+
+def _bundled_below(folder: Path) -> list[Path]:
+    """Return raftkit's own suites below a folder. Each YAML file there is one, so none is read to find that out."""
+    return sorted(folder.rglob("*.yaml"))
 
 
 def _is_among(
     name: str, tests: Sequence[Test], spellings: Sequence[Callable[[Test], tuple[str, ...]]]
 ) -> bool:
     return any(name.lower() in spell(test) for test in tests for spell in spellings)
-
-
-def _mentions(file: Path, name: str) -> bool:
-    """Whether a file may be a suite with a test of this name."""
-    try:
-        text = file.read_text(errors="replace") if file.stat().st_size <= MAX_BYTES else ""
-    except OSError:
-        return False
-    begins_tests = re.search(r"^tests:", text, re.MULTILINE)
-    has_test = re.search(rf"^ +[\"']?(Test)?{re.escape(name)}[\"']?:", text, re.MULTILINE | re.IGNORECASE)
-    return bool(begins_tests and has_test)
 
 
 def _exact(test: Test) -> tuple[str, ...]:
@@ -189,7 +200,19 @@ _NAMES = (_exact, _without_prefix, _without_part, _in_other_editions)
 
 def _shown(path: Path) -> str:
     """Name a file relative to where we are when it lies below."""
+    file = _real_path(path)
+    here = _real_path(Path())
+    if file.is_relative_to(here):
+        return suite_argument(str(file.relative_to(here)))
+    # Callers make the name absolute by its text alone, which turns "link/../my.yaml" into another file.
+    if ".." in path.parts and _real_path(Path(os.path.normpath(path))) != file:
+        return str(file)
+    return suite_argument(str(path))
+
+
+def _real_path(path: Path) -> Path:
+    """Resolve all links. A path that cannot be resolved stays as it is, and its reader says what is wrong."""
     try:
-        return str(path.resolve().relative_to(Path.cwd().resolve()))
+        return Path(os.path.realpath(path))
     except (ValueError, OSError):
-        return str(path)
+        return path

@@ -18,6 +18,8 @@ RUNS = Path(".raftkit") / "runs"
 LEARNING_SUITE = _PACKAGE / "runner" / "side_runs" / "learn_fields.yaml"
 LEARNING = "learning"
 """Names that suite in a command, as in ``learning::TestMessages``. It is not listed with the suites for users."""
+SUITE_SUFFIXES = (".yaml", ".yml")
+"""In upper or lower case, they mark the files that a search for suites looks at. A named suite may have any suffix."""
 FOLDERS_FILE = "folders.zip"
 """Beside a trace: a server's own folder before and after the crash that has caused the failure."""
 RESULT_FILE = "result.json"
@@ -110,4 +112,44 @@ def relative_path(path: str) -> str:
     if not os.path.isabs(path):
         return path
     relative = os.path.relpath(path)
-    return path if relative.startswith("..") else relative
+    is_outside = relative.partition(os.sep)[0] == os.pardir
+    return path if is_outside else relative
+
+
+def split_class_name(spec: str) -> tuple[str, str]:
+    """Split ``raft.py:Raft`` into the path and the name of the class, which may be empty.
+
+    A colon may also be part of the path, as in ``12:30/raft.py`` or in a folder ``lab:old``.
+    """
+    path, _, class_name = spec.rpartition(":")
+    if path and class_name.isidentifier() and not os.path.exists(spec):
+        return path, class_name
+    return spec, ""
+
+
+def split_test_name(name: str) -> tuple[str, str | None]:
+    """Split ``my.yaml::TestOne`` into the suite and the test, which is None if the name has no such part.
+
+    Two colons may also be part of the path, as in ``a::b/my.yaml``. A test's name never has them.
+    """
+    suite, separator, test = name.rpartition("::")
+    if separator and os.sep not in test and not os.path.exists(name):
+        return suite, test
+    return name, None
+
+
+def file_in(name: str) -> str:
+    """Return the path in the name of an implementation or a test, such as ``raft.py:Raft`` or ``my.yaml::TestOne``."""
+    suite, test = split_test_name(name)
+    if test is not None:
+        return suite
+    path, _ = split_class_name(name)
+    return path
+
+
+def suite_argument(path: str) -> str:
+    """Spell a suite's path so that a command takes it for a path, and not for an option, a part or a test."""
+    if os.path.isabs(path) or path.startswith(("./", "../")):
+        return path
+    is_clearly_a_file = path.lower().endswith(SUITE_SUFFIXES) and not path.startswith("-")
+    return path if is_clearly_a_file else f"./{path}"

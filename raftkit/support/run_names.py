@@ -8,7 +8,7 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from raftkit.support.paths import RUNS
+from raftkit.support.paths import RUNS, SUITE_SUFFIXES, file_in, suite_argument
 
 _LETTERS = "bcdfghjkmnpqrstvwxz"
 """Without vowels, a failure's id is no word, and so hardly the name of a folder."""
@@ -80,8 +80,22 @@ def command_from_here(command: str, started_in: str) -> str:
     except ValueError:  # the stored command is damaged
         return command
     for place, word in enumerate(words):
-        path, colon, name = word.partition(":")  # as in raft.py:Raft and my.yaml::TestOne
-        is_path = words[place - 1] == "--impl" or path.endswith((".yaml", ".yml"))
-        if is_path and not os.path.isabs(path) and os.path.exists(there := os.path.join(started_in, path)):
-            words[place] = os.path.relpath(there) + colon + name
+        words[place] = _word_from_here(word, started_in, is_implementation=words[place - 1] == "--impl")
     return shlex.join(words)
+
+
+def _word_from_here(word: str, started_in: str, *, is_implementation: bool) -> str:
+    """Return a word of a command with the path that it has here. Any word that names no file stays as it is."""
+    if os.path.isabs(word):
+        return word
+    absolute_word = os.path.join(started_in, word)
+    file = file_in(absolute_word)
+    if not os.path.exists(file):
+        return word
+
+    class_or_test = absolute_word.removeprefix(file)
+    if is_implementation:
+        return os.path.relpath(file) + class_or_test
+    # A folder there may happen to be called "test" or "2A", which the command does not mean.
+    is_suite = file.lower().endswith(SUITE_SUFFIXES) or word.startswith(("./", "../"))
+    return suite_argument(os.path.relpath(file)) + class_or_test if is_suite else word

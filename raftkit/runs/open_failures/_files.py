@@ -15,7 +15,7 @@ from raftkit.errors import NothingToRepeat
 from raftkit.runs.open_failures._entries import Command, FailedRuns
 from raftkit.runs.open_failures._outcomes import Outcomes
 from raftkit.support.files import AtomicFile
-from raftkit.support.paths import RUNS, relative_path
+from raftkit.support.paths import RUNS, file_in, relative_path
 from raftkit.support.run_names import runs_folders
 from raftkit.support.text import sanitize_line
 
@@ -133,7 +133,7 @@ def _moved(entry: FailedRuns, old: str, new: str) -> FailedRuns:
             return name
         there = os.path.normpath(os.path.join(new, os.path.relpath(name, old)))
         # `../raft.py:Raft` has come along if a folder above was copied.
-        has_come_along = Path(name).is_relative_to(old) or os.path.exists(there.partition(":")[0])
+        has_come_along = Path(name).is_relative_to(old) or os.path.exists(file_in(there))
         return there if has_come_along else name
 
     spec = moved(entry.spec)

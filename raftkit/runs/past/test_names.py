@@ -3,15 +3,15 @@
 from collections.abc import Iterable
 from pathlib import Path
 
-from raftkit.support.paths import LEARNING, LEARNING_SUITE, relative_path, suites_dir
+from raftkit.support.paths import LEARNING, LEARNING_SUITE, relative_path, suite_argument, suites_dir
 
 
 def test_name(suite: str, test: str) -> str:
     """The name of one test: bare if it is one of the lab's, else with its suite."""
-    folder = suites_dir()
-    if Path(suite).parent == folder:
+    path = Path(suite).absolute()
+    if _is_bundled(path) and path.parent == suites_dir():
         return test
-    if Path(suite).resolve() == LEARNING_SUITE:
+    if path.resolve() == LEARNING_SUITE:
         return f"{LEARNING}::{test}"
     return f"{suite_name(suite)}::{test}"
 
@@ -22,16 +22,22 @@ test_name.__test__ = False  # type: ignore[attr-defined]  # pytest: not a test
 def lasting_name(suite: str, test: str) -> str:
     """The name of one test that means the same in every folder."""
     path = Path(suite).resolve()
-    is_bundled = path.is_relative_to(suites_dir()) or path == LEARNING_SUITE
-    return test_name(str(path), test) if is_bundled else f"{path}::{test}"
+    if _is_bundled(path) or path == LEARNING_SUITE:
+        return test_name(str(path), test)
+    return f"{path}::{test}"
 
 
 def suite_name(suite: str) -> str:
     """The name of a suite: its path below the suites' folder without the ending, else its path."""
-    folder = suites_dir()
-    if Path(suite).is_relative_to(folder):
-        return Path(suite).relative_to(folder).with_suffix("").as_posix()
-    return relative_path(suite)
+    path = Path(suite).absolute()
+    if _is_bundled(path):
+        return path.relative_to(suites_dir()).with_suffix("").as_posix()
+    return suite_argument(relative_path(suite))
+
+
+def _is_bundled(suite: Path) -> bool:
+    """Whether ``find_tests`` knows a suite by a name without a suffix."""
+    return suite.suffix == ".yaml" and suite.is_relative_to(suites_dir()) and ".." not in suite.parts
 
 
 def folder_names(tests: Iterable[tuple[str, str]]) -> dict[tuple[str, str], str]:

@@ -32,7 +32,7 @@ from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
 from raftkit.runs.past.stored_defects import stored_defects
-from raftkit.support.paths import OUTPUT_FILE, relative_path
+from raftkit.support.paths import OUTPUT_FILE, relative_path, split_class_name
 from raftkit.support.run_names import (
     run_argument,
 )
@@ -258,7 +258,8 @@ def _is_worth_a_search(test: TestReport) -> bool:
         return False
     if (recipe := _recipe(test)) is None:
         return False
-    return not recipe.mode.isolate and recipe.implementation.spec.partition(":")[0].endswith(".py")
+    file, _ = split_class_name(recipe.implementation.spec)
+    return not recipe.mode.isolate and file.endswith(".py")
 
 
 def _test_line(test: TestReport) -> str:

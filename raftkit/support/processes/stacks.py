@@ -8,10 +8,11 @@ from itertools import dropwhile, groupby, takewhile
 from pathlib import Path
 
 import raftkit
-from raftkit.support.paths import is_harness_frame, is_implementation_file
+from raftkit.support.paths import is_harness_frame, is_implementation_file, split_class_name
 from raftkit.support.processes import fork
 
 _FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d{1,7}) in (?P<function>.*)$', re.MULTILINE)
+_ESCAPE = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U000[0-9a-f]{5})")
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
 _PULSE = str(Path(raftkit.__file__).parent / "runner" / "child" / "main.py")
 
@@ -21,7 +22,8 @@ DumpedFrame = tuple[str, int, str]
 
 def folder_of(implementation: str) -> str:
     """The folder of an implementation's file, from its absolute spec; empty for a module."""
-    return os.path.dirname(implementation.partition(":")[0])
+    file, _ = split_class_name(implementation)
+    return os.path.dirname(file)
 
 
 def python_stacks(dump: str, implementation: str = "") -> str:
@@ -47,10 +49,23 @@ def _frame_lines(stack: list[DumpedFrame]) -> Iterator[str]:
 
 def dumped_stacks(dump: str) -> list[list[DumpedFrame]]:
     """Return the stack of each thread in a ``faulthandler`` dump, innermost frame last."""
-    return [
-        [(frame["file"], int(frame["line"]), frame["function"]) for frame in _FRAME.finditer(block)][::-1]
-        for block in _THREAD.split(dump)[1:]
-    ]
+    stacks = []
+    for block in _THREAD.split(dump)[1:]:
+        frames = [
+            (_unescaped_path(frame["file"]), int(frame["line"]), frame["function"])
+            for frame in _FRAME.finditer(block)
+        ]
+        stacks.append(frames[::-1])
+    return stacks
+
+
+def _unescaped_path(dumped: str) -> str:
+    r"""Undo the escapes of ``faulthandler``, which writes only ASCII: ``caf\xe9/raft.py`` for ``café/raft.py``.
+
+    It does not escape a backslash, so only the file system can tell whether one belongs to the name.
+    """
+    unescaped = _ESCAPE.sub(lambda escape: chr(int(escape[0][2:], 16)), dumped)
+    return unescaped if unescaped != dumped and os.path.exists(unescaped) else dumped
 
 
 def _since_fork(stack: list[DumpedFrame]) -> list[DumpedFrame]:
