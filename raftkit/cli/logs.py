@@ -86,8 +86,8 @@ def logs(
         bool | None,
         typer.Option(
             "--color/--no-color",
-            help="Turn colours on or off. By default, they are on if the output is a terminal and "
-            "NO_COLOR is not set.",
+            help="Turn colours on or off. By default, they are on if the output is a terminal. "
+            "NO_COLOR and FORCE_COLOR change that.",
         ),
     ] = None,
     pager: Annotated[

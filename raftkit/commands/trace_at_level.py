@@ -1,6 +1,7 @@
 """Gets ``raftkit logs --log-level`` the lines that the trace of a stored failure lacks, by repeating its run.
 
 The new trace is used only if it shows the same run. In every other case the user gets the stored trace, and a note.
+Every call of ``raftkit logs`` loads this module, so the code that runs tests is imported only where it is needed.
 """
 
 import shlex
@@ -14,13 +15,10 @@ from msgspec import UNSET
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model.log_levels import DEFAULT_LEVEL, log_level_text
 from raftkit.report.hidden_lines import hidden_lines_note
-from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating.recipe import SavedFailure, load_failure
 from raftkit.runner.repeating.tested_source import find_location
-from raftkit.runner.setup.left_out import why_level_only_hides
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.log_source import RecordedTrace
-from raftkit.runs.past.replay import changes_since, first_difference, plan_replay, replay_file
 from raftkit.runs.past.untraced import was_made_at
 from raftkit.support.paths import TRACE_FILE
 from raftkit.trace import TestBegan, read_trace
@@ -59,6 +57,8 @@ def trace_at_level(source: str, level: int, note: Note) -> RecordedTrace:
 
 def note_if_level_only_hides(spec: str, trace_file: str, note: Note) -> bool:
     """Return whether ``--log-level`` can turn on no lines in the run of this trace, and if so, say why."""
+    from raftkit.runner.setup.left_out import why_level_only_hides
+
     location = find_location(spec)
     # The trace has the schedule, because a shrunk suite may have another one than its command.
     began = next(read_trace(Path(trace_file)), None)
@@ -75,6 +75,8 @@ def hidden_lines_of_failure(source: str, name: str) -> list[str]:
     failure = _failure_of(source)
     if failure is None or failure.recipe is None or failure.hidden_log_level is UNSET:
         return []
+    from raftkit.runs.past.replay import changes_since
+
     tested = failure.recipe.implementation
     is_there = find_location(tested.spec) is not None
     if is_there and not changes_since(tested) and was_made_at(failure.started_in, _run_folder(Path(source))):
@@ -102,6 +104,9 @@ def _repeat(trace: Path, failure: SavedFailure, level: int, note: Note) -> str:
     Raises:
         RaftkitError: It cannot be repeated, or the new run is not the stored one.
     """
+    from raftkit.runner.child.client import RunnerClient
+    from raftkit.runs.past.replay import first_difference, plan_replay, replay_file
+
     folder = trace.resolve().parent
     # People open logs that others have sent them, and do not expect that to run any code.
     if not was_made_at(failure.started_in, _run_folder(trace)):

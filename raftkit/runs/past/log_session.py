@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 import sys
 from collections.abc import Iterator
@@ -23,6 +22,7 @@ from raftkit.report.log_view import (
     json_lines,
     least_width,
 )
+from raftkit.report.screen.color import should_color
 from raftkit.report.screen.pager import Write, paged
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.repeating.recipe import load_failure
@@ -209,7 +209,7 @@ def _page(options: LogsOptions, servers: int) -> Page:
     return Page(
         columns=columns,
         width=width or (_terminal_width() if columns else None),
-        is_coloured=_is_coloured(options.color, is_terminal),
+        is_coloured=should_color(sys.stdout) if options.color is None else options.color,
     )
 
 
@@ -233,12 +233,6 @@ def _columns(options: LogsOptions, servers: int, width: int | None) -> tuple[int
 
 def _terminal_width() -> int:
     return max(20, shutil.get_terminal_size((PIPE_WIDTH, 50)).columns)
-
-
-def _is_coloured(asked: bool | None, is_terminal: bool) -> bool:
-    if asked is not None:
-        return asked
-    return is_terminal and not os.environ.get("NO_COLOR") and os.environ.get("TERM", "dumb") != "dumb"
 
 
 def _ascii_fallback(write: Write) -> Write:
