@@ -26,19 +26,19 @@ FULL_HELP_ROWS = 45
 """A terminal with fewer rows gets the short list of commands, so that the first ones stay on the screen."""
 
 OPTION_GROUPS = {
-    "What to run": "--impl -k -run --profile --no-storm --last-failed --seed --seeds --runs --neighbourhood "
-    "--columns --mutants --rubric --roster --share --join --resume --again --audit --dry-run",
+    "What to run": "--impl -k -run --profile --no-storm --last-failed --collect-only --seed --seeds --runs "
+    "--neighbourhood --columns --mutants --rubric --roster --share --join --resume --again --audit --dry-run",
     "Cluster and faults": "--servers --workload --service --nemesis --without --parts --harsh --commands --faults "
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
-    "When to stop": "--until-fail --watch --for --loop",
+    "When to stop": "--until-fail --maxfail --watch --for --loop",
     "What to check": "--oracles --condition --preempt --race --disk --no-held-calls --fail-on-remarks "
     "--check-determinism",
     "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
     "--calm --schedule -s",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
-    "Output": "--quiet --verbose --output --out --trace --keep --archive --json --junit --page --update --headers "
-    "--log-level --follow --color --pager --width --help",
+    "Output": "--quiet --verbose --durations --output --out --trace --keep --archive --json --junit --page --update "
+    "--headers --log-level --follow --color --pager --width --help",
 }
 """Each heading, with its options by their longest names."""
 OTHER_HEADINGS = {

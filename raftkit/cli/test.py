@@ -1,10 +1,9 @@
-"""``raftkit test``: run tests against an implementation."""
+"""The options of ``raftkit test``. ``commands/test/`` does the work."""
 
-import sys
-from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated, NoReturn
 
 import typer
 
@@ -25,10 +24,11 @@ from raftkit.cli.options import (
     read_filter,
     refuse_beside_last_failed,
     required,
+    whole_number,
 )
 from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
-from raftkit.course.name_filter import NO_LAB_DEMANDS
-from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile, Result
+from raftkit.course.name_filter import NO_LAB_DEMANDS, NameFilter
+from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
 from raftkit.report.screen.color import ColorChoice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import (
@@ -40,8 +40,8 @@ from raftkit.support.option_values import (
     parse_size,
 )
 
-if TYPE_CHECKING:
-    from raftkit.report.defects import Defect
+LARGEST_COUNT = 1_000_000
+"""The largest value of --maxfail and --durations."""
 
 
 @with_option_groups(
@@ -90,6 +90,17 @@ def run_tests(
             "TestReliableChurn2C.",
         ),
     ] = Profile.LAB,
+    collect_only: Annotated[
+        bool, typer.Option("--collect-only", "--co", help="List the tests, and do not run them.")
+    ] = False,
+    maxfail: Annotated[
+        str | None,
+        typer.Option(metavar="N", help="Start no further test after N failures. With 0, there is no limit."),
+    ] = None,
+    durations: Annotated[
+        str | None,
+        typer.Option(metavar="N", help="List the N runs that took the most real time. With 0, list all."),
+    ] = None,
     watch: WatchOption = False,
     color: ColorOption = ColorChoice.AUTO,
     no_storm: Annotated[
@@ -103,7 +114,7 @@ def run_tests(
     check_determinism: Annotated[
         bool, typer.Option("--check-determinism", help=RUN_OPTIONS["--check-determinism"])
     ] = False,
-    stop: Annotated[
+    use_pdb: Annotated[
         bool,
         typer.Option(
             "-s",
@@ -116,48 +127,60 @@ def run_tests(
     Time is virtual, so the lab's tests take seconds instead of minutes. The same seed repeats a run exactly.
     Each failure is saved in .raftkit/runs/last, with a command that repeats the failure.
     """
-    from raftkit.pytest_plugin.session import run_session
-    from raftkit.pytest_plugin.session_options import Options
+    # `raftkit --help` loads this module too, so the slow imports wait until here.
+    from raftkit.commands.test.options import Options
+    from raftkit.commands.test.session import run_session
 
     seeds = _choose_seeds(common)
     if last_failed:
         refuse_beside_last_failed(
-            {"--seed": common.seed, "--seeds": common.seeds, "-n": common.runs, "--watch": watch, "-s": stop}
+            {
+                "--seed": common.seed,
+                "--seeds": common.seeds,
+                "-n": common.runs,
+                "--watch": watch,
+                "-s": use_pdb,
+            }
         )
     limits = _read_limits(common, total_limit)
     mode = replace(suite.mode(common), clock=clocks.chosen(common.context))
     if check_determinism and mode.clock is Clock.REAL:
-        raise typer.BadParameter(
-            "this option does not work with --clock real: two runs in real time always differ",
-            param_hint="--check-determinism",
+        _refuse("--check-determinism", "--clock real: two runs in real time always differ")
+    if use_pdb and mode.isolate:
+        _refuse("--isolate", "-s: pdb cannot stop isolated code")
+    if use_pdb and watch:
+        _refuse("--watch", "-s")
+    if collect_only:
+        _refuse_any(
+            "--collect-only",
+            {"--watch": watch, "-s": use_pdb, "--json": common.json, "--junit": common.junit},
         )
-    if stop and mode.isolate:
-        raise typer.BadParameter(
-            "this option does not work with -s: pdb cannot stop isolated code", param_hint="--isolate"
-        )
-    if stop and watch:
-        raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
 
     names = _split_lists(names or [])
+    # The output calls the tests 3A or 2A, as the user or the lab's edition does.
     name_tests_as_asked(suite.impl, *names, keyword, go_run)
     if not last_failed:
         names = or_default(names, suite.impl)
-    if stop:  # pdb needs the terminal, so the tests run in this process, and without pytest
+    if use_pdb:
+        _refuse_any("-s", {"--maxfail": maxfail, "--durations": durations})
+        # pdb needs the terminal, so the tests run in this process, and without pytest.
         from raftkit.cli.debug import debug_session
 
         return debug_session(names, suite.impl, seeds, limits, mode)
 
     is_whole_service = [name.lower() for name in names] == [KV]
-    wants_all_tests = (is_whole_service or not names) and not (keyword or go_run or no_storm)
-    if no_storm and is_whole_service:  # a service's storms are among the tests of `kv`
+    is_narrowed = bool(keyword or go_run or no_storm)
+    wants_all_tests = (is_whole_service or not names) and not is_narrowed
+    if no_storm and is_whole_service:
+        # The storms of a Raft are in suites of their own, but those of a service are among the tests of `kv`.
         keyword = _narrow(keyword, f"not {KV_STORM} and not {SWARM_TEST} and not {AIMED_TEST}")
-    fits = read_filter(keyword, go_run)  # first without the profile, so that a refusal quotes the user's text
-    full_keyword = keyword
-    if profile is Profile.LIBRARY:
-        full_keyword = _narrow(keyword, NO_LAB_DEMANDS)
-        fits = read_filter(full_keyword, go_run)
+    name_filter, equivalent_options = _read_name_filter(keyword, go_run, profile)
     _check_folder("--trace", trace)
+    # The log lines of several tests would be mixed up.
     jobs = 1 if common.verbose else parse_option("--jobs", parse_jobs, common.jobs)
+    max_failures = _read_count("--maxfail", maxfail)
+    if max_failures is None:
+        max_failures = 1 if common.fail_fast else 0
 
     options = Options(
         names=names,
@@ -169,27 +192,59 @@ def run_tests(
         trace_dir=trace,
         json=common.json,
         junit=common.junit,
-        fits=fits,
-        filter_options=filter_options(full_keyword, go_run),
-        fail_fast=common.fail_fast,
+        name_filter=name_filter,
+        filter_options=equivalent_options,
+        max_failures=max_failures,
+        durations=_read_count("--durations", durations),
         check_determinism=check_determinism,
         mode=mode,
         quiet=common.quiet,
         verbose=common.verbose,
-        on_single_failure=None if common.quiet else lambda folder: _say_when_decided(folder, jobs),
-        on_defects=lambda run, defects, results, warn: _find_needs(run, defects, results, jobs, warn),
     )
     if last_failed:
-        from raftkit.pytest_plugin.last_failed import last_failed_options
+        from raftkit.commands.test.last_failed import last_failed_options
 
         options = last_failed_options(options)
-        # Only now is the implementation known, and with it the edition whose names the screen uses.
+        # Only now is the implementation known, and with it the edition whose names the output uses.
         name_tests_as_asked(options.implementation, *names, keyword, go_run)
+    if collect_only:
+        from raftkit.commands.test.listings import list_tests
+
+        return list_tests(options)
     if watch:
-        from raftkit.pytest_plugin.watch import watch as watch_saves
+        from raftkit.commands.test.watch import watch as watch_saves
 
         return watch_saves(options)
     return run_session(options)
+
+
+def _refuse(option: str, other_option: str) -> NoReturn:
+    raise typer.BadParameter(f"this option does not work with {other_option}", param_hint=option)
+
+
+def _refuse_any(option: str, other_values: dict[str, object]) -> None:
+    """Refuse an option if any of the others has a value."""
+    for other_option, value in other_values.items():
+        if value:
+            _refuse(option, other_option)
+
+
+def _read_name_filter(
+    keyword: str, go_run: str, profile: Profile
+) -> tuple[NameFilter | None, tuple[str, ...]]:
+    """Return the filter of ``-k``, ``-run`` and ``--profile``, and options that give the same one."""
+    # The user's own expression is read first, so that an error quotes only that.
+    name_filter = read_filter(keyword, go_run)
+    if profile is Profile.LIBRARY:
+        keyword = _narrow(keyword, NO_LAB_DEMANDS)
+        name_filter = read_filter(keyword, go_run)
+    return name_filter, filter_options(keyword, go_run)
+
+
+def _read_count(option: str, text: str | None) -> int | None:
+    if text is None:
+        return None
+    return required(option, partial(whole_number, "count", most=LARGEST_COUNT, least=0), text)
 
 
 def _split_lists(arguments: list[str]) -> list[str]:
@@ -229,34 +284,8 @@ def _read_limits(common: CommonOptions, total_limit: str) -> Limits:
     )
 
 
-def _find_needs(
-    run: Path, defects: "list[Defect]", results: list[Result], jobs: int | None, warn: Callable[[str], None]
-) -> None:
-    from raftkit.runs.course_tests import has_course_test
-
-    if not all(has_course_test(each.result for each in defect.records) for defect in defects):
-        from raftkit.commands.needs.session import find_needs  # slow to import
-
-        events = sum(result.counted_events for result in results)
-        find_needs(run, defects, jobs, warn, runs=len(results), events=events)
-
-
-def _say_when_decided(folder: Path, jobs: int | None) -> None:
-    """Only for a person at a terminal, who has seen the test fail: a script should not wait for it."""
-    from raftkit.report.screen.terminal import is_terminal, open_screen, print_error
-    from raftkit.runs.after_verdict import after_verdict
-
-    if is_terminal(sys.stdout):
-        with after_verdict(
-            "the search for the deciding moment", lambda text: print_error(f"warning: {text}")
-        ):
-            from raftkit.commands.when_decided.session import show_if_cheap
-
-            show_if_cheap(folder, open_screen(), jobs)
-
-
 def _check_folder(option: str, path: Path | None) -> None:
-    """Make a folder, and refuse it now if that cannot be."""
+    """Create the folder of an option, and refuse it now if raftkit cannot write there."""
     try:
         if path is not None:
             path.mkdir(parents=True, exist_ok=True)

@@ -1,105 +1,54 @@
-"""Delivers a run's settings, and the controller's decisions, to every process of pytest.
+"""Keeps the values that all processes of a session share, and sends them from the controller to each worker.
 
-``raftkit test`` hands its settings to the controller. In plain pytest, the controller makes them from its options.
-Either way it sends them on to the workers of pytest-xdist, which parse nothing again.
+- ``raftkit test`` hands over its ``Settings`` and its ``SessionPlan``.
+- Under plain pytest, the controller makes the ``SharedChoices``, and the settings too if it can tell that there are
+  suites. If it cannot, each process makes the settings when it meets its first suite.
+
+Each value is stored in the stash of pytest's ``config``. This module is loaded in projects without suites too, so its
+functions import what they need.
 """
 
 from __future__ import annotations
 
-import os
-import tempfile
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from raftkit.pytest_plugin.chosen_runs import ChosenRuns
-from raftkit.pytest_plugin.options import parse_settings
-from raftkit.pytest_plugin.settings import Settings
-from raftkit.support.option_values import draw_seed, seeds_text
-from raftkit.support.paths import new_run_folder
+from raftkit.pytest_plugin.channel import ControllerEnd, WorkerEnd, open_worker_end
 
-FIRST_PASSED = "first-passed"
-"""The controller's signal to the workers whose storms wait: all tests before them have passed."""
-FIRST_FAILED = "first-failed"
-"""The opposite signal: one of those tests has not passed."""
-CANCELLED = "all"
-"""The signal to end all tests at once."""
+if TYPE_CHECKING:
+    from raftkit.pytest_plugin.choices import SharedChoices
+    from raftkit.runs.test_session.plan import SessionPlan
+    from raftkit.runs.test_session.settings import Settings
 
-_SETTINGS = pytest.StashKey[Settings]()
-_CHOSEN = pytest.StashKey[ChosenRuns]()
-_DECISIONS = pytest.StashKey["SharedDecisions"]()
-
-
-@dataclass(frozen=True, slots=True)
-class SharedDecisions:
-    """What chance or the clock decides, so that no worker may decide it again.
-
-    These are apart from the settings because workers start before anybody knows whether they will meet a suite.
-    Deciding is cheap and never fails; making settings means finding an implementation.
-
-    Attributes:
-        seeds: Those of the settings, or one that was drawn.
-        folder: Where this run leaves its traces and results.
-        signal: The beginning of the names of the files by which the controller signals to the workers.
-    """
-
-    seeds: list[int]
-    folder: str
-    signal: str
-
-    @property
-    def headline(self) -> str:
-        """The seeds, as people read them."""
-        return f"seed {self.seeds[0]}" if len(self.seeds) == 1 else f"seeds {seeds_text(self.seeds)}"
-
-    def signal_file(self, signal: str) -> str:
-        """Return the file whose existence gives a signal."""
-        return f"{self.signal}-{signal}"
-
-
-# --- from `raftkit test` to the controller ---
+_SETTINGS = pytest.StashKey["Settings"]()
+_PLAN = pytest.StashKey["SessionPlan"]()
+_CHOICES = pytest.StashKey["SharedChoices"]()
+WORKER_END = pytest.StashKey[WorkerEnd]()
+"""The end of the channel through which this process's worker talks to the controller."""
 
 
 class Handover:
-    """The plugin by which ``raftkit test`` gives pytest its settings, and the runs that it has chosen."""
+    """The plugin object through which ``raftkit test`` gives pytest its settings and its plan.
 
-    def __init__(self, settings: Settings, chosen: ChosenRuns) -> None:
+    Attributes:
+        config: pytest's configuration, once pytest has started.
+    """
+
+    def __init__(self, settings: Settings, plan: SessionPlan) -> None:
         self._settings = settings
-        self._chosen = chosen
+        self._plan = plan
+        self.config: pytest.Config | None = None
 
+    # pytest calls this hook before it configures any plugin, unless another plugin's hook has run the session by then.
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config: pytest.Config) -> None:
-        """Store them before any plugin is configured."""
+        """Store both values."""
+        self.config = config
         config.stash[_SETTINGS] = self._settings
-        config.stash[_CHOSEN] = self._chosen
-
-
-# --- from the controller to a worker ---
-
-
-def send_to_worker(config: pytest.Config, worker_input: dict[str, Any]) -> None:
-    """Add the decisions, and the settings if there are any yet. pytest-xdist sends only Python's built-in types."""
-    sent: dict[str, Any] = {"decisions": asdict(decisions(config))}
-    if has_settings(config):
-        import msgspec  # other projects' runs do not pay for this import
-
-        sent["settings"] = msgspec.to_builtins(settings(config), enc_hook=os.fspath)
-    worker_input["raftkit"] = sent
-
-
-def receive_from_controller(config: pytest.Config, worker_input: dict[str, Any]) -> None:
-    """Store what ``send_to_worker`` has sent."""
-    sent = worker_input.get("raftkit", {})
-    if "decisions" in sent:
-        config.stash[_DECISIONS] = SharedDecisions(**sent["decisions"])
-    if "settings" in sent:
-        import msgspec
-
-        config.stash[_SETTINGS] = msgspec.convert(
-            sent["settings"], Settings, dec_hook=lambda _, text: Path(text)
-        )
+        config.stash[_PLAN] = self._plan
 
 
 # --- in every process ---
@@ -110,35 +59,66 @@ def has_settings(config: pytest.Config) -> bool:
     return _SETTINGS in config.stash
 
 
-def settings(config: pytest.Config) -> Settings:
-    """Return the run's settings. If nobody has handed any over, make them from pytest's options.
+def settings_of(config: pytest.Config) -> Settings:
+    """Return the session's settings. If this process has none yet, make them from pytest's options.
 
     Raises:
         pytest.UsageError: A value is not accepted; the message says what is.
     """
     if not has_settings(config):
-        config.stash[_SETTINGS] = parse_settings(config)
+        from raftkit.pytest_plugin.option_values import parse_settings
+
+        config.stash[_SETTINGS] = parse_settings(config, Path(choices_of(config).folder))
     return config.stash[_SETTINGS]
 
 
-def chosen_runs(config: pytest.Config) -> ChosenRuns | None:
-    """Return the runs that ``raftkit test`` has chosen; None in plain pytest, and in a worker."""
-    return config.stash.get(_CHOSEN, None)
+def plan_from_command(config: pytest.Config) -> SessionPlan | None:
+    """Return the plan of ``raftkit test``, or None under plain pytest."""
+    return config.stash.get(_PLAN, None)
 
 
-def has_decisions(config: pytest.Config) -> bool:
-    """Whether anything was decided yet."""
-    return _DECISIONS in config.stash
+def choices_of(config: pytest.Config) -> SharedChoices:
+    """Return the seeds and the folder of a plain pytest session. The controller chooses them when first asked."""
+    if _CHOICES not in config.stash:
+        from raftkit.pytest_plugin.choices import make_choices
+
+        config.stash[_CHOICES] = make_choices(config)
+    return config.stash[_CHOICES]
 
 
-def decisions(config: pytest.Config) -> SharedDecisions:
-    """Return the run's decisions. The controller makes them when they are first needed."""
-    if not has_decisions(config):
-        given_seeds = settings(config).seeds if has_settings(config) else []
-        seeds = given_seeds or [draw_seed()]
-        config.stash[_DECISIONS] = SharedDecisions(
-            seeds=seeds,
-            folder=str(config.invocation_params.dir / new_run_folder(seeds[0])),
-            signal=os.path.join(tempfile.gettempdir(), f"raftkit-{os.getpid()}-{os.urandom(8).hex()}"),
-        )
-    return config.stash[_DECISIONS]
+# --- from the controller to a worker ---
+
+
+def send_to_worker(config: pytest.Config, node: Any, controller_end: ControllerEnd) -> None:
+    """Add the shared values to the input of a new worker of pytest-xdist."""
+    values: dict[str, Any] = {"channel": controller_end.connect_remote_worker(node)}
+    plan = plan_from_command(config)
+    if plan is None:
+        values["choices"] = asdict(choices_of(config))
+    if has_settings(config):
+        from raftkit.pytest_plugin.messages import encode
+
+        values["settings"] = encode(settings_of(config))
+        if plan is not None:
+            values["plan"] = encode(plan)
+    node.workerinput["raftkit"] = values
+
+
+def receive_from_controller(config: pytest.Config, worker_input: dict[str, Any]) -> None:
+    """Store the values that ``send_to_worker`` has sent."""
+    # They are removed because other plugins may copy or serialize the input, which a channel does not allow.
+    values = worker_input.pop("raftkit", {})
+    if "channel" in values:
+        config.stash[WORKER_END] = open_worker_end(*values["channel"])
+    if "choices" in values:
+        from raftkit.pytest_plugin.choices import SharedChoices
+
+        config.stash[_CHOICES] = SharedChoices(**values["choices"])
+    if "settings" in values:
+        from raftkit.pytest_plugin.messages import decode
+        from raftkit.runs.test_session.plan import SessionPlan
+        from raftkit.runs.test_session.settings import Settings
+
+        config.stash[_SETTINGS] = decode(values["settings"], Settings)
+        if "plan" in values:
+            config.stash[_PLAN] = decode(values["plan"], SessionPlan)

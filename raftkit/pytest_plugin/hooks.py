@@ -1,4 +1,4 @@
-"""Hooks that raftkit's plugin calls for reporters and recorders, on the controller only."""
+"""The hooks through which other plugins get results. They are called on the controller only."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ if TYPE_CHECKING:
 
 
 def pytest_raftkit_verdict(config: pytest.Config, record: ReportedResult) -> None:
-    """Take a result as soon as its verdict stands; a failure has no cause yet. They come in suite order, each once."""
+    """Take a result as soon as its verdict is final. A failure has no cause yet. Each run comes once, in order."""
 
 
 def pytest_raftkit_result(config: pytest.Config, record: ReportedResult) -> None:
-    """Take a settled result. They come in suite order, each once."""
+    """Take a complete result. Each run comes once, in order."""
 
 
 def pytest_raftkit_log(config: pytest.Config, event: LogEvent) -> None:

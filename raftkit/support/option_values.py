@@ -116,6 +116,13 @@ def parse_seeds(text: str) -> list[int]:
     return list(seeds)
 
 
+def seeds_phrase(seeds: list[int]) -> str:
+    """Return "seed 7", or "seeds 1..3"."""
+    if len(seeds) == 1:
+        return f"seed {seeds[0]}"
+    return f"seeds {seeds_text(seeds)}"
+
+
 def seeds_text(seeds: list[int]) -> str:
     """Return seeds as ``parse_seeds`` reads them, runs of numbers joined."""
     runs: list[list[int]] = []

@@ -28,6 +28,7 @@ COMMANDS = (
     "explore",
     "debug",
     "zoo",
+    "test",
     "grade",
     "gotest",  # the last, so that no other command imports it
 )
@@ -36,7 +37,7 @@ ROOMS_UPWARDS = (
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability"),
     *("field_rules", "explain", "report"),
     *("worlds", "cluster", "suite", "runner", "runner/gotest"),
-    *("runs", "runs/chaos", "runs/past", "runs/batch", "runs/gotest", "pytest_plugin"),
+    *("runs", "runs/chaos", "runs/past", "runs/batch", "runs/gotest", "runs/test_session", "pytest_plugin"),
     *("commands", *(f"commands/{command}" for command in COMMANDS), "cli"),
 )
 """Each may import those before it."""
@@ -47,7 +48,7 @@ BLIND = {
     "field_rules": {"contract", "simulator", "oracles", "linearizability"},
     "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},
-    **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS},
+    **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS if command != "test"},
     # What they share is in runs/batch.
     **{f"commands/{command}": {"pytest_plugin", "commands/stress"} for command in ("gotest", "grade")},
 }

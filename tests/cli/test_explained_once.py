@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+from raftkit.commands.test import examining
+from raftkit.commands.test.examining import FailedTest, examine_failures
 from raftkit.model import Code, Failure, Result, Verdict
-from raftkit.pytest_plugin import _examining
-from raftkit.pytest_plugin._examining import FailedTest, examine_failures
 from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, LONG_EXAMINING_SECONDS
 from raftkit.support.paths import impls_dir
 
@@ -116,11 +116,11 @@ def watched(monkeypatch):
             for seed, each in enumerate(failures)
         ]
         examine_failures(runs, 1, lambda run: None)
-        return asked, [run.like and run.like.order for run in runs]
+        return asked, [run.like and run.like.position for run in runs]
 
-    monkeypatch.setattr(_examining, "RunnerClient", Child)
-    monkeypatch.setattr(_examining, "can_be_examined", lambda request, result: True)
-    monkeypatch.setattr(_examining.LocalPool, "fork_children", lambda pool: None)
+    monkeypatch.setattr(examining, "RunnerClient", Child)
+    monkeypatch.setattr(examining, "can_be_examined", lambda request, result: True)
+    monkeypatch.setattr(examining.LocalPool, "fork_children", lambda pool: None)
     return watch
 
 

@@ -98,7 +98,7 @@ SHORT_WHOLE_TEST = f"""
 import sys
 import raftkit.suite
 from raftkit.cli import main
-from raftkit.pytest_plugin import _checking, selection
+from raftkit.commands.test import checking, selection
 from raftkit.runs.batch.plan.second_runs import _checks
 
 def interrupt(*arguments):
@@ -111,10 +111,10 @@ def save():
 raftkit.suite.PARTS, selection.DEFAULT_STORMS, selection.DEFAULT_SCENARIOS = ["{TEST}"], (), ()
 _checks.TEST_SHARE = 1
 if sys.argv[1] == "interrupted":
-    _checking.SuiteWorker.check = interrupt
+    checking.SuiteWorker.check = interrupt
 if sys.argv[1] == "saved":
-    check = _checking.SuiteWorker.check
-    _checking.SuiteWorker.check = lambda *arguments: (check(*arguments), save())[0]
+    check = checking.SuiteWorker.check
+    checking.SuiteWorker.check = lambda *arguments: (check(*arguments), save())[0]
 main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
 """
 

@@ -14,9 +14,9 @@ from raftkit.commands.explore.session import ExploreOptions
 from raftkit.commands.gotest.next_step import next_step as after_gotest
 from raftkit.commands.stress.command import tested_chaos as chaos_test
 from raftkit.commands.stress.next_step import next_step as after_stress
+from raftkit.commands.test.next_step import next_step as after_test
+from raftkit.commands.test.options import Options
 from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
-from raftkit.pytest_plugin.next_step import next_step as after_test
-from raftkit.pytest_plugin.session_options import Options
 from raftkit.runner.gotest import Package
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.options import BatchOptions
@@ -42,7 +42,10 @@ def command_of(line: str) -> str:
     ("changes", "command"),
     [
         ({"storms_last": True}, "stress --impl reference --for 5m"),
-        ({"fits": bool, "filter_options": ("-k", "a or b")}, "stress -k 'a or b' --impl reference --for 5m"),
+        (
+            {"name_filter": bool, "filter_options": ("-k", "a or b")},
+            "stress -k 'a or b' --impl reference --for 5m",
+        ),
         (
             {"names": ["2A"], "mode": replace(USUAL_MODE, isolate=True), "limits": Limits(total_ns=SECOND)},
             "stress 2A --impl reference --total-limit 1s --isolate --for 5m",

@@ -7,6 +7,10 @@ from pathlib import Path
 import pytest
 
 from raftkit.cli.commands import run
+from raftkit.commands.test import session
+from raftkit.commands.test.next_step import next_step
+from raftkit.commands.test.options import Options
+from raftkit.commands.test.selection import select_tests
 from raftkit.contract import service_title
 from raftkit.course.names import (
     OWN_NAMING,
@@ -15,10 +19,6 @@ from raftkit.course.names import (
     choose_service_naming,
     rename_tests,
 )
-from raftkit.pytest_plugin import session
-from raftkit.pytest_plugin.next_step import next_step
-from raftkit.pytest_plugin.selection import select_tests
-from raftkit.pytest_plugin.session_options import Options
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 

@@ -42,7 +42,7 @@ def test_options_that_share_a_name_share_all_their_names() -> None:
 def parsed(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
     """The options that each command would have run with."""
     given: list[Any] = []
-    monkeypatch.setattr("raftkit.pytest_plugin.session.run_session", given.append)
+    monkeypatch.setattr("raftkit.commands.test.session.run_session", given.append)
     monkeypatch.setattr("raftkit.commands.gotest.command.run_gotest", given.append)
     monkeypatch.setattr("raftkit.runs.batch.session.run_batch", lambda _, options: given.append(options))
     return given
@@ -57,7 +57,7 @@ def test_each_command_reads_the_common_options(command: str, stop: str, parsed: 
     assert (asked.jobs, asked.quiet) == (3, True)
     assert asked.mode == RunMode(isolate=True, fail_on_remarks=True, schedule=6)
     assert asked.limits == Limits(test_ns=7 * SECOND, memory_bytes=2 << 30)
-    assert asked.fail_fast if command == "test" else asked.until.failure
+    assert asked.max_failures == 1 if command == "test" else asked.until.failure
 
 
 @pytest.mark.parametrize("command", ["test", "gotest"])

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS
+from raftkit.commands.test.next_step import next_step
+from raftkit.commands.test.options import Options
 from raftkit.model import USUAL_MODE, Limits
-from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
-from raftkit.pytest_plugin.next_step import next_step
-from raftkit.pytest_plugin.session_options import Options
 
 pytestmark = pytest.mark.slow
 

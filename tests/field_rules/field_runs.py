@@ -4,12 +4,12 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
+from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS, DEFAULT_STORMS
 from raftkit.contract import locate
 from raftkit.field_rules.check import FieldCheck, check_fields
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.model import Limits, Result, RunMode
-from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS, DEFAULT_STORMS
 from raftkit.runner import RunRequest
 from raftkit.runner.purpose import ForCheck, ForExplanation
 from raftkit.runner.side_runs.collector import RecordCollector

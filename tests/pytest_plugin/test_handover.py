@@ -1,50 +1,56 @@
-"""One value of settings reaches every process, whether ``raftkit test`` or plain pytest has made it."""
+"""The same settings and plan reach every process, whether ``raftkit test`` or plain pytest has made them."""
 
 from dataclasses import fields, replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import execnet
 import pytest
 
 from raftkit.cli.commands import run
+from raftkit.commands.test import session
 from raftkit.model import SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
-from raftkit.pytest_plugin import handover, session
-from raftkit.pytest_plugin.chosen_runs import ChosenRuns
+from raftkit.pytest_plugin import handover
 from raftkit.pytest_plugin.options import NO_FIELD_CHECKS
-from raftkit.pytest_plugin.settings import FieldChecks, Settings
+from raftkit.runs.test_session.plan import SessionPlan, SessionRun
+from raftkit.runs.test_session.settings import Settings
+from raftkit.suite import load_suite
 
 pytest_plugins = "pytester"
 
 
-def test_a_worker_gets_every_field_and_parses_nothing(pytester: pytest.Pytester) -> None:
+def test_a_worker_gets_every_field_and_parses_nothing(pytester: pytest.Pytester, write) -> None:
+    suite = str(write() / "2A.yaml")
     sent = Settings(
         implementation="gone.py",
         title="a title",
         spec="/nowhere/gone.py",
-        seeds=[3, 2**62],
-        own_seeds={"/suite.yaml::TestX": [3]},
+        folder=Path("/runs/one"),
         limits=Limits(test_ns=SECOND + 1, idle_seconds=0.25),  # no option can say these
         trace_dir=Path("/traces"),
         json=Path("/results.json"),
-        junit=Path("results.xml"),
         live_logs=True,
-        mode=RunMode(oracles=OracleSet.LAB, clock=Clock.REAL, disk=DiskModel.POSIX, schedule=2),
+        mode=RunMode(oracles=OracleSet.LAB, clock=Clock.REAL, disk=DiskModel.POSIX, schedule=2, log_level=10),
         check_determinism=True,
-        storms_last=True,
         examines_later=True,
-        field_checks=FieldChecks.ALL,
     )
-    usual = Settings(implementation="", title="", spec="")
+    usual = Settings(implementation="", title="", spec="", folder=Path())
     assert all(getattr(sent, field.name) != getattr(usual, field.name) for field in fields(Settings))
+    runs = [
+        SessionRun.of(test, suite=suite, seed=2**62, has_seed_in_name=True, storms_last=False)
+        for test in load_suite(suite).tests
+    ]
+    plan = SessionPlan.of(runs, [2**62])
     controller = pytester.parseconfig()
-    handover.Handover(sent, ChosenRuns(tests=[])).pytest_cmdline_main(controller)
-    worker_input: dict[str, object] = {}
-    handover.send_to_worker(controller, worker_input)
+    handover.Handover(sent, plan).pytest_cmdline_main(controller)
+    node = SimpleNamespace(workerinput={})
+    handover.send_to_worker(controller, node, SimpleNamespace(connect_remote_worker=lambda node: None))
+    del node.workerinput["raftkit"]["channel"]  # only a real worker can have one
 
     worker = pytester.parseconfig()
-    handover.receive_from_controller(worker, execnet.loads(execnet.dumps(worker_input)))
-    assert handover.settings(worker) == sent
-    assert handover.decisions(worker) == handover.decisions(controller)
+    handover.receive_from_controller(worker, execnet.loads(execnet.dumps(node.workerinput)))
+    assert handover.settings_of(worker) == sent
+    assert handover.plan_from_command(worker) == plan
 
 
 @pytest.mark.slow
@@ -55,14 +61,16 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     line = (
         "2A.yaml --impl raft.py --seeds 3..4 --test-limit 7s --total-limit 9s --cpu-limit 5s --memory-limit 2GiB "
         "--isolate --apart --oracles lab --preempt --race --clock-factor 2 --disk power --schedule 6 "
-        "--fail-on-remarks --check-determinism --no-held-calls"
+        "--fail-on-remarks --check-determinism --no-held-calls --log-level info"
     )
     arguments = line.split()
     handed: list[Settings] = []
-    monkeypatch.setattr(session, "run_pytest", lambda settings, *_, **__: handed.append(settings))
+    monkeypatch.setattr(session, "run_pytest", lambda settings, *_, **__: (handed.append(settings), None))
     run(["test", *arguments])
-    parsed = handover.settings(pytester.parseconfig(*arguments))
-    assert handed == [replace(parsed, examines_later=True)]
+    parsed = handover.settings_of(pytester.parseconfig(*arguments))
+    # The name of the folder has the time of day.
+    assert handed == [replace(parsed, examines_later=True, folder=handed[0].folder)]
+    assert handed[0].folder.parent == parsed.folder.parent
 
 
 @pytest.mark.slow

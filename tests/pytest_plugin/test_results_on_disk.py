@@ -6,21 +6,21 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.pytest_plugin.results.files import LONG_BYTES, ResultFiles
+from raftkit.runs.test_session.files import LONG_BYTES, ResultFiles
 
 
 @pytest.fixture(autouse=True)
 def _slow_machine(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let a second pass between any two readings of the clock."""
     clock = SimpleNamespace(monotonic=count().__next__)
-    monkeypatch.setattr("raftkit.pytest_plugin.results.files.time", clock)
+    monkeypatch.setattr("raftkit.runs.test_session.files.time", clock)
 
 
 def test_every_result_is_written_however_slow_the_machine_is(tmp_path: Path) -> None:
     """The test that runs next may take minutes."""
     files = ResultFiles(tmp_path / "run", tmp_path / "out.json")
-    files.write(lambda: b"one")
-    files.write(lambda: b"two")
+    files.write_draft(lambda: b"one")
+    files.write_draft(lambda: b"two")
     assert (tmp_path / "out.json").read_bytes().strip() == b"two"
 
 
@@ -28,6 +28,6 @@ def test_a_long_report_is_written_now_and_then(tmp_path: Path) -> None:
     """Else a run of many thousands would spend its time on writing."""
     files = ResultFiles(tmp_path / "run", tmp_path / "out.json")
     long = b"x" * (LONG_BYTES + 1)
-    files.write(lambda: long)
-    files.write(lambda: b"two")
+    files.write_draft(lambda: long)
+    files.write_draft(lambda: b"two")
     assert (tmp_path / "out.json").read_bytes().strip() == long

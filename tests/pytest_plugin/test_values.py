@@ -94,6 +94,6 @@ def test_drawn_seeds_differ_outside_these_tests(monkeypatch: pytest.MonkeyPatch)
 def test_a_folder_that_the_controller_has_made_leaves_a_worker_its_options(tmp_path, monkeypatch, option):
     monkeypatch.delenv("PYTEST_PLUGINS", raising=False)
     (tmp_path / "made").mkdir()
-    (tmp_path / "mine.yaml").write_text("part: 2A\ntests: []\n")
+    (tmp_path / "mine.yaml").write_text("part: 2A\ntests: {TestX: {servers: 1, steps: []}}\n")
     assert are_wanted([option, "made", "--seed", "1"], tmp_path)
     assert not are_wanted(["made", "--seed", "1"], tmp_path)

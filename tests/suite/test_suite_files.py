@@ -10,8 +10,9 @@ from raftkit.errors import SuiteError
 from raftkit.runs.past.test_names import lasting_name, suite_name, test_name
 from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.suite._search import suites_below, suites_with_test
-from raftkit.suite._yaml_nodes import MAX_BYTES, read_bytes
+from raftkit.suite._yaml_nodes import read_bytes
 from raftkit.support.run_names import command_from_here
+from raftkit.support.suite_files import MAX_SUITE_BYTES
 
 SUITE = """\
 tests:
@@ -162,7 +163,7 @@ def test_a_suite_with_a_typo_is_not_left_out_of_its_folder(key):
 def test_a_huge_file_is_read_only_up_to_the_limit():
     file = write("huge.yaml")
     os.truncate(file, 2**36)  # sparse, so it takes no space
-    assert len(read_bytes(file)) == MAX_BYTES + 1
+    assert len(read_bytes(file)) == MAX_SUITE_BYTES + 1
     assert suites_below(file.parent) == [file]
     with pytest.raises(SuiteError, match="larger than 1 MiB"):
         load_suite(file)

@@ -36,10 +36,8 @@ class ReportFiles:
         # What goes into a pipe cannot be corrected, so it is written last.
         self._reports.sort(key=lambda report: report.file.is_special)
 
-    def write(self, *, is_outdated: bool = False) -> None:
-        """Write each report that lacks the present ending, or all. If one is lost, the others are corrected."""
-        for each in self._reports if is_outdated else ():
-            each.written = None
+    def write(self) -> None:
+        """Write each report that lacks the present ending. If one is lost, the others are corrected."""
         while report := next((each for each in self._reports if each.written != self._ending()), None):
             try:
                 report.file.write(report.content())

@@ -289,11 +289,13 @@ class Console:
         *,
         defects: Sequence[Defect] = (),
         checks: CheckSummary = NO_CHECKS,
+        durations: Sequence[str] = (),
     ) -> None:
         """Print the table or the defects, the next step, and the verdict. That stays the last line: scripts read it.
 
         Args:
             defects: Those of the results, if the caller has put them in order already.
+            durations: The lines of ``--durations``. They come first, so that they push no failure off the screen.
         """
         if self._failures and not defects:
             from raftkit.report.defects import find_defects
@@ -302,6 +304,8 @@ class Console:
         self._screen.close()
         if not self.is_quiet and any(result.servers for result in results):
             self._screen.line(LEGEND, "dim")
+        for line in durations:
+            self._screen.line(line)
         if self._in_full and self._repeat_by_hidden_level:
             level, repeat = min(self._repeat_by_hidden_level.items())
             for line in hidden_lines_note(level, f"{repeat} -v"):

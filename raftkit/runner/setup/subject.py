@@ -4,6 +4,7 @@ import os
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from typing import Protocol
 
 from raftkit.contract import default_implementation, locate, name_for_tests
 from raftkit.errors import RaftkitError
@@ -49,7 +50,14 @@ def require_utf8_paths(named: str, tests: Sequence[Test] = ()) -> None:
             ) from None
 
 
-def scope_for(mode: RunMode, tests: Sequence[Test] = ()) -> SourceScope:
+class _HasClerks(Protocol):
+    """A test, or a run of one."""
+
+    @property
+    def clerks(self) -> int: ...
+
+
+def scope_for(mode: RunMode, tests: Sequence[_HasClerks] = ()) -> SourceScope:
     """Return how a run of these tests reads the implementation."""
     return SourceScope(isolate=mode.isolate, with_service=len({test.clerks > 0 for test in tests}) > 1)
 

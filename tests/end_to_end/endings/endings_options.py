@@ -12,8 +12,12 @@ WITHOUT_EFFECT = {
         "--check-determinism --no-held-calls"
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
+    "It is -x, which is drawn, with a count of its own.": "--maxfail",
+    "It makes no run.": "--collect-only",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",
-    "It changes only what is shown or kept.": "--quiet --verbose --color --page --keep --archive --trace --log-level",
+    "It changes only what is shown or kept.": (
+        "--quiet --verbose --color --durations --page --keep --archive --trace --log-level"
+    ),
     "It changes only where the runs are made.": "--dask",
     "The command then goes on until the user ends it.": "--watch --loop -s",
 }

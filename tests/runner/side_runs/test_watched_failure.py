@@ -220,7 +220,7 @@ def test_every_short_failure_is_watched_whichever_worker_has_run_it(tmp_path: Pa
 
 PASSES = f"""
 import sys
-import raftkit.pytest_plugin._worker, raftkit.runner.child.main
+import raftkit.pytest_plugin.worker, raftkit.runner.child.main
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
-from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import find_tests, suites_dir

@@ -1,0 +1,73 @@
+"""Lets pytest-xdist use forks of the command's process as its workers, so that they need not import anything again.
+
+pytest-xdist starts workers through execnet. execnet starts a new Python, which reads its program from standard input. A
+fork can do the same. The forks are made before pytest starts, because a process with threads cannot fork safely. So a
+worker that replaces a dead one is a new Python, as usual.
+"""
+
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from typing import Any
+
+from execnet import gateway_io
+from execnet.gateway_base import Popen2IO, get_execmodel
+
+from raftkit.runner.child.client import prestarted
+from raftkit.support.processes.fork import Fork, can_fork
+
+
+class _ForkedWorker(Popen2IO):
+    """A fork and its pipes, with the methods that execnet expects of a process that it has started."""
+
+    def __init__(self) -> None:
+        their_input, our_output = os.pipe()
+        our_input, their_output = os.pipe()
+        self._fork = Fork(_serve_execnet, streams={0: their_input, 1: their_output})
+        os.close(their_input)
+        os.close(their_output)
+        output_file = open(our_output, "wb")  # noqa: SIM115 — execnet closes it
+        input_file = open(our_input, "rb")  # noqa: SIM115
+        super().__init__(output_file, input_file, get_execmodel("thread"))
+
+    def wait(self) -> int:
+        return self._fork.wait()
+
+    def kill(self) -> None:
+        self._fork.kill()
+
+    def kill_and_wait(self) -> None:
+        self.kill()
+        self.wait()
+
+
+def _serve_execnet() -> None:
+    """In the fork, do what ``python -c`` does in a worker that execnet has started."""
+    # The old objects belong to the command's terminal, and may have buffered some of its data.
+    sys.stdin = open(0, closefd=False)  # noqa: SIM115
+    sys.stdout = open(1, "w", closefd=False)  # noqa: SIM115
+    # The worker's runner child is a fork too, so it must be made before execnet starts a thread.
+    with prestarted(1):
+        exec(gateway_io.popen_bootstrapline, {})
+
+
+@contextmanager
+def forked_workers(count: int) -> Iterator[None]:
+    """Fork workers, and let execnet take them during the block. It has no hook for that, so we patch it."""
+    start_new_python = gateway_io.create_io
+    unused_workers: list[_ForkedWorker] = []
+
+    def take_worker(*arguments: Any, **options: Any) -> Any:
+        if unused_workers:
+            return unused_workers.pop()
+        return start_new_python(*arguments, **options)
+
+    with ExitStack() as stack:
+        while can_fork() and len(unused_workers) < count:
+            worker = _ForkedWorker()
+            unused_workers.append(worker)
+            stack.callback(worker.kill_and_wait)
+        stack.callback(setattr, gateway_io, "create_io", start_new_python)
+        gateway_io.create_io = take_worker
+        yield

@@ -1,0 +1,106 @@
+"""The command that tests harder, after ``raftkit test`` has passed."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from raftkit.course.names import service_part
+from raftkit.model import KV, STORM, Clock, DiskModel
+from raftkit.report.reported_result import A_WHILE, next_line
+from raftkit.support.option_values import seeds_text
+
+if TYPE_CHECKING:
+    from raftkit.commands.test.options import Options
+    from raftkit.suite import Test
+
+
+def next_step(options: Options, implementation: str, *, has_disk_tests: bool = False) -> str:
+    """Return the line with that command: storms that were left out, power losses, Go's races, or else many seeds.
+
+    ``has_disk_tests`` says whether the run had tests of the suite ``disk``.
+    """
+    from raftkit.runs.options import run_options
+
+    if line := _service_left_out(options) or _storms_left_out(options, implementation):
+        return line
+    same = [*options.names, *options.filter_options, "--impl", implementation]
+    if has_disk_tests and _lacks_power_losses(options, implementation):
+        with_power = run_options(options.limits, replace(options.mode, disk=DiskModel.POWER))
+        return next_line("power losses", ["test", *same, *with_power])
+    if _lacks_races(options, implementation):
+        with_races = run_options(options.limits, replace(options.mode, race=True))
+        return next_line("data races", ["test", *same, *with_races])
+    if options.mode.clock is Clock.REAL:  # stress has no real clock
+        seeds = ["--seeds", f"1..{10 * len(options.seeds)}"]
+        return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
+    return next_line("many seeds", ["stress", *same, *run_options(options.limits, options.mode), *A_WHILE])
+
+
+def _lacks_power_losses(options: Options, implementation: str) -> bool:
+    from raftkit.runs.batch.plan.offered_parts import lacks_power_losses  # most runs need nothing of batches
+
+    return lacks_power_losses(implementation, options.mode)
+
+
+def _lacks_races(options: Options, implementation: str) -> bool:
+    """Whether a Go lab has run without ``--race``. Its course asks for that in every part."""
+    from raftkit.contract import locate
+    from raftkit.runner.setup.left_out import can_seek_races
+    from raftkit.support.paths import impls_dir
+
+    location = locate(implementation, impls=impls_dir())
+    return location.language.is_package and not options.mode.race and can_seek_races(location, options.mode)
+
+
+def _service_left_out(options: Options) -> str:
+    """Return a line that says how to test the user's key/value service, after all tests of its Raft have passed."""
+    from raftkit.contract import has_own_service, locate, name_for_tests
+    from raftkit.errors import ContractError
+    from raftkit.runs.options import run_options
+    from raftkit.support.paths import impls_dir
+
+    if options.names or not options.storms_last:
+        return ""
+    try:
+        named = name_for_tests(options.implementation, service=True)
+        if not has_own_service(locate(named, impls=impls_dir(), service=True)):
+            return ""
+    except ContractError:  # there is none, or there are several
+        return ""
+    command = ["test", KV, "--impl", named, *run_options(options.limits, options.mode)]
+    return next_line("the key/value service", command)
+
+
+def _storms_left_out(options: Options, implementation: str) -> str:
+    """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
+    from raftkit.contract import edition_of, locate
+    from raftkit.runner.setup.left_out import tests_for
+    from raftkit.runs.options import run_options
+    from raftkit.runs.test_session.plan import storm_seeds
+    from raftkit.suite import PARTS, find_tests, part_named, suites_dir
+    from raftkit.support.paths import impls_dir
+
+    parts = {"" if service_part(name) else part_named(name) for name in options.names or PARTS}
+    if options.storms_last or options.name_filter is not None or STORM in map(str.lower, options.names):
+        return ""
+    if max(parts) < "2B":  # every storm builds on it, and reading the storms takes time
+        return ""
+    storms = find_tests([STORM], suites_dir=suites_dir())
+    possible, _ = tests_for(edition_of(locate(implementation, impls=impls_dir())), storms)
+    fitting = [test.id for test in possible if _builds_on(test) <= max(parts)]
+    if not fitting:
+        return ""
+    command = [
+        *("test", *([STORM] if len(fitting) == len(possible) else fitting)),
+        *("--impl", implementation, "--seeds", seeds_text(storm_seeds(options.seeds))),
+        *run_options(options.limits, options.mode),
+    ]
+    return next_line("the chaos tests", command)
+
+
+def _builds_on(test: Test) -> str:
+    """The part of the lab that a storm takes for granted."""
+    if test.takes_snapshots:
+        return "2D"
+    return "2C" if "crash" in test.step_names else "2B"

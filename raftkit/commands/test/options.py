@@ -1,0 +1,89 @@
+"""The parsed options of ``raftkit test``, and the settings that follow from them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from raftkit.course.name_filter import NameFilter
+from raftkit.model import Limits, RunMode
+from raftkit.runs.test_session.settings import Settings
+from raftkit.support.paths import impls_dir, new_run_folder
+
+if TYPE_CHECKING:
+    from raftkit.runs.open_failures import FailedRuns
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Options:
+    """The command line, parsed and checked.
+
+    Attributes:
+        names: The arguments, which name tests, such as ["2A", "my.yaml"].
+        storms_last: Whether the user wants all tests. Then the lab's come first, and the chaos tests (*storms* and
+            named scenarios) run only if those pass.
+        implementation: The value of ``--impl``, or None for the implementation in the current folder.
+        jobs: The number of workers, or None to let raftkit choose.
+        name_filter: The condition of ``-k``, ``-run`` and ``--profile`` on a test's id and title.
+        filter_options: The options from which ``name_filter`` was made, for commands that raftkit suggests.
+        max_failures: The number of failures after which no further test starts, or 0 for no limit.
+        durations: How many of the slowest runs to list: 0 for all, and None for no list.
+        repeat: The earlier failures that ``--last-failed`` or ``--watch`` runs again, in the place of ``seeds``.
+        is_watching: Whether ``repeat`` comes from ``--watch``.
+    """
+
+    names: list[str]
+    storms_last: bool = False
+    implementation: str | None
+    seeds: list[int]
+    limits: Limits
+    jobs: int | None
+    trace_dir: Path | None = None
+    json: Path | None = None
+    junit: Path | None = None
+    name_filter: NameFilter | None = None
+    filter_options: tuple[str, ...] = ()
+    max_failures: int = 0
+    durations: int | None = None
+    check_determinism: bool = False
+    mode: RunMode = field(default_factory=RunMode)
+    quiet: bool = False
+    verbose: bool = False
+    repeat: FailedRuns | None = None
+    is_watching: bool = False
+
+    def make_settings(self, implementation: str) -> Settings:
+        """Return the settings of a session that begins now, for the implementation that has been found."""
+        from raftkit.contract import locate
+
+        # Usually only one of several similar failures is examined, because `raftkit why` can do the others later. But a
+        # program that reads a report cannot call `why`, and -v prints each failure right after its log.
+        needs_every_line = bool(self.json or self.junit or self.verbose)
+        # `--oracles all` asks for further runs after pytest. It must not change the first run or its repeat command.
+        first_run_mode = replace(self.mode, checks_rules=False)
+        return Settings(
+            implementation=implementation,
+            title=implementation,
+            spec=locate(implementation, impls=impls_dir(), cwd=Path.cwd()).spec,
+            folder=new_run_folder(self.seeds[0]).absolute(),
+            limits=self.limits,
+            trace_dir=_absolute(self.trace_dir),
+            json=_absolute(self.json),
+            live_logs=self.verbose,
+            mode=first_run_mode,
+            check_determinism=self.check_determinism,
+            examines_later=not needs_every_line,
+        )
+
+    @property
+    def checks_fields(self) -> bool:
+        """Whether runs that pass are made again, to check the servers' fields.
+
+        ``--oracles all`` checks all of them. Whoever asks for all tests wants no quick answer, and gets a sample.
+        """
+        return self.mode.checks_rules or self.storms_last
+
+
+def _absolute(path: Path | None) -> Path | None:
+    return None if path is None else path.absolute()

@@ -1,0 +1,87 @@
+"""Starts pytest for ``raftkit test``.
+
+pytest's arguments only choose its plugins and the number of workers. The settings and the plan go as values, through
+``Handover``. pytest then calls the hooks in ``raftkit/pytest_plugin/__init__.py``.
+"""
+
+import importlib
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from raftkit.commands.test.environment import UNUSED_PLUGINS, without_user_pytest_config
+from raftkit.commands.test.reporter import Reporter
+from raftkit.pytest_plugin.controller import controller_of
+from raftkit.pytest_plugin.handover import Handover
+from raftkit.runner.child.client import prestarted
+from raftkit.runner.child.main import load_harness
+from raftkit.runner.child.process import can_copy
+from raftkit.runs.test_session.plan import SessionPlan
+from raftkit.runs.test_session.results import SessionResults
+from raftkit.runs.test_session.settings import Settings
+from raftkit.support.exit_codes import Exit
+
+
+def run_pytest(
+    settings: Settings, plan: SessionPlan, reporter: Reporter, *, jobs: int, max_failures: int
+) -> tuple[int, SessionResults | None]:
+    """Make the runs of the plan. Return pytest's exit status, and the results if it has come so far."""
+    preload_modules(jobs)
+    handover = Handover(settings, plan)
+    was_interrupted = False
+    with _pytest_processes(jobs):
+        try:
+            status = int(pytest.main(_pytest_arguments(jobs, max_failures), plugins=[handover, reporter]))
+        except KeyboardInterrupt:
+            # pytest handles one Ctrl-C during its session, but not a second, and none before or after the session.
+            status = Exit.INTERRUPTED
+            was_interrupted = True
+
+        controller = controller_of(handover.config) if handover.config else None
+        if controller is None:
+            return status, None
+        if was_interrupted:
+            controller.close(is_interrupted=True)
+        return status, controller.results
+
+
+def preload_modules(jobs: int) -> None:
+    """Import what workers and runner children need. They are forks of this process, so each would do it again."""
+    if can_copy():
+        load_harness()
+    importlib.import_module("raftkit.pytest_plugin.collection")
+    if jobs > 1:
+        importlib.import_module("xdist.plugin")
+        importlib.import_module("xdist.remote")
+
+
+@contextmanager
+def _pytest_processes(jobs: int) -> Iterator[None]:
+    """Fork the processes that pytest will need, which is safe only before it starts a thread."""
+    if jobs == 1:
+        # This process is the only worker. Its runner child is forked first, and so keeps the user's environment.
+        with prestarted(1), without_user_pytest_config():
+            yield
+    else:
+        from raftkit.commands.test.forked_workers import forked_workers  # slow to import
+
+        # Each worker runs pytest, and so must be forked within pytest's environment.
+        with without_user_pytest_config(), forked_workers(jobs):
+            yield
+
+
+def _pytest_arguments(jobs: int, max_failures: int) -> list[str]:
+    # The user's pytest.ini and conftest.py are about their own tests, and must not change these.
+    arguments = ["-c", os.devnull, "--noconftest"]
+    # To rewrite assertions, pytest would read the file lists of all installed packages.
+    arguments += ["--assert=plain"]
+    arguments += ["-p", "raftkit.pytest_plugin"]
+    for plugin in UNUSED_PLUGINS:
+        arguments += ["-p", f"no:{plugin}"]
+    if jobs > 1:
+        arguments += ["-p", "xdist.plugin", "-n", str(jobs), "--dist", "load"]
+    if max_failures:
+        arguments.append(f"--maxfail={max_failures}")
+    return arguments

@@ -1,0 +1,87 @@
+"""A session of ``raftkit test``: choose the runs, let pytest make them, explain failures, and print the last screen."""
+
+from functools import partial
+
+from raftkit.commands.test.follow_up import follow_up
+from raftkit.commands.test.last_failed import remember_failed
+from raftkit.commands.test.next_step import next_step
+from raftkit.commands.test.options import Options
+from raftkit.commands.test.pytest_run import run_pytest
+from raftkit.commands.test.reporter import Reporter
+from raftkit.commands.test.selection import Selection, count_jobs, make_plan, select_tests
+from raftkit.contract import locate
+from raftkit.model import DISK
+from raftkit.report.screen.terminal import print_error
+from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt, interrupt_on_signals
+from raftkit.runs.open_failures import next_after_repeat
+from raftkit.runs.test_session.results import SessionResults
+from raftkit.support.exit_codes import Exit
+from raftkit.support.paths import impls_dir
+from raftkit.support.text import sanitize_lines
+
+
+def run_session(options: Options) -> int:
+    """Run the tests and return the exit code.
+
+    Raises:
+        SuiteError: A name means nothing, or a suite is not well formed.
+        ContractError: There is no such implementation.
+    """
+    with interrupt_on_signals():
+        selection = select_tests(options)
+        if not selection.tests:
+            print_error(selection.left_out_note or "no test matches")
+            return Exit.NOTHING
+        plan = make_plan(options, selection.tests)
+        jobs = count_jobs(options, plan)
+        reporter = Reporter(options, selection, plan)
+        reporter.print_first_lines()
+
+        settings = options.make_settings(selection.implementation)
+        pytest_status, results = run_pytest(
+            settings, plan, reporter, jobs=jobs, max_failures=options.max_failures
+        )
+        if results is None:
+            # pytest has failed, or was interrupted, before it began its session.
+            return pytest_status or Exit.NOTHING
+
+        if options.junit:
+            from raftkit.commands.test.junit import junit_report
+
+            results.final_reports.add(options.junit, partial(junit_report, results, selection.tests))
+        try:
+            follow_up(options, selection.tests, results, reporter, jobs)
+        finally:
+            # The verdicts are complete, so Ctrl-C could only cost the reports and the last screen.
+            with defer_interrupt(lambda: None):
+                _conclude(options, selection, results, reporter)
+        return results.outcome.ending.exit_code
+
+
+def _conclude(options: Options, selection: Selection, results: SessionResults, reporter: Reporter) -> None:
+    """Remember the failures for ``--last-failed``, write the final reports, and print the last screen."""
+    remember_failed(options, selection.implementation, selection.tests, results)
+    # A report that cannot be written changes the verdict, so the reports come before the screen.
+    results.final_reports.write()
+    reporter.print_last_screen(results, suggest_next_step=partial(_next_step, options, selection))
+    if results.outcome.refusal:
+        _show_refusal(results.outcome.refusal, selection.implementation)
+    # A closed output changes the verdict too. This writes nothing unless that has happened just now.
+    results.final_reports.write()
+
+
+def _next_step(options: Options, selection: Selection) -> str:
+    """Return the line that says what to run after a pass."""
+    if options.is_watching:
+        return ""  # the watch goes on with all tests by itself
+    if options.repeat:
+        return next_after_repeat("test", options.repeat)
+    has_disk_tests = any(test.part == DISK for test in selection.tests)
+    return next_step(options, selection.implementation, has_disk_tests=has_disk_tests)
+
+
+def _show_refusal(reason: str, implementation: str) -> None:
+    from raftkit.report.files.github import publish_refusal
+
+    publish_refusal(reason, str(locate(implementation, impls=impls_dir()).path))
+    print_error(sanitize_lines(reason))

@@ -1,0 +1,62 @@
+"""The seeds and the folder of a plain pytest session.
+
+They depend on chance, the clock and pytest's cache, so the controller chooses them once for all workers. It must do so
+in every project, because workers start before anybody knows whether they will meet a suite.
+"""
+
+from dataclasses import dataclass
+
+import pytest
+
+from raftkit.pytest_plugin.failed_seeds import FailedSeeds, load_failed_seeds, newest_seed
+from raftkit.pytest_plugin.option_values import given_seeds
+from raftkit.support.option_values import draw_seed, seeds_phrase
+from raftkit.support.paths import new_run_folder
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SharedChoices:
+    """The controller's choices. They have only built-in types, so that pytest-xdist can send them as they are.
+
+    Attributes:
+        seeds: The seeds of each test that is not in ``failed_seeds``.
+        failed_seeds: The earlier failures that this session repeats with their own seeds.
+        folder: The absolute path of the session's folder.
+    """
+
+    seeds: list[int]
+    failed_seeds: FailedSeeds
+    folder: str
+
+    def describe_seeds(self) -> str:
+        """Return the seeds for pytest's header, such as "seed 7"."""
+        for seeds_by_name in self.failed_seeds.values():
+            if not set(seeds_by_name.values()) <= set(self.seeds):
+                return f"{seeds_phrase(self.seeds)}, or the seed with which a test has failed"
+        return seeds_phrase(self.seeds)
+
+
+def make_choices(config: pytest.Config) -> SharedChoices:
+    """Choose the seeds and the folder.
+
+    Raises:
+        pytest.UsageError: ``--seed`` or ``--seeds`` has a wrong value.
+    """
+    seeds = given_seeds(config)
+    failed_seeds: FailedSeeds = {}
+    if not seeds and _repeats_failures(config):
+        failed_seeds = load_failed_seeds(config)
+    if failed_seeds and config.getoption("lf", False):
+        # After a failure by the total limit, pytest knows of no failed item, and so runs all of them again. To reach
+        # the limit again, they all need the old seed.
+        seeds = [newest_seed(failed_seeds)]
+    if not seeds:
+        seeds = [draw_seed()]
+
+    folder = config.invocation_params.dir / new_run_folder(seeds[0])
+    return SharedChoices(seeds=seeds, failed_seeds=failed_seeds, folder=str(folder))
+
+
+def _repeats_failures(config: pytest.Config) -> bool:
+    """Whether ``--last-failed``, ``--failed-first`` or ``--stepwise`` is given."""
+    return any(config.getoption(name, False) for name in ("lf", "failedfirst", "stepwise"))

@@ -1,0 +1,147 @@
+"""Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from raftkit.course.names import names_of
+from raftkit.errors import SuiteError
+from raftkit.pytest_plugin.failed_seeds import key_of_test
+from raftkit.pytest_plugin.handover import choices_of, plan_from_command
+from raftkit.pytest_plugin.items import SuiteItem
+from raftkit.pytest_plugin.messages import ItemsCollected
+from raftkit.pytest_plugin.options import has_storms_last
+from raftkit.pytest_plugin.start_order import start_order
+from raftkit.pytest_plugin.worker import worker_of
+from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key, seeds_of_test
+from raftkit.suite import Test, load_suite
+
+# --- raftkit test ---
+
+
+class PlanCollector(pytest.Collector):
+    """The collector of ``raftkit test``. It makes an item of each run in the plan, and reads no file."""
+
+    def __init__(self, *, plan: SessionPlan, **kwargs: Any) -> None:
+        super().__init__(**kwargs)
+        self._plan = plan
+
+    def collect(self) -> Iterator[SuiteItem]:
+        """Yield the items in the order of the plan."""
+        # Two suites may have a test of the same name, but the folders of their runs always differ.
+        for run, folder in zip(self._plan.runs, self._plan.folders, strict=True):
+            yield SuiteItem.from_parent(self, name=folder, run=run)
+
+
+def collect_plan(session: pytest.Session, plan: SessionPlan) -> None:
+    """Fill the session with the plan's items. These are the duties that pytest's ``pytest_collection`` hook lists."""
+    collector = PlanCollector.from_parent(session, name="plan", plan=plan)
+    session.items = list(collector.collect())
+    session.testscollected = len(session.items)
+    session.config.hook.pytest_collection_finish(session=session)
+
+
+# --- plain pytest ---
+
+
+class SuiteFile(pytest.File):
+    """A suite that plain pytest has found."""
+
+    def collect(self) -> Iterator[SuiteItem]:
+        """Yield an item for each test and seed."""
+        worker_of(self.config).start_child()
+        for test in load_suite(str(self.path)).tests:
+            names_in_all_editions = names_of(test.id)
+            for run in self._runs_of(test):
+                item = SuiteItem.from_parent(self, name=run.name, run=run)
+                item.extra_keyword_matches.update(names_in_all_editions)  # for `pytest -k 3B`
+                yield item
+
+    def _runs_of(self, test: Test) -> Iterator[SessionRun]:
+        suite = str(self.path)
+        choices = choices_of(self.config)
+        storms_last = has_storms_last(self.config)
+
+        failed_seeds = choices.failed_seeds.get(key_of_test(self.config, suite, test.id))
+        if failed_seeds:
+            # `TestX` and `TestX[7]` may both have failed with seed 7, in two sessions. That is only one run.
+            has_seed_in_name = {seed: name != test.id for name, seed in failed_seeds.items()}
+        else:
+            seeds = seeds_of_test(test, choices.seeds, storms_last=storms_last)
+            has_seed_in_name = dict.fromkeys(seeds, len(seeds) > 1)
+
+        for seed in has_seed_in_name:
+            yield SessionRun.of(
+                test, suite=suite, seed=seed, has_seed_in_name=has_seed_in_name[seed], storms_last=storms_last
+            )
+
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException]) -> Any:  # type: ignore[override]
+        """Show a mistake in the suite, or in an option, without a traceback."""
+        if isinstance(excinfo.value, SuiteError):
+            return f"{excinfo.value}\n\n{_HOW_TO_SKIP}"
+        if isinstance(excinfo.value, pytest.UsageError):
+            return str(excinfo.value)
+        return super().repr_failure(excinfo)
+
+
+_HOW_TO_SKIP = "raftkit has read this file as a suite. If it is none, use --ignore FILE, or -p no:raftkit."
+
+
+def sort_items(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Put raftkit's items after all others, seed by seed. ``raftkit test`` sorts its plan by the same key."""
+    our_items = [item for item in items if isinstance(item, SuiteItem)]
+    other_items = [item for item in items if not isinstance(item, SuiteItem)]
+    key = result_order_key(choices_of(config).seeds)
+    our_items.sort(key=lambda item: key(item.run))
+    items[:] = other_items + our_items
+
+
+def _plan_of_items(config: pytest.Config, items: list[SuiteItem]) -> SessionPlan:
+    runs = [item.run for item in items]
+    choices = choices_of(config)
+    seeds = choices.seeds
+    if choices.failed_seeds:
+        # It depends on pytest's selection which of the failures are repeated, and so which seeds are used.
+        seeds = list(dict.fromkeys(run.seed for run in runs))
+    return SessionPlan.of(runs, seeds)
+
+
+# --- both ---
+
+
+def assign_positions(session: pytest.Session) -> None:
+    """Number the final items, tell the controller about them, and put them in the order in which they start."""
+    config = session.config
+    indexes = []
+    items = []
+    for index, item in enumerate(session.items):
+        if isinstance(item, SuiteItem):
+            indexes.append(index)
+            items.append(item)
+    # `--failed-first` may have moved a run to the front that would wait there forever.
+    items.sort(key=lambda item: item.run.waits)
+    for position, item in enumerate(items):
+        item.position = position
+
+    worker = worker_of(config)
+    node_ids = [item.nodeid for item in items]
+    command_plan = plan_from_command(config)
+    if command_plan is None:
+        worker.plan = _plan_of_items(config, items)
+        worker.send(ItemsCollected(node_ids=node_ids, plan=worker.plan))
+    else:
+        worker.plan = command_plan
+        worker.send(ItemsCollected(node_ids=node_ids, plan=None))
+
+    if hasattr(config, "workerinput"):
+        items = _in_start_order(items, config.workerinput["workercount"])
+    for index, item in zip(indexes, items, strict=True):
+        session.items[index] = item
+
+
+def _in_start_order(items: list[SuiteItem], worker_count: int) -> list[SuiteItem]:
+    first_items = [item for item in items if not item.run.waits]
+    waiting_items = [item for item in items if item.run.waits]
+    positions = start_order([item.run.cost for item in first_items], worker_count)
+    return [first_items[position] for position in positions] + waiting_items

@@ -1,0 +1,139 @@
+"""Turns the values of plain pytest's options into the settings of a session."""
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+import pytest
+from msgspec import UNSET
+
+from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model.log_levels import LogLevel, parse_log_level
+from raftkit.pytest_plugin.options import given_value
+from raftkit.runs.options import USUAL_LIMITS
+from raftkit.runs.test_session.settings import Settings
+from raftkit.support.option_values import nanoseconds, parse_duration, parse_seeds, parse_size
+from raftkit.support.paths import impls_dir
+
+_Value = TypeVar("_Value")
+
+
+def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
+    """Make the settings that the options ask for.
+
+    Raises:
+        pytest.UsageError: A value is not accepted; the message says what is.
+    """
+    # Under pytest-xdist, projects without suites load this module too, and these imports are slow.
+    from raftkit.contract import default_implementation, locate, title_of, with_tested_subclass
+    from raftkit.errors import ContractError
+
+    start_folder = config.invocation_params.dir
+    given_implementation = given_value(config, "--impl") or _impl_of_the_project(config)
+    try:
+        implementation = given_implementation or default_implementation(start_folder)
+        location = locate(implementation, impls=impls_dir(), cwd=start_folder)
+    except ContractError as error:
+        raise pytest.UsageError(str(error)) from None
+
+    title = given_implementation or title_of(implementation)
+    return Settings(
+        implementation=implementation,
+        title=with_tested_subclass(title, location.spec),
+        spec=location.spec,
+        folder=session_folder,
+        limits=_limits(config),
+        trace_dir=_path(config, "--trace-dir"),
+        json=_path(config, "--result-json"),
+        live_logs=bool(given_value(config, "--live-logs")),
+        mode=_mode(config),
+        check_determinism=bool(given_value(config, "--check-determinism")),
+        examines_later=bool(given_value(config, "--watch-later")),
+    )
+
+
+def _mode(config: pytest.Config) -> RunMode:
+    return RunMode(
+        isolate=bool(given_value(config, "--isolate")),
+        apart=bool(given_value(config, "--apart")),
+        oracles=OracleSet(given_value(config, "--oracles") or OracleSet.ALL),
+        preempt=bool(given_value(config, "--preempt")),
+        holds_calls=not given_value(config, "--no-held-calls"),
+        race=bool(given_value(config, "--race")),
+        clock=Clock(given_value(config, "--clock") or Clock.VIRTUAL),
+        schedule=given_value(config, "--schedule") or SCHEDULE,
+        fail_on_remarks=bool(given_value(config, "--fail-on-remarks")),
+        disk=DiskModel(given_value(config, "--disk") or DiskModel.KILL),
+        clock_factor=_clock_factor(given_value(config, "--clock-factor")),
+        log_level=_log_level(config),
+    )
+
+
+def _log_level(config: pytest.Config) -> LogLevel:
+    """Return the value of pytest's own ``--log-level``. Its logging plugin cannot reach into a runner child."""
+    text = config.getoption("log_level", None)
+    if text is None:
+        return UNSET
+    return _parse("--log-level", parse_log_level, text)
+
+
+def _impl_of_the_project(config: pytest.Config) -> str:
+    """Return the value of an ``--impl`` that a conftest.py has declared, if the user has typed a path there.
+
+    Otherwise the suites would pass with the reference, while the user believes that their own Raft was tested.
+    """
+    value = config.getoption("--impl", None)
+    is_typed = any(str(argument).startswith("--impl") for argument in config.invocation_params.args)
+    if is_typed and isinstance(value, str) and Path(value).exists():
+        return value
+    return ""
+
+
+def _clock_factor(factor: int | None) -> int:
+    if factor is None:
+        return 1
+    if not 1 <= factor <= LARGEST_CLOCK_FACTOR:
+        raise pytest.UsageError(f"--clock-factor: {factor} is not between 1 and {LARGEST_CLOCK_FACTOR}")
+    return factor
+
+
+def _limits(config: pytest.Config) -> Limits:
+    def value(name: str, parse: Callable[[str], _Value]) -> _Value:
+        text = given_value(config, name)
+        if text is None:
+            text = USUAL_LIMITS[name]
+        return _parse(name, parse, text)
+
+    return Limits(
+        test_ns=nanoseconds(value("--test-limit", parse_duration)),
+        total_ns=nanoseconds(value("--total-limit", parse_duration)),
+        cpu_seconds=value("--cpu-limit", parse_duration),
+        memory_bytes=value("--memory-limit", parse_size),
+    )
+
+
+def _path(config: pytest.Config, name: str) -> Path | None:
+    text: str | None = given_value(config, name)
+    return None if text is None else config.invocation_params.dir / text
+
+
+def given_seeds(config: pytest.Config) -> list[int]:
+    """Return the seeds of ``--seed`` or ``--seeds``, or an empty list.
+
+    Raises:
+        pytest.UsageError: A value is not accepted; the message says what is.
+    """
+    if given_value(config, "--seed") is not None and given_value(config, "--seeds") is not None:
+        raise pytest.UsageError("use only one of --seed and --seeds")
+    for name in ("--seed", "--seeds"):
+        text = given_value(config, name)
+        if text:
+            return _parse(name, parse_seeds, text)
+    return []
+
+
+def _parse(name: str, parse: Callable[[str], _Value], text: str) -> _Value:
+    try:
+        return parse(text)
+    except ValueError as error:
+        raise pytest.UsageError(f"{name}: {error}") from None

@@ -1,0 +1,98 @@
+"""The files that are written while tests run, so that a kill loses nothing: drafts of the report, and failures."""
+
+import time
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from raftkit.report.reported_result import ReportedResult
+from raftkit.runner.repeating.recipe import Recipe
+from raftkit.runs.after_verdict import DRAWING, failed_work
+from raftkit.runs.past.failure_folder import write_failure_folder
+from raftkit.runs.past.history import RUN_FILE
+from raftkit.runs.past.store import RunWriter
+from raftkit.support.files import AtomicFile
+from raftkit.support.machine_faults import fault_of
+from raftkit.support.paths import RESULT_FILE, relative_path
+
+LONG_BYTES = 1 << 18
+"""A longer report, which has some hundreds of results, is not written after each of them."""
+PAUSE_FACTOR = 10.0
+"""After a long report, no draft is written for so many times as long as that one took."""
+
+
+class ResultFiles:
+    """Writes into the session's folder. A file that cannot be written becomes a warning, and the session goes on."""
+
+    def __init__(self, folder: Path, json_path: Path | None) -> None:
+        """Create the session's folder, and check the file of ``--json``.
+
+        Raises:
+            OSError: The file of ``--json`` cannot be written.
+        """
+        self._folder = folder
+        self._next_draft_time = 0.0
+        self._draft_files: list[AtomicFile] = []
+        self.warnings: list[str] = []
+
+        if json_path is not None:
+            self._add_json_file(AtomicFile(json_path))
+        try:
+            RunWriter(folder).open()
+        except OSError as error:
+            self.warnings.append(
+                f"the folder for this run cannot be made: {relative_path(str(folder))}: {error.strerror}"
+            )
+        else:
+            self._draft_files.append(AtomicFile(folder / RUN_FILE))
+
+    def _add_json_file(self, file: AtomicFile) -> None:
+        try:
+            file.check()
+        except OSError as error:
+            # A full disk is not the user's mistake. The first write reports it.
+            if not fault_of(error):
+                raise
+        # A pipe can take a report only once, so it gets no drafts.
+        if not file.is_special:
+            self._draft_files.append(file)
+
+    def write_draft(self, make_report: Callable[[], bytes], *, may_skip: bool = True) -> None:
+        """Write the report as it stands.
+
+        A session of many thousand runs would spend its time on this. So a long report is written only now and then, and
+        a kill may lose the last few results.
+        """
+        start_time = time.monotonic()
+        if may_skip and start_time < self._next_draft_time:
+            return
+        report = make_report()
+        for file in self._draft_files:
+            self._write_or_warn(file.path, partial(file.write, report))
+
+        self._next_draft_time = 0.0
+        if len(report) > LONG_BYTES:
+            seconds = time.monotonic() - start_time
+            self._next_draft_time = start_time + PAUSE_FACTOR * seconds
+
+    def write_failure(self, record: ReportedResult, recipe: Recipe) -> None:
+        """Write the result and the recipe of a run that did not pass, beside its trace."""
+        folder = self._folder / record.folder
+        self._write_or_warn(folder / RESULT_FILE, partial(write_failure_folder, folder, record, recipe))
+
+    def draw_timeline(self, record: ReportedResult) -> None:
+        """Write the timeline of a failure into its folder. Ctrl-C must end the whole session, so it is not caught."""
+        from raftkit.runs.batch.record.run_folder import write_timeline  # only failures need it
+
+        try:
+            write_timeline(self._folder / record.folder)
+        except Exception as error:
+            self.warnings.append(failed_work(DRAWING, error))
+
+    def _write_or_warn(self, path: Path, write: Callable[[], None]) -> None:
+        try:
+            write()
+        except OSError as error:
+            warning = f"results could not be written to {relative_path(str(path))}: {error.strerror}"
+            if warning not in self.warnings:
+                self.warnings.append(warning)

@@ -1,0 +1,104 @@
+"""Gathers the facts that decide the verdict of a whole session."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
+
+from raftkit.model import SideFailure
+from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
+from raftkit.report.ending import CommandEnding
+from raftkit.report.excused_parts import ExcusedParts
+from raftkit.report.screen.terminal import is_silenced
+from raftkit.runs.batch.tally.side_failures import reported_side_failure
+from raftkit.runs.test_session.ledger import Ledger
+from raftkit.runs.test_session.settings import Settings
+
+if TYPE_CHECKING:
+    from raftkit.runs.batch.tally.findings import Findings
+
+
+@dataclass(kw_only=True)
+class SessionOutcome:
+    """The results of the runs, and everything else that decides how the session ends.
+
+    Attributes:
+        started: The time at which the session began, on the monotonic clock.
+        lost_reports: A sentence for each report that could not be written. ``ReportFiles`` appends to this list.
+        troubles: A sentence for each other reason why the results cannot be trusted.
+        refusal: The reason why the implementation cannot be loaded, or an empty string.
+        findings: The findings in runs that passed. None unless ``raftkit test`` has checked their fields.
+        was_signalled: Whether Ctrl-C or another signal has ended the runs.
+        is_closed: Whether no further result will come.
+    """
+
+    ledger: Ledger
+    settings: Settings
+    started: float
+    lost_reports: list[str]
+    troubles: list[str] = field(default_factory=list)
+    refusal: str = ""
+    findings: Findings | None = None
+    was_signalled: bool = False
+    is_closed: bool = False
+
+    @property
+    def ending(self) -> CommandEnding:
+        """The session's verdict and counts, as they stand now."""
+        side_failure = None
+        if self.side_failure:
+            side_failure = reported_side_failure(
+                self.side_failure, self.settings.implementation, self.settings.mode
+            )
+        has_finding = bool(self.findings and self.findings.first_runs)
+        ending_of_runs = CommandEnding.of(self.ledger.known.values(), planned=len(self.ledger.plan.runs))
+        return replace(
+            ending_of_runs,
+            fails_on_finding=self.settings.mode.fail_on_remarks and has_finding,
+            side_failure=side_failure,
+            excused_parts=self._excused_parts(),
+            troubles=self.all_troubles,
+            refusal=self.refusal,
+            was_signalled=self.was_signalled,
+            has_lost_output=is_silenced(sys.stdout),
+            is_under_way=not self.is_closed,
+        )
+
+    @property
+    def all_troubles(self) -> tuple[str, ...]:
+        """A sentence for each reason why the session cannot pass, even if all of its runs have."""
+        check_errors = self.findings.errors if self.findings else []
+        return (*self.troubles, *check_errors, *self.lost_reports)
+
+    @property
+    def side_failure(self) -> SideFailure | None:
+        """The first safety rule that was broken outside the tests."""
+        for result in self.ledger.results:
+            if result.side_failure:
+                return result.side_failure
+        return None
+
+    def _excused_parts(self) -> tuple[str, ...]:
+        if not self.is_closed:
+            return ()
+        parts = ExcusedParts()
+        for run, result in self.ledger.runs_and_results:
+            # The runs that wait are only a sample of their parts. A seed may pick nothing but restarts for them, so
+            # it proves nothing if all of them are excused.
+            if not run.waits:
+                parts.add(result.part, result.verdict, result.inference)
+        return parts.sentences()
+
+    @property
+    def wall_seconds(self) -> float:
+        """The real time since the session began."""
+        return time.monotonic() - self.started
+
+    def check_summary(self) -> CheckSummary:
+        """Return the summary of the field checks."""
+        if not self.findings:
+            return NO_CHECKS
+        return self.findings.summary(is_kept=os.access(self.settings.folder, os.W_OK))

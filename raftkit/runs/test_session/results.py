@@ -1,0 +1,128 @@
+"""The way of a result: into the ledger, onto the disk, and then to the listener, which shows it."""
+
+from typing import Protocol
+
+from raftkit.model import Result
+from raftkit.report.files.report_files import ReportFiles
+from raftkit.report.reported_result import ReportedResult
+from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runs.past.history import RUN_FILE
+from raftkit.runs.test_session.files import ResultFiles
+from raftkit.runs.test_session.json_report import SessionJson
+from raftkit.runs.test_session.ledger import Ledger, LedgerChanges
+from raftkit.runs.test_session.outcome import SessionOutcome
+from raftkit.runs.test_session.plan import SessionPlan
+from raftkit.runs.test_session.records import ResultRecords, has_folder
+from raftkit.runs.test_session.settings import Settings
+
+
+class ResultListener(Protocol):
+    """Hears of each run twice, both times in the order of the plan. ``ledger.py`` explains the two stages."""
+
+    def on_judged(self, record: ReportedResult) -> None:
+        """Take a verdict. A failure has no cause yet."""
+
+    def on_complete(self, record: ReportedResult) -> None:
+        """Take a complete result."""
+
+
+class SessionResults:
+    """All that is known about a session's runs.
+
+    There are two ways to write its report. ``write_draft`` keeps the files on disk up to date. ``final_reports.write``
+    also writes to pipes, and counts a lost report against the session. The owner of the session calls that at the end.
+    """
+
+    def __init__(
+        self,
+        *,
+        settings: Settings,
+        plan: SessionPlan,
+        tested: Implementation,
+        started: float,
+        listener: ResultListener,
+    ) -> None:
+        """Create the session's folder, with a first draft of the report.
+
+        Args:
+            tested: The implementation's source, as it was when the session began.
+            started: The time at which it began, on the monotonic clock.
+
+        Raises:
+            OSError: The file of ``--json`` cannot be written.
+        """
+        self.settings = settings
+        self._listener = listener
+        self.files = ResultFiles(settings.folder, settings.json)
+        self.ledger = Ledger(plan, settings.limits.total_ns)
+        self.records = ResultRecords(self.ledger, settings, tested)
+
+        # These two depend on each other: each report states the verdict, and a lost report changes the verdict.
+        self.final_reports = ReportFiles(lambda: self.outcome.ending)
+        self.outcome: SessionOutcome = SessionOutcome(
+            ledger=self.ledger, settings=settings, started=started, lost_reports=self.final_reports.lost
+        )
+
+        self._json = SessionJson(self.outcome, self.records)
+        if settings.json:
+            self.final_reports.add(settings.json, self._json.content)
+        self.final_reports.add(settings.folder / RUN_FILE, self._json.content, is_asked_for=False)
+        self.write_draft()
+
+    @property
+    def warnings(self) -> list[str]:
+        """A sentence for each thing that went wrong outside the tests."""
+        return [*self.files.warnings, *self.outcome.all_troubles]
+
+    def add(self, position: int, result: Result, *, awaits_cause: bool) -> None:
+        """Take a result from a worker."""
+        self._publish(self.ledger.add(position, result, awaits_cause=awaits_cause))
+
+    def add_worker_death(self, position: int, details: str) -> None:
+        """End a run whose worker has died."""
+        self._publish(self.ledger.add_worker_death(position, details))
+
+    def close(self, *, was_signalled: bool) -> None:
+        """Complete the remaining results. Ctrl-C can cut this short, so it may be called again."""
+        outcome = self.outcome
+        if not outcome.is_closed:
+            outcome.was_signalled = was_signalled
+            outcome.is_closed = True
+            self._note_changed_source()
+        self._publish(self.ledger.close())
+        self.records.untraced().save(self.settings.folder)
+
+    def write_draft(self) -> None:
+        """Bring ``run.json`` and the file of ``--json`` up to date."""
+        # While results come, the next one makes up for a skipped draft. After the last, none would.
+        self.files.write_draft(self._json.content, may_skip=not self.outcome.is_closed)
+
+    def _note_changed_source(self) -> None:
+        if not self.ledger.known:
+            return
+        changed_files = self.records.tested.changed_files
+        if changed_files:
+            self.outcome.troubles.append(
+                f"{changed_files[0]} changed during the run, so the results may be about two versions"
+            )
+
+    def _publish(self, changes: LedgerChanges) -> None:
+        # The disk comes before the screen, so that a kill loses nothing that the user has seen.
+        self.write_draft()
+        complete_records = []
+        for position in changes.completed:
+            record = self.records.record(position, self.ledger.complete[position])
+            complete_records.append(record)
+            if has_folder(record.result):
+                self.files.write_failure(record, self.records.recipe(position))
+
+        for position in changes.judged:
+            self._listener.on_judged(self.records.record(position, self.ledger.judged[position]))
+        for record in complete_records:
+            self._listener.on_complete(record)
+
+        # Drawing is slow, so it comes last. A failure that is examined later is drawn then, with its line.
+        for record in complete_records:
+            is_examined_later = self.settings.examines_later and record.result.verdict.is_failure
+            if has_folder(record.result) and not is_examined_later:
+                self.files.draw_timeline(record)
