@@ -70,7 +70,9 @@ def _with_included_suite(argument: str, start_folder: Path) -> str:
     installation = suites_dir().parent
     if not os.path.isfile(installation / file):
         return argument
-    return f"{installation}/{argument}"
+    # pytest refuses a path with `[` or `::`. If raftkit is installed within the project, a relative path has neither,
+    # whatever the project's folder is called.
+    return f"./{os.path.relpath(installation, start_folder)}/{argument}"
 
 
 def _files(top_folder: Path, *, in_subfolders: bool) -> Iterator[Path]:

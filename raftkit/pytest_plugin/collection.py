@@ -54,7 +54,11 @@ class SuiteFile(pytest.File):
         for test in load_suite(str(self.path)).tests:
             names_in_all_editions = names_of(test.id)
             for run in self._runs_of(test):
-                item = SuiteItem.from_parent(self, name=run.name, run=run)
+                # Since pytest 9.2, `--lf` finds an item again only if its id was parsed from a string. An id that is
+                # derived from the name would not have `[7]` as its parameter.
+                item = SuiteItem.from_parent(
+                    self, name=run.name, nodeid=f"{self.nodeid}::{run.name}", run=run
+                )
                 item.extra_keyword_matches.update(names_in_all_editions)  # for `pytest -k 3B`
                 yield item
 
@@ -103,7 +107,7 @@ def _plan_of_items(config: pytest.Config, items: list[SuiteItem]) -> SessionPlan
     seeds = choices.seeds
     if choices.failed_seeds:
         # It depends on pytest's selection which of the failures are repeated, and so which seeds are used.
-        seeds = list(dict.fromkeys(run.seed for run in runs))
+        seeds = sorted({run.seed for run in runs})
     return SessionPlan.of(runs, seeds)
 
 

@@ -49,7 +49,7 @@ WorkerMessage: TypeAlias = ItemsCollected | RunResult | ImplementationRefused
 
 def encode(value: object) -> str:
     """Return a message, the settings or a plan as text."""
-    # Unlike msgspec's own encoder, `json` accepts the name of a file that is not UTF-8.
+    # Unlike msgspec's own encoder, `json` accepts every string, even the name of a file that is not UTF-8.
     return json.dumps(msgspec.to_builtins(value, enc_hook=os.fspath, str_keys=True))
 
 

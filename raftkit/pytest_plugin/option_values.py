@@ -26,14 +26,16 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
     """
     # Under pytest-xdist, projects without suites load this module too, and these imports are slow.
     from raftkit.contract import default_implementation, locate, title_of, with_tested_subclass
-    from raftkit.errors import ContractError
+    from raftkit.errors import RaftkitError
+    from raftkit.runner.setup.subject import require_utf8_paths
 
     start_folder = config.invocation_params.dir
     given_implementation = given_value(config, "--impl") or _impl_of_the_project(config)
     try:
         implementation = given_implementation or default_implementation(start_folder)
         location = locate(implementation, impls=impls_dir(), cwd=start_folder)
-    except ContractError as error:
+        require_utf8_paths(location.spec)
+    except RaftkitError as error:
         raise pytest.UsageError(str(error)) from None
 
     title = given_implementation or title_of(implementation)

@@ -31,3 +31,10 @@ def test_a_long_report_is_written_now_and_then(tmp_path: Path) -> None:
     files.write_draft(lambda: long)
     files.write_draft(lambda: b"two")
     assert (tmp_path / "out.json").read_bytes().strip() == long
+
+
+def test_the_last_draft_is_never_skipped(tmp_path: Path) -> None:
+    files = ResultFiles(tmp_path / "run", tmp_path / "out.json")
+    files.write_draft(lambda: b"x" * (LONG_BYTES + 1))
+    files.write_draft(lambda: b"two", may_skip=False)
+    assert (tmp_path / "out.json").read_bytes().strip() == b"two"
