@@ -1,5 +1,6 @@
 """Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds."""
 
+import os
 from collections.abc import Iterator
 from typing import Any
 
@@ -29,9 +30,14 @@ class PlanCollector(pytest.Collector):
 
     def collect(self) -> Iterator[SuiteItem]:
         """Yield the items in the order of the plan."""
-        # Two suites may have a test of the same name, but the folders of their runs always differ.
-        for run, folder in zip(self._plan.runs, self._plan.folders, strict=True):
-            yield SuiteItem.from_parent(self, name=folder, run=run)
+        for run in self._plan.runs:
+            yield SuiteItem.from_parent(self, name=run.name, nodeid=node_id_of(run), run=run)
+
+
+def node_id_of(run: SessionRun) -> str:
+    """Return pytest's id for a run of ``raftkit test``, such as "my.yaml::TestX[7]". It is never parsed."""
+    suite = run.suite.removeprefix(os.getcwd() + os.sep)
+    return f"{suite}::{run.name}"
 
 
 def collect_plan(session: pytest.Session, plan: SessionPlan) -> None:

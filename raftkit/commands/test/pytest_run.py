@@ -51,7 +51,6 @@ def preload_modules(jobs: int) -> None:
     """Import what workers and runner children need. They are forks of this process, so each would do it again."""
     if can_copy():
         load_harness()
-    importlib.import_module("raftkit.pytest_plugin.collection")
     if jobs > 1:
         importlib.import_module("xdist.plugin")
         importlib.import_module("xdist.remote")

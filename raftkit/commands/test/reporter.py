@@ -10,6 +10,7 @@ from raftkit.commands.test.options import Options
 from raftkit.commands.test.selection import Selection
 from raftkit.contract import locate, service_title, shown_name, title_of, with_tested_subclass
 from raftkit.model import Clock
+from raftkit.pytest_plugin.collection import node_id_of
 from raftkit.pytest_plugin.controller import controller_of
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.console import Console, ProgressLine
@@ -18,7 +19,7 @@ from raftkit.runner.request import LogEvent
 from raftkit.runs.open_failures import repeat_notes
 from raftkit.runs.options import run_options
 from raftkit.runs.shown_build import go_lines
-from raftkit.runs.test_session.plan import SessionPlan, SessionRun
+from raftkit.runs.test_session.plan import SessionPlan
 from raftkit.runs.test_session.results import SessionResults
 from raftkit.support.option_values import seeds_phrase
 from raftkit.support.paths import impls_dir
@@ -33,7 +34,7 @@ class Reporter:
         self._options = options
         self._selection = selection
         self._location = locate(selection.implementation, impls=impls_dir())
-        self._runs_by_folder = dict(zip(plan.folders, plan.runs, strict=True))
+        self._runs_by_node_id = {node_id_of(run): run for run in plan.runs}
         self._failed_node_ids: set[str] = set()
         # Usually a failure's line is printed as soon as its verdict is known. But with -v, the whole report follows the
         # test's log, and with --check-determinism, a second run can still take the verdict back.
@@ -92,7 +93,7 @@ class Reporter:
 
     def pytest_runtest_logstart(self, nodeid: str) -> None:
         """Add a run to the progress line. With -v, print its title above its log."""
-        run = self._run_of(nodeid)
+        run = self._runs_by_node_id[nodeid]
         self._progress.start(run.name)
         if self._options.verbose:
             self._console.started(run.test, run.part, run.title)
@@ -104,12 +105,7 @@ class Reporter:
 
     def pytest_runtest_logfinish(self, nodeid: str) -> None:
         """Count a run as done."""
-        self._progress.finish(self._run_of(nodeid).name, passed=nodeid not in self._failed_node_ids)
-
-    def _run_of(self, nodeid: str) -> SessionRun:
-        # `PlanCollector` names each item after the folder of its run.
-        item_name = nodeid.rpartition("::")[2]
-        return self._runs_by_folder[item_name]
+        self._progress.finish(self._runs_by_node_id[nodeid].name, passed=nodeid not in self._failed_node_ids)
 
     def pytest_raftkit_verdict(self, record: ReportedResult) -> None:
         """Print the line of a run."""

@@ -56,8 +56,8 @@ def paste_repeat_command(layout):
 
 
 def can_pytest_address(suite):
-    """Whether plain pytest takes this argument for a YAML file. To pytest, "::" and "[" begin the name of a test."""
-    return suite.endswith((".yaml", ".yml")) and "::" not in suite and "[" not in suite
+    """Whether plain pytest takes this argument for a file. To pytest, "::" and "[" begin the name of a test."""
+    return not suite.endswith(".py") and "::" not in suite and "[" not in suite
 
 
 @pytest.fixture(scope="module")
