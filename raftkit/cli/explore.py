@@ -13,7 +13,7 @@ from raftkit.cli.options import (
     JobsOption,
     parse_jobs,
     parse_option,
-    required,
+    parse_or_refuse,
     whole_number,
 )
 from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
@@ -104,7 +104,7 @@ def explore(
 
     name_tests_as_asked(impl, name)
     kinds = _kinds(only)
-    most_faults = required(
+    most_faults = parse_or_refuse(
         "--faults", lambda text: whole_number("number of faults", text, MOST_FAULTS, 0), faults
     )
     if part := part_named(name):
@@ -125,7 +125,9 @@ def explore(
     return run_explore(
         ExploreOptions(
             implementation=impl,
-            bounds=replace(bounds, later_timeouts=required("--later-timeouts", _timeouts, later_timeouts)),
+            bounds=replace(
+                bounds, later_timeouts=parse_or_refuse("--later-timeouts", _timeouts, later_timeouts)
+            ),
             jobs=parse_option("--jobs", parse_jobs, jobs),
             resume=resume,
             output=output,
@@ -158,12 +160,12 @@ def _bounds_of_part(
     usual_commands, usual_kinds = PARTS[part]
     kind_of_bounds = SnapshotBounds if part == "2D" else Bounds
     return kind_of_bounds(
-        servers=required(
+        servers=parse_or_refuse(
             "--servers", lambda text: whole_number("number of servers", text, MOST_SERVERS, 2), servers or "3"
         ),
         commands=usual_commands
         if not commands
-        else required(
+        else parse_or_refuse(
             "--commands", lambda text: whole_number("number of commands", text, MOST_COMMANDS, 0), commands
         ),
         faults=faults,

@@ -55,13 +55,20 @@ def _is_tinykv(implementation: str | None) -> bool:
 
 def or_default(names: list[str], implementation: str | None) -> list[str]:
     """Return the names of tests; without any, ``kv`` if the implementation is a key/value service."""
+    if not names and _is_service(implementation):
+        return [KV]
+    return names
+
+
+def _is_service(implementation: str | None) -> bool:
+    """Whether the implementation, or the one in the current folder, is a key/value service."""
     from raftkit.contract import default_implementation, locate
     from raftkit.support.paths import impls_dir
 
-    with suppress(RaftkitError, OSError):  # the command itself says what is wrong with the implementation
-        if not names and locate(implementation or default_implementation(), impls=impls_dir()).service:
-            return [KV]
-    return names
+    try:
+        return bool(locate(implementation or default_implementation(), impls=impls_dir()).service)
+    except (RaftkitError, OSError):  # the command itself says what is wrong with the implementation
+        return False
 
 
 def answer_about_run(run: str) -> None:
@@ -81,7 +88,8 @@ def _choose_for_service(implementation: str | None, words: str) -> None:
     from raftkit.contract import default_implementation, locate, service_naming
     from raftkit.support.paths import impls_dir
 
-    naming, is_in_service = SERVICE_NAMINGS[2022], bool(or_default([], implementation))
+    naming = SERVICE_NAMINGS[2022]
+    is_in_service = _is_service(implementation)
     parts = (part for each in SERVICE_NAMINGS.values() for part in each.values())
     if is_in_service or any(name in words.upper() for name in ("KV", *parts)):
         with suppress(RaftkitError, OSError):

@@ -24,11 +24,11 @@ _MOST_DIGITS = 18
 
 def parse_option(option: str, parse: Callable[[str], _T], text: str) -> _T | None:
     """Parse an option's text, None for an empty one; a refusal names the option."""
-    return required(option, parse, text) if text else None
+    return parse_or_refuse(option, parse, text) if text else None
 
 
-def required(option: str, parse: Callable[[str], _T], text: str) -> _T:
-    """Parse an option's text, which must be there."""
+def parse_or_refuse(option: str, parse: Callable[[str], _T], text: str) -> _T:
+    """Parse an option's text, even an empty one. If that fails, refuse the option by its name."""
     try:
         return parse(text)
     except ValueError as error:
@@ -39,7 +39,7 @@ def log_level(text: str | None) -> LogLevel:
     """Parse the value of ``--log-level``, which is None if the option was not given."""
     if text is None:
         return UNSET
-    return required("--log-level", parse_log_level, text)
+    return parse_or_refuse("--log-level", parse_log_level, text)
 
 
 def whole_number(what: str, text: str, most: int, least: int = 1) -> int:
@@ -225,7 +225,7 @@ def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit:
     """Understand what a test may use. An empty text stands for the default."""
 
     def read(option: str, parse: Callable[[str], _T], text: str) -> _T:
-        return required(option, parse, text or USUAL_LIMITS[option])
+        return parse_or_refuse(option, parse, text or USUAL_LIMITS[option])
 
     return Limits(
         test_ns=nanoseconds(read("--test-limit", parse_duration, test_limit)),

@@ -20,10 +20,10 @@ from raftkit.cli.options import (
     filter_options,
     parse_jobs,
     parse_option,
+    parse_or_refuse,
     parse_runs,
     read_filter,
     refuse_beside_last_failed,
-    required,
     whole_number,
 )
 from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
@@ -244,7 +244,7 @@ def _read_name_filter(
 def _read_count(option: str, text: str | None) -> int | None:
     if text is None:
         return None
-    return required(option, partial(whole_number, "count", most=LARGEST_COUNT, least=0), text)
+    return parse_or_refuse(option, partial(whole_number, "count", most=LARGEST_COUNT, least=0), text)
 
 
 def _split_lists(arguments: list[str]) -> list[str]:
@@ -268,19 +268,19 @@ def _choose_seeds(common: CommonOptions) -> list[int]:
         if common.seed is not None or common.runs:
             other = "-n" if common.runs else "--seed"
             raise typer.BadParameter(f"use only one of {other} and --seeds", param_hint="--seeds")
-        return required("--seeds", parse_seeds, common.seeds)
-    first = draw_seed() if common.seed is None else required("--seed", parse_seed, common.seed)
+        return parse_or_refuse("--seeds", parse_seeds, common.seeds)
+    first = draw_seed() if common.seed is None else parse_or_refuse("--seed", parse_seed, common.seed)
     count = parse_option("-n", parse_runs, common.runs) or 1
-    return required("-n", parse_seeds, f"{first}..{first + count - 1}")
+    return parse_or_refuse("-n", parse_seeds, f"{first}..{first + count - 1}")
 
 
 def _read_limits(common: CommonOptions, total_limit: str) -> Limits:
     """Unlike a batch, this command refuses an empty value, such as a script's variable that was not set."""
     return Limits(
-        test_ns=nanoseconds(required("--test-limit", parse_duration, common.test_limit)),
-        total_ns=nanoseconds(required("--total-limit", parse_duration, total_limit)),
-        cpu_seconds=required("--cpu-limit", parse_duration, common.cpu_limit),
-        memory_bytes=required("--memory-limit", parse_size, common.memory_limit),
+        test_ns=nanoseconds(parse_or_refuse("--test-limit", parse_duration, common.test_limit)),
+        total_ns=nanoseconds(parse_or_refuse("--total-limit", parse_duration, total_limit)),
+        cpu_seconds=parse_or_refuse("--cpu-limit", parse_duration, common.cpu_limit),
+        memory_bytes=parse_or_refuse("--memory-limit", parse_size, common.memory_limit),
     )
 
 

@@ -5,7 +5,14 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.options import JobsOption, JsonOption, parse_jobs, parse_option, required, whole_number
+from raftkit.cli.options import (
+    JobsOption,
+    JsonOption,
+    parse_jobs,
+    parse_option,
+    parse_or_refuse,
+    whole_number,
+)
 from raftkit.support.files import remove_reports
 
 USUAL_SEEDS = 20
@@ -78,7 +85,7 @@ def zoo(
     return run_zoo(
         ZooOptions(
             names=names or [],
-            seeds=required(option, parse_seed_count, count),
+            seeds=parse_or_refuse(option, parse_seed_count, count),
             columns=[name for name in columns.replace(" ", "").split(",") if name],
             mutants=mutants,
             jobs=parse_option("--jobs", parse_jobs, jobs),

@@ -15,7 +15,7 @@ from raftkit.pytest_plugin.handover import WORKER_END, settings_of
 from raftkit.pytest_plugin.messages import RunResult, WorkerMessage, encode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
-from raftkit.runner.explaining.examining_limits import deferred
+from raftkit.runner.explaining.examining_limits import marked_unexamined
 from raftkit.runner.judging.total_limit import account_of
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, failed_work
@@ -52,7 +52,7 @@ class PytestWorker:
         self._parent_pid = os.getppid()
         self._child = RunnerClient(should_stop=self._is_cancelled)
         self._traces = Traces(str(self._settings.folder), self._settings.trace_dir)
-        self._checked_spec: str | None = None
+        self._has_checked_implementation = False
         self.plan = SessionPlan(seeds=[])
 
         self._determinism_check: DeterminismCheck | None = None
@@ -62,7 +62,11 @@ class PytestWorker:
             self._determinism_check = determinism.DeterminismCheck(self._is_cancelled)
 
     def start_child(self) -> None:
-        """Start the runner child before the first run, so that it imports raftkit while pytest collects."""
+        """Get a runner child before the first run.
+
+        ``raftkit test`` has mostly forked one already, with ``prestarted``. Otherwise a new Python starts now, and
+        imports raftkit while pytest collects.
+        """
         self._child.start()
 
     def close(self) -> None:
@@ -89,10 +93,9 @@ class PytestWorker:
                 Verdict.NOT_RUN, "not run: the run reached its total limit in an earlier test"
             )
 
-        spec = self._check_implementation()
+        self._check_implementation()
         trace_file = self._traces.open(self.plan.folders[position])
         request = self._settings.request(run.suite, run.test, run.seed, trace_file)
-        request = replace(request, implementation=spec)
         try:
             result = self._run_and_explain(position, request)
         except RunCancelled:
@@ -105,11 +108,11 @@ class PytestWorker:
             result = replace(result, warnings=(*result.warnings, self._traces.warning))
         return result
 
-    def _check_implementation(self) -> str:
-        """Let the child load the implementation before the first run, and return the spec that it has resolved."""
-        if self._checked_spec is None:
-            self._checked_spec = self._child.check(self._settings.spec, isolate=self._settings.mode.isolate)
-        return self._checked_spec
+    def _check_implementation(self) -> None:
+        """Before the first run, let the child try to load the implementation."""
+        if not self._has_checked_implementation:
+            self._child.check(self._settings.spec, isolate=self._settings.mode.isolate)
+            self._has_checked_implementation = True
 
     def _run_and_explain(self, position: int, request: RunRequest) -> Result:
         def send_verdict(failure: Result) -> None:
@@ -127,7 +130,7 @@ class PytestWorker:
         # Mostly the verdict has been sent already, but not if the child has hung or died. Twice does no harm.
         send_verdict(result)
         if self._settings.examines_later:
-            return deferred(request, result)
+            return marked_unexamined(request, result)
         try:
             return self._child.examine(request, result)
         except Exception as error:

@@ -15,7 +15,7 @@ from raftkit.runner.repeating.tested_source import (
     Implementation,
     SourceScope,
 )
-from raftkit.runner.setup.subject import name_for
+from raftkit.runner.setup.subject import implementation_name
 from raftkit.runs.batch.plan.spec import BatchError
 from raftkit.runs.batch.plan.subjects import load_implementation
 from raftkit.suite import Test
@@ -36,13 +36,13 @@ def version(
     """
     revision, colon, path = named.partition(":")
     try:
-        return load_implementation(name_for(named, tests), scope)
+        return load_implementation(implementation_name(named, tests), scope)
     except ContractError:
         if not colon or not revision or not path:
             raise
     inside = _path_inside(revision, path)
     _lay_out(revision, inside, folder)
-    found = load_implementation(name_for(str(folder / inside), tests), scope)
+    found = load_implementation(implementation_name(str(folder / inside), tests), scope)
     return replace(found, named=relative_path(str(folder / inside)))
 
 

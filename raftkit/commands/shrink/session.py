@@ -24,7 +24,7 @@ from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
-from raftkit.runner.setup.subject import name_for
+from raftkit.runner.setup.subject import implementation_name
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.past.lookup import find_run
 from raftkit.runs.past.replay import plan_replay
@@ -195,7 +195,7 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
     from raftkit.suite import find_tests, suites_dir
 
     tests = find_tests([options.test], suites_dir=suites_dir())
-    named = name_for(options.implementation, tests)
+    named = implementation_name(options.implementation, tests)
     if len(tests) != 1:
         raise NothingToShrink(
             f"`{options.test}` means {len(tests)} tests: name only one, such as {tests[0].id}"

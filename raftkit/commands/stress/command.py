@@ -17,7 +17,7 @@ from raftkit.report.screen.terminal import open_screen, print_text
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runner.setup.subject import name_for, scope_for
+from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.plan.offered_parts import offered_parts, tests_of_files, tests_of_parts
 from raftkit.runs.batch.plan.options import BatchOptions
@@ -63,7 +63,7 @@ class StressCommand(BatchCommand):
             # The tests come first: the user may have given the implementation's name as a test.
             named_tests = matching_tests(options.names, options.fits)
             version = load_implementation(
-                name_for(options.implementation, named_tests), scope_for(options.mode, named_tests)
+                implementation_name(options.implementation, named_tests), scope_for(options.mode, named_tests)
             )
             make_first_build(locate(version.spec), options.mode)
             if not options.names:
@@ -162,9 +162,9 @@ def _fits(test: Test, fits: NameFilter | None) -> bool:
 
 def _planned_tests(tests: list[Test], version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
     from raftkit.runner.setup.go_lab import edition_for
-    from raftkit.runner.setup.left_out import tests_for
+    from raftkit.runner.setup.left_out import runnable_tests
 
-    kept, left_out = tests_for(edition_for(locate(version.spec), mode), tests)
+    kept, left_out = runnable_tests(edition_for(locate(version.spec), mode), tests)
     if left_out:
         print_text(left_out)
     return name_tests(kept)

@@ -38,11 +38,11 @@ def follow_up(
             return
 
     has_trouble = outcome.refusal or outcome.troubles or is_silenced(sys.stdout)
-    if options.checks_fields and not has_trouble:
+    if options.checks_some_passes and not has_trouble:
         with after_verdict(CHECKING, reporter.warn):
             from raftkit.commands.test.checking import check_passed_runs  # slow to import
 
-            check_passed_runs(results, tests, jobs, reporter.warn, checks_all=options.mode.checks_rules)
+            check_passed_runs(results, tests, jobs, reporter.warn, checks_all=options.checks_every_pass)
 
 
 def _find_lines(results: SessionResults, reporter: Reporter, jobs: int) -> bool:

@@ -75,7 +75,7 @@ def _service_left_out(options: Options) -> str:
 def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.contract import edition_of, locate
-    from raftkit.runner.setup.left_out import tests_for
+    from raftkit.runner.setup.left_out import runnable_tests
     from raftkit.runs.options import run_options
     from raftkit.runs.test_session.plan import storm_seeds
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir
@@ -87,7 +87,7 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     if max(parts) < "2B":  # every storm builds on it, and reading the storms takes time
         return ""
     storms = find_tests([STORM], suites_dir=suites_dir())
-    possible, _ = tests_for(edition_of(locate(implementation, impls=impls_dir())), storms)
+    possible, _ = runnable_tests(edition_of(locate(implementation, impls=impls_dir())), storms)
     fitting = [test.id for test in possible if _builds_on(test) <= max(parts)]
     if not fitting:
         return ""

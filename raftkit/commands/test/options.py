@@ -60,7 +60,8 @@ class Options:
         # Usually only one of several similar failures is examined, because `raftkit why` can do the others later. But a
         # program that reads a report cannot call `why`, and -v prints each failure right after its log.
         needs_every_line = bool(self.json or self.junit or self.verbose)
-        # `--oracles all` asks for further runs after pytest. It must not change the first run or its repeat command.
+        # `checks_rules` means that the user has typed `--oracles all`. That asks for further runs after pytest, which
+        # read it from these options. It must not change the first run of a test, or its repeat command.
         first_run_mode = replace(self.mode, checks_rules=False)
         return Settings(
             implementation=implementation,
@@ -77,12 +78,14 @@ class Options:
         )
 
     @property
-    def checks_fields(self) -> bool:
-        """Whether runs that pass are made again, to check the servers' fields.
+    def checks_every_pass(self) -> bool:
+        """Whether every run that passes is made again to check the servers' fields, as ``--oracles all`` asks."""
+        return self.mode.checks_rules
 
-        ``--oracles all`` checks all of them. Whoever asks for all tests wants no quick answer, and gets a sample.
-        """
-        return self.mode.checks_rules or self.storms_last
+    @property
+    def checks_some_passes(self) -> bool:
+        """Whether at least a sample of them is. Whoever asks for all tests wants no quick answer, and gets that."""
+        return self.checks_every_pass or self.storms_last
 
 
 def _absolute(path: Path | None) -> Path | None:

@@ -1,6 +1,6 @@
 """Starts pytest for ``raftkit test``.
 
-pytest's arguments only choose its plugins and the number of workers. The settings and the plan go as values, through
+pytest's arguments only set up pytest itself, and name no test. The settings and the plan go as values, through
 ``Handover``. pytest then calls the hooks in ``raftkit/pytest_plugin/__init__.py``.
 """
 

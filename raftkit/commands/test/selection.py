@@ -11,8 +11,8 @@ from raftkit.contract import locate
 from raftkit.model import SAVES, schedules
 from raftkit.report.checks.check_summary import ReportedFinding
 from raftkit.runner.setup.go_lab import edition_for
-from raftkit.runner.setup.left_out import declared_missing, tests_for
-from raftkit.runner.setup.subject import name_for
+from raftkit.runner.setup.left_out import declared_missing, runnable_tests
+from raftkit.runner.setup.subject import implementation_name
 from raftkit.runs.batch.workers.cores_and_signals import cores
 from raftkit.runs.past.test_names import lasting_name
 from raftkit.runs.shown_build import make_first_build
@@ -48,7 +48,7 @@ def select_tests(options: Options) -> Selection:
     """
     # The tests come first, for the better error if the user has given the implementation's name as a test.
     tests = _named_or_default_tests(options)
-    implementation = name_for(options.implementation, tests)
+    implementation = implementation_name(options.implementation, tests)
     location = locate(implementation, impls=impls_dir())
     make_first_build(location, options.mode)
     edition = edition_for(location, options.mode)
@@ -59,7 +59,7 @@ def select_tests(options: Options) -> Selection:
     tests = filter_tests(tests, options)
 
     missing_parts = {declared_missing(edition, test) for test in tests} - {""}
-    tests, left_out_note = tests_for(edition, tests)
+    tests, left_out_note = runnable_tests(edition, tests)
     if tests or left_out_note:
         left_out_note = f"{edition.hint}\n{left_out_note}".strip()
     return Selection(implementation, tests, left_out_note, missing_parts)

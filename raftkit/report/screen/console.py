@@ -176,6 +176,7 @@ class Console:
         """The places of those whose report is printed later, if at all."""
         self._keys: set[tuple[str, ...]] = set()
         self._headed = ""
+        """The test whose heading is printed already, so that its result needs none."""
         self._seed_shown: int | None = None
         self._warned: set[str] = set()
         self._warnings_of_passes: list[str] = []
@@ -233,6 +234,7 @@ class Console:
             self._show_seed(result.seed)
         if self._headed != result.id:
             self._screen.line(heading(result.part, result.title))
+        # The further seeds of such a test share this heading.
         self._headed = result.id if is_last else ""
         self._screen.line(lab_output.ending(result), _STYLES.get(result.verdict, "bold red"))
         if result.verdict is Verdict.NOT_APPLICABLE and result.failure is not None:

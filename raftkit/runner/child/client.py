@@ -46,9 +46,9 @@ from raftkit.runner.explaining.examining_limits import (
     EXAMINING_FACTOR,
     EXAMINING_SECONDS,
     can_be_examined,
-    deferred,
     expected_seconds,
     has_open_blame,
+    marked_unexamined,
     without_line,
 )
 from raftkit.runner.judging.first_blame import with_first_blame
@@ -67,7 +67,8 @@ START_SECONDS = 60.0
 OnFrame = Callable[[LogForwarded | Judged], None]
 """Gets what a child sends before its answer."""
 
-_ahead: list[Process] = []
+_prestarted_children: list[Process] = []
+"""The children that ``prestarted`` has made, and that no RunnerClient has taken yet."""
 
 
 @contextmanager
@@ -84,13 +85,13 @@ def prestarted(count: int) -> Iterator[None]:
             load_harness()  # once, for all forks
             stack.enter_context(copy_as_template())
         stack.callback(_end_unused_children)
-        _ahead.extend(Process(USUAL_HASHES, as_copy=as_copy) for _ in range(count))
+        _prestarted_children.extend(Process(USUAL_HASHES, as_copy=as_copy) for _ in range(count))
         yield
 
 
 def _end_unused_children() -> None:
-    while _ahead:
-        _ahead.pop().end()
+    while _prestarted_children:
+        _prestarted_children.pop().end()
 
 
 class RunCancelled(Exception):
@@ -141,11 +142,14 @@ class RunnerClient:
         """Whether the child has answered and waits: then it ends by itself as soon as its pipe is closed."""
 
     def start(self) -> Process:
-        """Start a child, unless there is one. This may wait for the imports of a template, but not for the child's."""
+        """Take a prestarted child or start one, unless there is one already.
+
+        This may wait for the imports of a template, but not for the child's.
+        """
         if self._process is None:
             if self._hash_seed == USUAL_HASHES and self._cwd is None and not self._new_python:
                 with suppress(IndexError):
-                    self._process = _ahead.pop()
+                    self._process = _prestarted_children.pop()
             self._process = self._process or Process(self._hash_seed, self._cwd, new_python=self._new_python)
             self._inbox.clear()
             self._is_ready = False
@@ -168,10 +172,13 @@ class RunnerClient:
             ContractError: It cannot be plugged in.
         """
         about = abnormal_result.RunInfo(part="", title="", servers=0)
-        request = RunRequest(suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS)
-        answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
+        # This request is never sent. It gives the watchdog its limits, and describes a child that hangs or dies.
+        limits_only = RunRequest(
+            suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS
+        )
+        answer = self._ask(CheckCommand(implementation, isolate), limits_only, about, None)
         if isinstance(answer, Result) and was_killed(answer):  # as in `run_with_machine_check`
-            answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
+            answer = self._ask(CheckCommand(implementation, isolate), limits_only, about, None)
         if isinstance(answer, CheckPassed):
             return answer.implementation
         if answer.verdict is Verdict.ERROR:
@@ -232,7 +239,8 @@ class RunnerClient:
                 raise
             return without_cause(early_failures[0], str(error) or "it was interrupted")
         assert isinstance(answer, Result), answer
-        has_child_finished = bool(answer.trace_digest)  # or else this process has made up the result
+        # Every result of the child has a digest, even without a trace file. One without it was made up in this process.
+        has_child_finished = bool(answer.trace_digest)
         if has_child_finished:
             return answer
         if early_failures:  # the child has hung or died while it explained a failure
@@ -295,7 +303,7 @@ class RunnerClient:
     def _examined(
         self, request: RunRequest, result: Result, about: abnormal_result.RunInfo, seconds: float
     ) -> Result:
-        unexamined = deferred(request, result)
+        unexamined = marked_unexamined(request, result)
         is_too_long = expected_seconds(result.cpu_seconds) >= seconds
         if result.failure is None or is_too_long or not can_be_examined(request, result):
             return unexamined
@@ -333,10 +341,10 @@ class RunnerClient:
         ending = abnormal_result.AbnormalResult(request, about)
         self._is_idle = False
         try:
-            trouble = self._wait_until_started(frame)
+            trouble = self._send_command(frame)
             if trouble:  # it may have died of what the test before left behind: not this one's fault
                 self.close()
-                trouble = self._wait_until_started(frame)
+                trouble = self._send_command(frame)
             if trouble:
                 return self._bury(ending.never_started(trouble))
             return self._wait_for_answer(
@@ -356,8 +364,8 @@ class RunnerClient:
                 if isinstance(frame, Judged):
                     on_frame(frame)
 
-    def _wait_until_started(self, frame: ToChild) -> str:
-        """Hand over the request; return what went wrong, or nothing."""
+    def _send_command(self, frame: ToChild) -> str:
+        """Send a command once the child is ready, and wait for its receipt. Return what went wrong, or nothing."""
         process = self.start()
         deadline = time.monotonic() + START_SECONDS
         if self._is_ready:

@@ -126,7 +126,7 @@ def expected_seconds(cpu_seconds: float) -> float:
     return EXAMINING_FACTOR * cpu_seconds
 
 
-def deferred(request: RunRequest, result: Result) -> Result:
+def marked_unexamined(request: RunRequest, result: Result) -> Result:
     """Return a failed result that has not been examined: it says whether ``raftkit why`` can find its line."""
     if result.failure is None or not can_be_examined(request, result):
         return with_reason_for_no_line(request, result)

@@ -11,6 +11,12 @@ harness: Callable[[], list[object]] = list
 """The objects from which all memory of the harness can be reached. The child resets it when a test has ended."""
 
 
+def forget_run() -> None:
+    """Let go of the run that has ended, so that its memory can be collected."""
+    global harness
+    harness = list  # a function that returns no objects
+
+
 def progress() -> int:
     """Return a number that changes while the test moves; cheap, and safe at any moment."""
     return _sources[-1]() + own_progress()

@@ -65,7 +65,7 @@ def _owner(edition: Edition) -> str:
     return "this implementation" if edition.missing or edition.hint else "this lab's edition"
 
 
-def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]:
+def runnable_tests(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]:
     """Return the tests that an edition can run, and a line about the others; the line is empty without others."""
     lacks = [lacking(edition, test) for test in tests]
     # Whether a drawn test takes snapshots depends on the seed, so its run decides.

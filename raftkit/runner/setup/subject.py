@@ -15,8 +15,8 @@ from raftkit.suite import Test
 from raftkit.support.paths import impls_dir, suites_dir
 
 
-def name_for(named: str | None, tests: Sequence[Test]) -> str:
-    """Return what these tests run, as one would name it.
+def implementation_name(named: str | None, tests: Sequence[Test]) -> str:
+    """Return the value of ``--impl`` for these tests: the one that is ``named``, or the default.
 
     Raises:
         RaftkitError: There is no such implementation, or a path that the results need is not valid UTF-8.

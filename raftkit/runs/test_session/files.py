@@ -1,4 +1,4 @@
-"""The files that are written while tests run, so that a kill loses nothing: drafts of the report, and failures."""
+"""The files that are written while tests run, so that they survive a kill: drafts of the report, and failures."""
 
 import time
 from collections.abc import Callable

@@ -8,7 +8,7 @@ So the ledger holds each result back until all before it have come. A run goes t
 2. It is *complete* when it and all runs before it are judged, and no worker still looks for the cause of one of them.
 
 A pass comes once, with everything. A failure comes first with its verdict alone, and again with its cause, because the
-search for a cause can take seconds, hang, or die with its worker.
+search for a cause can take seconds, hang, or die with its worker. In between, it may come with a part of its cause.
 
 Every change must keep these invariants:
 
@@ -61,6 +61,7 @@ class Ledger:
 
         judged = []
         if position not in self._newest_results:
+            # The queue holds the result back until its turn, and then applies the total limit to it.
             judged = self._queue.add(position, result)
         self._newest_results[position] = result
         if awaits_cause:

@@ -107,7 +107,7 @@ class SessionResults:
             )
 
     def _publish(self, changes: LedgerChanges) -> None:
-        # The disk comes before the screen, so that a kill loses nothing that the user has seen.
+        # The disk comes before the screen, so that a failure that has been reported can be opened.
         self.write_draft()
         complete_records = []
         for position in changes.completed:
