@@ -48,7 +48,7 @@ def names_suites(arguments: Iterable[str], start_folder: Path, *, has_raftkit_op
 
 def is_named_suite(path: Path) -> bool:
     """Whether a file on the command line is a suite. As for ``raftkit test``, it may have any suffix."""
-    return path.suffix != ".py" and is_suite(read_beginning(path) or "", is_named=True)
+    return path.suffix != ".py" and is_suite(read_beginning(path) or "", is_expected=True)
 
 
 def is_found_suite(path: Path, *, is_expected: bool) -> bool:

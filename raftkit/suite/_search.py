@@ -29,6 +29,6 @@ def suites_with_test(folder: Path, test: str) -> list[Path]:
         if not has_suite_suffix(file):
             continue
         text = read_beginning(file) or ""
-        if is_suite(text, is_named=True) and has_key(text, f"(?i:(Test)?{re.escape(test)})"):
+        if is_suite(text, is_expected=True) and has_key(text, f"(?i:(Test)?{re.escape(test)})"):
             suites.append(file)
     return suites

@@ -19,6 +19,7 @@ _TEST_KEYS = ("servers", "steps")
 
 # The indentation and the first character of the first line that is no comment, directive or bare `---`.
 _FIRST_LINE = re.compile(r"^( *)(?:--- +)?(?!---)([^\s#%])", re.MULTILINE)
+_LIST_OF_TESTS = re.compile(r"^tests: *(?:\[|\r?\n *- )", re.MULTILINE)
 
 
 def has_suite_suffix(path: Path) -> bool:
@@ -26,22 +27,23 @@ def has_suite_suffix(path: Path) -> bool:
     return path.name.lower().endswith(SUITE_SUFFIXES)
 
 
-def is_suite(text: str, *, is_expected: bool = False, is_named: bool = False) -> bool:
+def is_suite(text: str, *, is_expected: bool = False) -> bool:
     """Whether a file with this text is meant as a suite.
 
     Args:
-        is_expected: Whether the user has asked for the suites in the file's folder. Then one of the four keys may be
-            missing, so that a misspelt key gives an error and does not hide the file's tests.
-        is_named: Whether the user has named the file itself. Then ``part`` and ``tests`` are enough, too.
+        is_expected: Whether the user has asked for suites, by naming the file, its folder, or one of raftkit's options.
+            Then a doubtful file counts, because an error is better than tests that silently do not run.
     """
+    text = text.replace("\t", " ")  # a suite may have no tabs, but that is for its loader to say
     missing_top_level_keys = [key for key in _TOP_LEVEL_KEYS if not _has_top_level_key(text, key)]
-    if is_named and not missing_top_level_keys:
-        return True
     missing_test_keys = [key for key in _TEST_KEYS if not has_key(text, key)]
     missing_count = len(missing_top_level_keys) + len(missing_test_keys)
-    if is_expected or is_named:
-        return missing_count <= 1
-    return missing_count == 0
+    if not is_expected:
+        return missing_count == 0
+    if missing_count <= 1:
+        return True
+    # Both keys of the tests may be misspelt. But a mere list under `tests` is some other tool's.
+    return not missing_top_level_keys and not _LIST_OF_TESTS.search(text)
 
 
 def read_beginning(path: Path) -> str | None:

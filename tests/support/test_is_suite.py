@@ -23,7 +23,8 @@ def test_every_included_suite_is_one():
     [
         "",
         "part: 3\ntests:\n  - unit\n  - lint\n",
-        "part: gearbox\ntests:\n  torque: {limit: 3}\n",
+        "part: gearbox\ntests: [torque]\n",
+        "tests:\n  - name: a\n    steps: []\n",
         "jobs:\n  part: 1\n  tests:\n    servers: 2\n    steps: []\n",
         "# part: a\n# tests: b\nservers: []\nsteps: []\n",
     ],
@@ -37,16 +38,17 @@ def test_a_missing_key_is_excused_only_if_the_user_asks_for_suites(key):
     text = SUITE.replace(key, "other")
     assert not is_suite(text)
     assert is_suite(text, is_expected=True)
-    assert is_suite(text, is_named=True)
 
 
-def test_a_named_file_needs_only_the_top_level_keys():
-    assert is_suite("part: mine\ntests:\n", is_named=True)
-    assert not is_suite("tests:\n  - name: a\n    steps: []\n", is_named=True)
+def test_a_mapping_of_tests_without_both_keys_counts_only_if_the_user_asks_for_suites():
+    text = "part: gearbox\ntests:\n  torque: {server: 3, step: []}\n"
+    assert not is_suite(text)
+    assert is_suite(text, is_expected=True)
 
 
-def test_a_syntax_error_does_not_hide_a_suite():
-    assert is_suite(SUITE.replace("TestX:", "TestX: ["))
+@pytest.mark.parametrize(("right", "wrong"), [("TestX:", "TestX: ["), ("  ", "\t"), (": ", ":\t")])
+def test_a_syntax_error_does_not_hide_a_suite(right, wrong):
+    assert is_suite(SUITE.replace(right, wrong))
 
 
 def test_only_the_beginning_of_a_huge_file_is_read(tmp_path):

@@ -148,6 +148,7 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
         or (before.holds_calls and not now.holds_calls)
         or now.schedule not in (before.schedule, SCHEDULE)
     )
+    # After an edit, a pass counts without the log level, which the user has mostly added only to see more.
     needed = mode_options(replace(before, schedule=SCHEDULE, holds_calls=True, log_level=msgspec.UNSET))
     return not is_milder and set(needed) <= set(mode_options(now))
 

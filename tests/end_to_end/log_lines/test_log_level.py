@@ -225,3 +225,13 @@ def test_a_pass_without_the_level_settles_a_failure_with_it(tmp_path: Path) -> N
     assert run_suite(tmp_path, "-k", "Passes").returncode == 0
 
     assert "no failed test is left" in run_raftkit("test", "--last-failed", cwd=tmp_path).stderr
+
+
+@pytest.mark.slow
+def test_a_pass_without_the_level_settles_nothing_without_an_edit(tmp_path: Path) -> None:
+    """Some code runs only at the lower level, so the failure may be in that."""
+    write_lab(tmp_path, "", RAFT.replace("votes = 1\n", "votes = 1 / (not log.isEnabledFor(10))\n"))
+    assert run_suite(tmp_path, "-k", "Passes", "--log-level", "debug").returncode == 1
+    assert run_suite(tmp_path, "-k", "Passes").returncode == 0
+
+    assert run_raftkit("test", "--last-failed", cwd=tmp_path).returncode == 1
