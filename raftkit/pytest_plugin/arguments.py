@@ -48,7 +48,10 @@ def names_suites(arguments: Iterable[str], start_folder: Path, *, has_raftkit_op
 
 def is_named_suite(path: Path) -> bool:
     """Whether a file on the command line is a suite. As for ``raftkit test``, it may have any suffix."""
-    return path.suffix != ".py" and is_suite(read_beginning(path) or "", is_expected=True)
+    if path.suffix == ".py":
+        return False
+    # A file with another suffix is more likely meant for another plugin, such as doctest.
+    return is_suite(read_beginning(path) or "", is_expected=has_suite_suffix(path))
 
 
 def is_found_suite(path: Path, *, is_expected: bool) -> bool:

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 import pytest
 
-from raftkit.pytest_plugin.failed_seeds import FailedSeeds, load_failed_seeds, newest_seed
+from raftkit.pytest_plugin.failed_seeds import FailedSeeds, all_seeds, load_failed_seeds
 from raftkit.pytest_plugin.option_values import given_seeds
-from raftkit.support.option_values import draw_seed, seeds_phrase
+from raftkit.support.option_values import draw_seed
 from raftkit.support.paths import new_run_folder
 
 
@@ -19,21 +19,14 @@ class SharedChoices:
     """The controller's choices. They have only built-in types, so that pytest-xdist can send them as they are.
 
     Attributes:
-        seeds: The seeds of each test that is not in ``failed_seeds``.
-        failed_seeds: The earlier failures that this session repeats with their own seeds.
+        seeds: The seeds with which every test is collected.
+        failed_seeds: The earlier failures, if this session repeats them. Their items must get their old names.
         folder: The absolute path of the session's folder.
     """
 
     seeds: list[int]
     failed_seeds: FailedSeeds
     folder: str
-
-    def describe_seeds(self) -> str:
-        """Return the seeds for pytest's header, such as "seed 7"."""
-        for seeds_by_name in self.failed_seeds.values():
-            if not set(seeds_by_name.values()) <= set(self.seeds):
-                return f"{seeds_phrase(self.seeds)}, or the seed with which a test has failed"
-        return seeds_phrase(self.seeds)
 
 
 def make_choices(config: pytest.Config) -> SharedChoices:
@@ -46,10 +39,9 @@ def make_choices(config: pytest.Config) -> SharedChoices:
     failed_seeds: FailedSeeds = {}
     if not seeds and _repeats_failures(config):
         failed_seeds = load_failed_seeds(config)
-    if failed_seeds and config.getoption("lf", False):
-        # After a failure by the total limit, pytest knows of no failed item, and so runs all of them again. To reach
-        # the limit again, they all need the old seed.
-        seeds = [newest_seed(failed_seeds)]
+        # All tests get these seeds, and pytest then selects the items that have failed. If only the failed tests had
+        # them, `--ff` would split the virtual time of a session among several seeds, and miss the total limit.
+        seeds = all_seeds(failed_seeds)
     if not seeds:
         seeds = [draw_seed()]
 

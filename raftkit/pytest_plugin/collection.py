@@ -73,13 +73,12 @@ class SuiteFile(pytest.File):
         choices = choices_of(self.config)
         storms_last = has_storms_last(self.config)
 
-        failed_seeds = choices.failed_seeds.get(key_of_test(self.config, suite, test.id))
-        if failed_seeds:
-            # `TestX` and `TestX[7]` may both have failed with seed 7, in two sessions. That is only one run.
-            has_seed_in_name = {seed: name != test.id for name, seed in failed_seeds.items()}
-        else:
-            seeds = seeds_of_test(test, choices.seeds, storms_last=storms_last)
-            has_seed_in_name = dict.fromkeys(seeds, len(seeds) > 1)
+        seeds = seeds_of_test(test, choices.seeds, storms_last=storms_last)
+        has_seed_in_name = dict.fromkeys(seeds, len(seeds) > 1)
+        # pytest selects a failed item by its old name, whether that was `TestX` or `TestX[7]`.
+        seeds_by_old_name = choices.failed_seeds.get(key_of_test(self.config, suite, test.id), {})
+        for old_name, seed in seeds_by_old_name.items():
+            has_seed_in_name[seed] = old_name != test.id
 
         for seed in has_seed_in_name:
             yield SessionRun.of(

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from raftkit.runs.test_session.plan import SessionRun
 
 FailedSeeds: TypeAlias = dict[str, dict[str, int]]
-"""For the key of a test, the name and the seed of each failed item. The test that has failed last comes last.
+"""For the key of a test, the name and the seed of each failed item.
 
 An example is ``{"suites/my.yaml::TestX": {"TestX": 7, "TestX[3]": 3}}``. An item must get its old name again, because
 pytest selects it by that.
@@ -32,10 +32,12 @@ def key_of_test(config: pytest.Config, suite: str, test: str) -> str:
     return f"{os.path.relpath(suite, config.rootpath)}::{test}"
 
 
-def newest_seed(failed_seeds: FailedSeeds) -> int:
-    """Return a seed of the test that has failed last."""
-    seeds_by_name = list(failed_seeds.values())[-1]
-    return list(seeds_by_name.values())[-1]
+def all_seeds(failed_seeds: FailedSeeds) -> list[int]:
+    """Return each seed with which some test has failed, in ascending order."""
+    seeds: set[int] = set()
+    for seeds_by_name in failed_seeds.values():
+        seeds.update(seeds_by_name.values())
+    return sorted(seeds)
 
 
 def load_failed_seeds(config: pytest.Config) -> FailedSeeds:
@@ -75,5 +77,20 @@ def update_failed_seeds(config: pytest.Config, results: Iterable[tuple[SessionRu
             seeds_by_name[run.name] = run.seed
         if seeds_by_name:
             failed_seeds[key] = seeds_by_name
+
+    # A test that is gone can never pass, so its seed would stay in use forever.
+    failed_seeds = {key: seeds for key, seeds in failed_seeds.items() if not _is_gone(config, key)}
     if failed_seeds or had_failures:
         config.cache.set(_CACHE_KEY, failed_seeds)
+
+
+def _is_gone(config: pytest.Config, key: str) -> bool:
+    from raftkit.errors import SuiteError
+    from raftkit.suite import load_suite  # slow to import
+
+    suite, _, test_id = key.rpartition("::")
+    path = os.path.normpath(config.rootpath / suite)
+    try:
+        return all(test.id != test_id for test in load_suite(path).tests)
+    except SuiteError:
+        return not os.path.isfile(path)  # otherwise the user is editing it

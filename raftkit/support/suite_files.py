@@ -34,7 +34,8 @@ def is_suite(text: str, *, is_expected: bool = False) -> bool:
         is_expected: Whether the user has asked for suites, by naming the file, its folder, or one of raftkit's options.
             Then a doubtful file counts, because an error is better than tests that silently do not run.
     """
-    text = text.replace("\t", " ")  # a suite may have no tabs, but that is for its loader to say
+    # A suite may have neither tabs nor `Tests:`, but that is for its loader to say.
+    text = text.replace("\t", " ").lower()
     missing_top_level_keys = [key for key in _TOP_LEVEL_KEYS if not _has_top_level_key(text, key)]
     missing_test_keys = [key for key in _TEST_KEYS if not has_key(text, key)]
     missing_count = len(missing_top_level_keys) + len(missing_test_keys)

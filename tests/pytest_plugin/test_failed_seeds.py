@@ -52,15 +52,20 @@ def test_each_failure_of_several_seeds_has_its_own(run):
 
     assert (code, sorted(runs)) == (1, [("Second", 5, "failed"), ("Third", 6, "failed")])
     assert run.report["counts"]["not_run"] == 0
-    run.result.stdout.fnmatch_lines(["raftkit: raft.py, seed 6, or the seed with which a test has failed"])
+    run.result.stdout.fnmatch_lines(["raftkit: raft.py, seeds 5..6"])
 
 
-def test_failed_first_gives_the_other_tests_a_new_seed(run):
+def test_failed_first_gives_all_tests_the_old_seed(run):
     run("--seed", "5")
-    assert run("--ff") == (
-        1,
-        [("Second", 5, "failed"), ("First", NEW_SEED, "passed"), ("Third", NEW_SEED, "passed")],
-    )
+    assert run("--ff") == (1, [("Second", 5, "failed"), ("First", 5, "passed"), ("Third", 5, "passed")])
+
+
+def test_the_seed_of_a_removed_test_is_forgotten(run):
+    run("--seed", "5")
+    suite = run.folder / "2A.yaml"
+    suite.write_text(suite.read_text().replace("TestSecond2A", "TestOther2A"))
+    run("--ff")
+    assert {seed for _, seed, _ in run("--ff")[1]} == {NEW_SEED}
 
 
 def test_a_given_seed_wins_and_a_plain_run_gets_a_new_one(run):
@@ -70,10 +75,14 @@ def test_a_given_seed_wins_and_a_plain_run_gets_a_new_one(run):
     assert {seed for _, seed, _ in run()[1]} == {NEW_SEED}
 
 
-def test_the_total_limit_is_reached_again_with_its_seed(run):
-    first = run("--seed", "3", "--total-limit", "4s")
+@pytest.mark.parametrize(("option", "seeds"), [("--lf", "3"), ("--lf", "3..4"), ("--ff", "3"), ("--sw", "3")])
+def test_the_total_limit_is_reached_again_with_its_seed(run, option, seeds):
+    first = run("--seeds", seeds, "--total-limit", "4s")
     assert first[0] == 1
-    assert run("--lf", "--total-limit", "4s") == first
+    code, runs = run(option, "--total-limit", "4s")
+    assert code != 0
+    assert runs[:2] == first[1][:2]
+    assert runs == first[1] or option == "--sw"  # that stops at the failure
 
 
 @pytest.mark.parametrize(

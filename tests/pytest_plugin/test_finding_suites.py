@@ -59,3 +59,8 @@ def test_an_included_suite_is_found_in_a_project_whose_folder_has_brackets(pytes
     monkeypatch.chdir(project)
 
     assert collected(pytester, "suites/2A.yaml", "--impl=reference") == ["venv/suites/2A.yaml::TestMine"]
+
+
+def test_a_named_text_file_of_another_plugin_is_left_alone(pytester):
+    (pytester.path / "notes.txt").write_text("part: one\ntests:\n\n>>> 1\n1\n")
+    assert collected(pytester, "notes.txt") == ["notes.txt::notes.txt"]

@@ -65,7 +65,7 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     )
     arguments = line.split()
     handed: list[Settings] = []
-    monkeypatch.setattr(session, "run_pytest", lambda settings, *_, **__: (handed.append(settings), None))
+    monkeypatch.setattr(session, "run_pytest", lambda given, *_, **__: handed.append(given._settings))
     run(["test", *arguments])
     parsed = handover.settings_of(pytester.parseconfig(*arguments))
     # The name of the folder has the time of day.

@@ -46,7 +46,9 @@ def test_a_mapping_of_tests_without_both_keys_counts_only_if_the_user_asks_for_s
     assert is_suite(text, is_expected=True)
 
 
-@pytest.mark.parametrize(("right", "wrong"), [("TestX:", "TestX: ["), ("  ", "\t"), (": ", ":\t")])
+@pytest.mark.parametrize(
+    ("right", "wrong"), [("TestX:", "TestX: ["), ("  ", "\t"), (": ", ":\t"), ("t", "T")]
+)
 def test_a_syntax_error_does_not_hide_a_suite(right, wrong):
     assert is_suite(SUITE.replace(right, wrong))
 

@@ -21,7 +21,6 @@ from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.tally.findings import Findings
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.runs.batch.workers.suite_worker import SuiteWorker
-from raftkit.runs.test_session.outcome import SessionOutcome
 from raftkit.runs.test_session.plan import SessionRun
 from raftkit.runs.test_session.results import SessionResults
 from raftkit.suite import Test
@@ -40,21 +39,16 @@ def check_passed_runs(
     try:
         checks.check(jobs)
     except BaseException:
-        _note_missing_checks(outcome)
+        outcome.note_missing_checks()
         raise
 
     changed_files = results.records.tested.changed_files
     if changed_files:
         outcome.findings = None
         warn(f"the checks of the runs that passed are left out, because {changed_files[0]} has changed since")
-        _note_missing_checks(outcome)
+        outcome.note_missing_checks()
     else:
         checks.explain(jobs, warn)
-
-
-def _note_missing_checks(outcome: SessionOutcome) -> None:
-    if outcome.settings.mode.fail_on_remarks:
-        outcome.troubles.append("--fail-on-remarks needs all checks, so the run has not passed")
 
 
 class PassedRunChecks:

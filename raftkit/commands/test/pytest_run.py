@@ -18,33 +18,28 @@ from raftkit.pytest_plugin.handover import Handover
 from raftkit.runner.child.client import prestarted
 from raftkit.runner.child.main import load_harness
 from raftkit.runner.child.process import can_copy
-from raftkit.runs.test_session.plan import SessionPlan
 from raftkit.runs.test_session.results import SessionResults
-from raftkit.runs.test_session.settings import Settings
-from raftkit.support.exit_codes import Exit
 
 
-def run_pytest(
-    settings: Settings, plan: SessionPlan, reporter: Reporter, *, jobs: int, max_failures: int
-) -> tuple[int, SessionResults | None]:
-    """Make the runs of the plan. Return pytest's exit status, and the results if it has come so far."""
+def run_pytest(handover: Handover, reporter: Reporter, *, jobs: int, max_failures: int) -> int:
+    """Make the runs of the plan, and return pytest's exit status.
+
+    Raises:
+        KeyboardInterrupt: pytest handles one Ctrl-C during its session, but not a second, and none before or after it.
+    """
     preload_modules(jobs)
-    handover = Handover(settings, plan)
-    was_interrupted = False
     with _pytest_processes(jobs):
-        try:
-            status = int(pytest.main(_pytest_arguments(jobs, max_failures), plugins=[handover, reporter]))
-        except KeyboardInterrupt:
-            # pytest handles one Ctrl-C during its session, but not a second, and none before or after the session.
-            status = Exit.INTERRUPTED
-            was_interrupted = True
+        return int(pytest.main(_pytest_arguments(jobs, max_failures), plugins=[handover, reporter]))
 
-        controller = controller_of(handover.config) if handover.config else None
-        if controller is None:
-            return status, None
-        if was_interrupted:
-            controller.close(is_interrupted=True)
-        return status, controller.results
+
+def results_of(handover: Handover, *, was_interrupted: bool = False) -> SessionResults | None:
+    """Return the closed results, or None if pytest has ended before it configured its plugins."""
+    controller = controller_of(handover.config) if handover.config else None
+    if controller is None:
+        return None
+    if was_interrupted:
+        controller.close(is_interrupted=True)
+    return controller.results
 
 
 def preload_modules(jobs: int) -> None:

@@ -153,6 +153,7 @@ class Reporter:
 
     def print_last_screen(self, results: SessionResults, suggest_next_step: Callable[[], str]) -> None:
         """Print the defects or the table, and the verdict. ``suggest_next_step`` is slow, and only a pass calls it."""
+        self.end_progress_line()
         ending = results.outcome.ending
         if results.outcome.refusal and not ending.has_failure:
             return  # the reason for the refusal says it all

@@ -6,11 +6,12 @@ from raftkit.commands.test.follow_up import follow_up
 from raftkit.commands.test.last_failed import remember_failed
 from raftkit.commands.test.next_step import next_step
 from raftkit.commands.test.options import Options
-from raftkit.commands.test.pytest_run import run_pytest
+from raftkit.commands.test.pytest_run import results_of, run_pytest
 from raftkit.commands.test.reporter import Reporter
 from raftkit.commands.test.selection import Selection, count_jobs, make_plan, select_tests
 from raftkit.contract import locate
 from raftkit.model import DISK
+from raftkit.pytest_plugin.handover import Handover
 from raftkit.report.screen.terminal import print_error
 from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt, interrupt_on_signals
 from raftkit.runs.open_failures import next_after_repeat
@@ -37,35 +38,43 @@ def run_session(options: Options) -> int:
         reporter = Reporter(options, selection, plan)
         reporter.print_first_lines()
 
-        settings = options.make_settings(selection.implementation)
-        pytest_status, results = run_pytest(
-            settings, plan, reporter, jobs=jobs, max_failures=options.max_failures
-        )
-        if results is None:
-            # pytest has failed, or was interrupted, before it began its session.
-            return pytest_status or Exit.NOTHING
-
-        if options.junit:
-            from raftkit.commands.test.junit import junit_report
-
-            results.final_reports.add(options.junit, partial(junit_report, results, selection.tests))
+        handover = Handover(options.make_settings(selection.implementation), plan)
+        was_interrupted = False
         try:
+            pytest_status = run_pytest(handover, reporter, jobs=jobs, max_failures=options.max_failures)
+            results = results_of(handover)
+            if results is None:
+                return pytest_status or Exit.NOTHING  # pytest has printed why it could not start
             follow_up(options, selection.tests, results, reporter, jobs)
-        finally:
-            # The verdicts are complete, so Ctrl-C could only cost the reports and the last screen.
-            with defer_interrupt(lambda: None):
-                _conclude(options, selection, results, reporter)
-        return results.outcome.ending.exit_code
+        except KeyboardInterrupt:
+            was_interrupted = True
+
+        # No run is under way any more, so a further Ctrl-C could only cost the reports and the last screen.
+        with defer_interrupt(lambda: None):
+            results = results_of(handover, was_interrupted=was_interrupted)
+            if results is None:
+                raise KeyboardInterrupt  # it came before pytest had started, so there is nothing to report
+            _conclude(options, selection, results, reporter)
+            return results.outcome.ending.exit_code
 
 
 def _conclude(options: Options, selection: Selection, results: SessionResults, reporter: Reporter) -> None:
     """Remember the failures for ``--last-failed``, write the final reports, and print the last screen."""
+    outcome = results.outcome
+    # Ctrl-C may have come after the last test had passed, but before the field checks.
+    if outcome.was_signalled and options.checks_some_passes and outcome.ending.has_passed:
+        outcome.note_missing_checks()
     remember_failed(options, selection.implementation, selection.tests, results)
+
+    if options.junit:
+        from raftkit.commands.test.junit import junit_report  # slow to import
+
+        results.final_reports.add(options.junit, partial(junit_report, results, selection.tests))
     # A report that cannot be written changes the verdict, so the reports come before the screen.
     results.final_reports.write()
     reporter.print_last_screen(results, suggest_next_step=partial(_next_step, options, selection))
-    if results.outcome.refusal:
-        _show_refusal(results.outcome.refusal, selection.implementation)
+    if outcome.refusal:
+        _show_refusal(outcome.refusal, selection.implementation)
     # A closed output changes the verdict too. This writes nothing unless that has happened just now.
     results.final_reports.write()
 

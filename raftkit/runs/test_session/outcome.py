@@ -20,6 +20,8 @@ from raftkit.runs.test_session.settings import Settings
 if TYPE_CHECKING:
     from raftkit.runs.batch.tally.findings import Findings
 
+_NEEDS_ALL_CHECKS = "--fail-on-remarks needs all checks, so the run has not passed"
+
 
 @dataclass(kw_only=True)
 class SessionOutcome:
@@ -96,6 +98,11 @@ class SessionOutcome:
     def wall_seconds(self) -> float:
         """The real time since the session began."""
         return time.monotonic() - self.started
+
+    def note_missing_checks(self) -> None:
+        """Note that field checks were planned and not made. That matters if a finding would fail the session."""
+        if self.settings.mode.fail_on_remarks and _NEEDS_ALL_CHECKS not in self.troubles:
+            self.troubles.append(_NEEDS_ALL_CHECKS)
 
     def check_summary(self) -> CheckSummary:
         """Return the summary of the field checks."""

@@ -131,12 +131,10 @@ def result_order_key(session_seeds: list[int]) -> Callable[[SessionRun], int]:
     The runs that wait come last, and stay test by test.
     """
     seed_indexes = {seed: index for index, seed in enumerate(session_seeds)}
-    after_all_seeds = len(session_seeds)
 
     def key(run: SessionRun) -> int:
         if run.waits:
-            return after_all_seeds + 1
-        # `pytest --lf` gives a test the seed of its failure, which need not be one of the session's.
-        return seed_indexes.get(run.seed, after_all_seeds)
+            return len(session_seeds)
+        return seed_indexes[run.seed]
 
     return key

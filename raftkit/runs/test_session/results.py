@@ -85,8 +85,8 @@ class SessionResults:
     def close(self, *, was_signalled: bool) -> None:
         """Complete the remaining results. Ctrl-C can cut this short, so it may be called again."""
         outcome = self.outcome
+        outcome.was_signalled = outcome.was_signalled or was_signalled
         if not outcome.is_closed:
-            outcome.was_signalled = was_signalled
             outcome.is_closed = True
             self._note_changed_source()
         self._publish(self.ledger.close())
