@@ -19,7 +19,7 @@ _TEST_KEYS = ("servers", "steps")
 
 # The indentation and the first character of the first line that is no comment, directive or bare `---`.
 _FIRST_LINE = re.compile(r"^( *)(?:--- +)?(?!---)([^\s#%])", re.MULTILINE)
-_LIST_OF_TESTS = re.compile(r"^tests: *(?:\[|\r?\n *- )", re.MULTILINE)
+_LIST_OF_TESTS = re.compile(r"^tests: *(?:\[|\n *- )", re.MULTILINE)
 
 
 def has_suite_suffix(path: Path) -> bool:
@@ -56,9 +56,10 @@ def read_beginning(path: Path) -> str | None:
             data = file.read(MAX_SUITE_BYTES)
     except (OSError, ValueError):
         return None
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return data.decode("utf-16", errors="replace")
-    return data.decode("utf-8-sig", errors="replace")
+    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    text = data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
+    # YAML also ends a line at a lone carriage return, but `^` in a pattern does not.
+    return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
 def has_key(text: str, key_pattern: str) -> bool:

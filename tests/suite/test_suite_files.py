@@ -25,6 +25,7 @@ SPELLINGS = {
     "UTF-16 LE": f"\ufeff{SUITE}".encode("utf-16-le"),
     "UTF-16 BE": f"\ufeff{SUITE}".encode("utf-16-be"),
     "CRLF": SUITE.replace("\n", "\r\n").encode(),
+    "CR": SUITE.replace("\n", "\r").encode(),
     "quoted keys": SUITE.replace("tests:", '"tests" :').replace("part:", "'part':").encode(),
     "indented": "".join(f"  {line}\n" for line in SUITE.splitlines()).encode(),
     "document markers": f"%YAML 1.2\n# a comment\n--- # another\n{SUITE}...\n".encode(),
