@@ -40,7 +40,7 @@ def is_refused(edition, test):
     ],
 )
 def test_the_plan_and_a_single_run_skip_the_same_tests(edition, skipped, owner):
-    kept, line = left_out.tests_for(edition, TESTS)
+    kept, line = left_out.runnable_tests(edition, TESTS)
     assert {test.id for test in TESTS if test not in kept} == skipped
     assert {test.id for test in TESTS if is_refused(edition, test)} == skipped
     assert owner in line
@@ -49,7 +49,7 @@ def test_the_plan_and_a_single_run_skip_the_same_tests(edition, skipped, owner):
 
 def test_an_app_of_two_servers_gets_no_test_of_three():
     edition = Edition(is_app=True, cluster_size=2)
-    kept, line = left_out.tests_for(edition, TESTS[:1])
+    kept, line = left_out.runnable_tests(edition, TESTS[:1])
     assert (kept, "exactly 2 servers" in line) == ([], True)
     with pytest.raises(RunFailed, match="this test has 3 servers, but the app always has 2"):
         left_out.refuse_lacking(edition, TESTS[0], SCHEDULE)
