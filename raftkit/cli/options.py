@@ -235,10 +235,11 @@ def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit:
     )
 
 
-def refuse_beside_last_failed(given: dict[str, object]) -> None:
-    """Refuse any of these options that has a value: each chooses seeds or tests by itself."""
-    if other := next((name for name, value in given.items() if value), ""):
-        raise typer.BadParameter(f"this option does not work with {other}", param_hint="--last-failed")
+def refuse_beside(option: str, other_values: dict[str, object]) -> None:
+    """Refuse an option if any of these other options has a value."""
+    for other_option, value in other_values.items():
+        if value:
+            raise typer.BadParameter(f"this option does not work with {other_option}", param_hint=option)
 
 
 def parse_runs(text: str) -> int:

@@ -23,7 +23,7 @@ from raftkit.cli.options import (
     parse_or_refuse,
     parse_runs,
     read_filter,
-    refuse_beside_last_failed,
+    refuse_beside,
     whole_number,
 )
 from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
@@ -133,14 +133,16 @@ def run_tests(
 
     seeds = _choose_seeds(common)
     if last_failed:
-        refuse_beside_last_failed(
+        # Each of these chooses seeds or tests by itself.
+        refuse_beside(
+            "--last-failed",
             {
                 "--seed": common.seed,
                 "--seeds": common.seeds,
                 "-n": common.runs,
                 "--watch": watch,
                 "-s": use_pdb,
-            }
+            },
         )
     limits = _read_limits(common, total_limit)
     mode = replace(suite.mode(common), clock=clocks.chosen(common.context))
@@ -151,7 +153,7 @@ def run_tests(
     if use_pdb and watch:
         _refuse("--watch", "-s")
     if collect_only:
-        _refuse_any(
+        refuse_beside(
             "--collect-only",
             {"--watch": watch, "-s": use_pdb, "--json": common.json, "--junit": common.junit},
         )
@@ -162,7 +164,7 @@ def run_tests(
     if not last_failed:
         names = or_default(names, suite.impl)
     if use_pdb:
-        _refuse_any("-s", {"--maxfail": maxfail, "--durations": durations})
+        refuse_beside("-s", {"--maxfail": maxfail, "--durations": durations})
         # pdb needs the terminal, so the tests run in this process, and without pytest.
         from raftkit.cli.debug import debug_session
 
@@ -220,13 +222,6 @@ def run_tests(
 
 def _refuse(option: str, other_option: str) -> NoReturn:
     raise typer.BadParameter(f"this option does not work with {other_option}", param_hint=option)
-
-
-def _refuse_any(option: str, other_values: dict[str, object]) -> None:
-    """Refuse an option if any of the others has a value."""
-    for other_option, value in other_values.items():
-        if value:
-            _refuse(option, other_option)
 
 
 def _read_name_filter(
