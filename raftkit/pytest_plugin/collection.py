@@ -1,6 +1,5 @@
 """Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds."""
 
-import os
 from collections.abc import Iterator
 from typing import Any
 
@@ -17,6 +16,7 @@ from raftkit.pytest_plugin.start_order import start_order
 from raftkit.pytest_plugin.worker import worker_of
 from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key, seeds_of_test
 from raftkit.suite import Test, load_suite
+from raftkit.support.paths import relative_path
 
 # --- raftkit test ---
 
@@ -36,12 +36,15 @@ class PlanCollector(pytest.Collector):
 
 def node_id_of(run: SessionRun) -> str:
     """Return pytest's id for a run of ``raftkit test``, such as "my.yaml::TestX[7]". It is never parsed."""
-    suite = run.suite.removeprefix(os.getcwd() + os.sep)
-    return f"{suite}::{run.name}"
+    return f"{relative_path(run.suite)}::{run.name}"
 
 
 def collect_plan(session: pytest.Session, plan: SessionPlan) -> None:
-    """Fill the session with the plan's items. These are the duties that pytest's ``pytest_collection`` hook lists."""
+    """Fill the session with the plan's items.
+
+    Of pytest's usual collection, only the last steps are needed. The others tell plugins about files and let them
+    select items, but ``raftkit test`` loads no such plugin.
+    """
     collector = PlanCollector.from_parent(session, name="plan", plan=plan)
     session.items = list(collector.collect())
     session.testscollected = len(session.items)
@@ -94,7 +97,7 @@ class SuiteFile(pytest.File):
         return super().repr_failure(excinfo)
 
 
-_HOW_TO_SKIP = "raftkit has read this file as a suite. If it is none, use --ignore FILE, or -p no:raftkit."
+_HOW_TO_SKIP = "raftkit has read this file as a suite. If it is not one, use --ignore FILE, or -p no:raftkit."
 
 
 def sort_items(config: pytest.Config, items: list[pytest.Item]) -> None:
