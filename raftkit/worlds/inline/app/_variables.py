@@ -42,6 +42,7 @@ _SNAPSHOT_INDEXES = (
 )
 _ROLES = ("follower", "candidate", "leader")
 _NO_LEADER = re.compile(r"(?:^|[^a-z])(?:not?|non|pre)[_-]?leader|leaderless", re.IGNORECASE)
+_LEADER_IN_NAME = re.compile(r"leader(?=(?:_?(?:state|role|status|enum))?$)", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -134,7 +135,12 @@ class AppVariables:
 
         properties = (self._read(place) for place in self._places if place.plain_name in names)
         places = [*self._places, *filter(None, properties)]
-        return sorted((place for place in places if place.holder and self._fits(getter, place)), key=rank)
+        fitting = [place for place in places if place.holder and self._fits(getter, place)]
+        if not fitting and getter == "is_leader" and self._role_constants():
+            # These constants are weaker evidence than LEADER, so they never displace a role of another type.
+            named = [place for place in places if place.holder and place.plain_name in names]
+            fitting = [place for place in named if type(place.value) is int]
+        return sorted(fitting, key=rank)
 
     def is_own_list(self, log: Any) -> bool:
         """Whether a getter has returned one of the app's variables, and not a list that it has made."""
@@ -219,26 +225,53 @@ class AppVariables:
         if type(value) is bool:
             return name == "isleader"
         if type(value) is int:
-            return is_named and self._leader_number() is not None
+            return is_named and bool(self._upper_case_constants())
         # Under any name, "follower" is a role, but not in the constant FOLLOWER = "follower".
         is_constant = place.name.isupper() or any(role in name for role in _ROLES)
         return _role_in(value) != "" if is_named else _role_in(value) == "follower" and not is_constant
 
-    def _leader_number(self) -> int | None:
-        """The value of a constant such as ``LEADER = 2``. Unlike ``NOT_LEADER``, it has a twin ``FOLLOWER``."""
-        numbers = [each for each in self._places if type(each.value) is int]
-        names = {(each.holder, each.name) for each in numbers}
+    def _leader_number(self) -> int:
+        """Return the value of the constant that most likely stands for the leader's role."""
+        constants = [*self._upper_case_constants(), *self._role_constants()]
+        if self._is_careful:
+            constants.sort(key=lambda constant: bool(_NO_LEADER.search(constant.name)))
+        number: int = constants[0].value
+        return number
 
-        def rank(place: AppVariable) -> tuple[bool, bool]:
-            has_twin = (place.holder, place.name.replace("LEADER", "FOLLOWER")) in names
-            return bool(_NO_LEADER.search(place.name)), not has_twin
-
+    def _upper_case_constants(self) -> list[AppVariable]:
+        """Return constants such as ``LEADER = 2``. Those with a twin ``FOLLOWER`` come before ``FIRST_LEADER``."""
         constants = [
-            each for each in numbers if each.name.endswith(("LEADER", "LEADER_STATE")) and each.value >= 0
+            place
+            for place in self._numbers.values()
+            if place.name.endswith(("LEADER", "LEADER_STATE")) and place.value >= 0
         ]
         if self._is_careful:
-            constants.sort(key=rank)
-        return constants[0].value if constants else None
+            constants.sort(key=lambda constant: self._twin(constant, "follower") is None)
+        return constants
+
+    def _role_constants(self) -> list[AppVariable]:
+        """Return constants in any case, such as ``StateLeader`` or ``leader``.
+
+        Such a name may also hold the leader's id, so it counts only beside different numbers for the other two roles.
+        """
+        constants = []
+        for place in self._numbers.values():
+            twins = [self._twin(place, role) for role in _ROLES]
+            if len({twin.value for twin in twins if twin is not None}) == len(_ROLES):
+                constants.append(place)
+        return constants
+
+    def _twin(self, leader: AppVariable, role: str) -> AppVariable | None:
+        """Return the number for a role that is spelled like the leader's: ``StateFollower`` for ``StateLeader``."""
+        word = _LEADER_IN_NAME.search(leader.name)
+        if word is None:
+            return None
+        spelling = {"LEADER": role.upper(), "Leader": role.title()}.get(word[0], role)
+        return self._numbers.get((leader.holder, leader.name.replace(word[0], spelling)))
+
+    @cached_property
+    def _numbers(self) -> dict[tuple[AppVariable | None, str], AppVariable]:
+        return {(place.holder, place.name): place for place in self._places if type(place.value) is int}
 
     def _walk(self, roots: list[tuple[str, Any]]) -> Iterator[AppVariable]:
         waiting = deque((AppVariable(None, name, value), 0) for name, value in roots)
