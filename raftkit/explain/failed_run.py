@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Protocol
 from raftkit.course.go.syntax import GoFile
 from raftkit.model import Code, Failure, Result
 from raftkit.model.file_changes import CrashedFolder, MadeChange
+from raftkit.model.first_timeouts import FirstTimeouts
 from raftkit.model.repair import Repair
 from raftkit.trace.run_history import RunHistory
 
@@ -48,8 +49,8 @@ class Variations(Protocol):
     def with_clock_factor(self, factor: int) -> Result:
         """Return the result with faster clocks."""
 
-    def first_timeouts(self) -> list[int]:
-        """Return how long servers that hear nothing wait before their first request; none if one sends nothing."""
+    def first_timeouts(self) -> FirstTimeouts:
+        """Return how long servers that hear nothing wait before they stand for election."""
 
     def keep_folder(self, crash: CrashedFolder) -> None:
         """Store a server's folder beside the trace, as it was before and after a crash."""

@@ -4,11 +4,14 @@ The trace shows only that no server asked for votes: a timer may be slow, or may
 apart. The first measures the timeouts, and the second repeats the test with clocks that are fast enough for them.
 """
 
+from statistics import median
+
 from raftkit.explain.cause import Cause, Grounds
 from raftkit.explain.failed_run import FailedRun
 from raftkit.explain.from_trace.candidacies import candidacies, find_long_pause
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Failure, Result
 from raftkit.model.failure_kinds import is_overdue
+from raftkit.model.first_timeouts import FirstTimeouts
 
 SLOW_NS = 2 * SECOND
 """With a longer timeout, one split vote uses up the 5 s that the tests wait for a leader."""
@@ -18,24 +21,28 @@ FACTORS = (3, 5, 10, 20, 50, LARGEST_CLOCK_FACTOR)
 
 
 def slow_timers(run: FailedRun) -> Cause | None:
-    """Return slow timers as the cause, if the timeouts are long and the test gets further with faster clocks."""
+    """Return slow timers as the cause, if the timeouts are long and have kept the test from getting further."""
     failure, variations = run.failure, run.variations
     if variations is None or not is_overdue(failure.kind) or find_long_pause(run.history) is None:
         return None
-    measured_ns = variations.first_timeouts()
-    if max(measured_ns, default=0) < SLOW_NS:
+    measured = variations.first_timeouts()
+    if max(measured.times_ns, default=0) < SLOW_NS:
         return None
-    timeouts_ns = [ns * variations.clock_factor for ns in measured_ns]  # by the servers' own clocks
+    timeouts_ns = [ns * variations.clock_factor for ns in measured.times_ns]  # by the servers' own clocks
     causes = []
+    with_other_bug = []
     for factor in _fitting_factors(max(timeouts_ns)):
         faster = variations.with_clock_factor(factor)
         if faster.failure is None:
             return _slow_timers_cause(timeouts_ns, factor, faster)
         if _gets_further(run, faster.failure) and not faster.verdict.is_inconclusive:
             causes.append(_slow_timers_cause(timeouts_ns, factor, faster))
+        elif _ends_before_timeouts(run, measured):
+            # A bug may still prevent a leader, but the first run has ended before that bug could matter.
+            with_other_bug.append(_slow_timers_cause(timeouts_ns, factor, faster))
         if not is_overdue(faster.failure.kind):
             break
-    return causes[0] if causes else None
+    return next(iter([*causes, *with_other_bug]), None)
 
 
 def _fitting_factors(timeout_ns: int) -> list[int]:
@@ -50,6 +57,13 @@ def _gets_further(run: FailedRun, faster: Failure) -> bool:
     """Whether the first run has ended for want of an election, and the one with faster clocks for another reason."""
     lacks_election = run.failure.kind == "NoLeader" or not candidacies(run.history)
     return lacks_election and faster.kind != "NoLeader"
+
+
+def _ends_before_timeouts(run: FailedRun, measured: FirstTimeouts) -> bool:
+    """Whether the first run had no election, and was shorter than most timeouts."""
+    if not measured.are_certain or min(measured.times_ns) < SLOW_NS or candidacies(run.history):
+        return False
+    return median(measured.times_ns) > run.history.end_ns
 
 
 def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> Cause:
@@ -67,5 +81,10 @@ def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> C
     advice = (
         f"add --clock-factor {factor} to test this Raft as it is, or choose election timeouts of 0.5 to 1 s"
     )
+    if faster.failure is not None and faster.failure.kind == "NoLeader":
+        text += " So there is a second problem."
+        advice = (
+            "to see the second problem, run the command in the row `faster`, or choose timeouts of 0.5 to 1 s"
+        )
     grounds = Grounds.FACT if are_all_slow else Grounds.INFERENCE
     return Cause("slow_timers", (), text, advice, is_final=True, clock_factor=factor, grounds=grounds)

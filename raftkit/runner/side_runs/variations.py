@@ -8,6 +8,7 @@ import msgspec
 from raftkit.cluster.folders import Folders
 from raftkit.model import SECOND, Clock, Code, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
+from raftkit.model.first_timeouts import FirstTimeouts
 from raftkit.model.repair import Repair
 from raftkit.runner.purpose import RepairedFiles
 from raftkit.runner.repeating.tested_source import implementation
@@ -26,7 +27,7 @@ LOOK_NS = SECOND // 10
 SERVERS = 5
 SEED = "slow timers"
 
-_measured: dict[tuple[str, RunMode, int], list[int]] = {}
+_measured: dict[tuple[str, RunMode, int], FirstTimeouts] = {}
 """By the digest of an implementation: many tests of one run fail for the same reason."""
 
 
@@ -63,10 +64,10 @@ class RunVariations(msgspec.Struct, frozen=True):
         mode = replace(self.request.mode, clock_factor=factor)
         return self.run(replace(self.request, mode=mode).varied())
 
-    def first_timeouts(self) -> list[int]:
+    def first_timeouts(self) -> FirstTimeouts:
         """Return how long servers that hear nothing wait before they stand for election."""
         if self.request.mode.clock is Clock.REAL:
-            return []
+            return FirstTimeouts([])
         tested = implementation("", self.request.implementation, scope_for(self.request.mode))
         # An app may work only with the number of servers that the test has.
         servers = self.test.servers if self.request.location.is_app else SERVERS
@@ -80,7 +81,7 @@ class RunVariations(msgspec.Struct, frozen=True):
         write_archive(self.request.trace_file, crash)
 
 
-def _first_timeouts(request: RunRequest, test: Test, servers: int) -> list[int]:
+def _first_timeouts(request: RunRequest, test: Test, servers: int) -> FirstTimeouts:
     """Start servers that cannot reach each other; return when each stood for election, if it did.
 
     An app may greet or ping the others long before. So a request counts only if it asks for votes, or its sender has a
@@ -126,4 +127,4 @@ def _first_timeouts(request: RunRequest, test: Test, servers: int) -> list[int]:
     cluster = group.cluster
     run_unjudged(cluster.simulation, main, LONGEST_NS)
     times = stood or {server: at_ns for (server, _), at_ns in first_sent.items()}
-    return list(times.values()) if len(times) == servers else []
+    return FirstTimeouts(list(times.values()) if len(times) == servers else [], are_certain=bool(stood))

@@ -256,6 +256,11 @@ def numbered(constants):
     "only the candidate's number": (numbered("ASK_LEADER = 1"), "", ASKS_ROLE),
     "only the follower's number": (numbered("FIRST_LEADER = 0"), "", ASKS_ROLE),
     "only a number of no role": (numbered("NOT_LEADER = 7"), "", ASKS_ROLE),
+    "constants in title case": (numbered("NOT_LEADER, StateFollower, StateCandidate, StateLeader = 1, 0, 1, 2"), "", PASSES),
+    "constants in lower case": (numbered("class Role: follower, candidate, leader = range(3)"), "", PASSES),
+    "the leader's id beside constants": (numbered("leader, Follower, Candidate, Leader = 3, 0, 1, 2"), "", PASSES),
+    "only the leader's id": (numbered("") | {"self.me = me": "self.me, self.leader = me, 2"}, "", ASKS_ROLE),
+    "constants that the role does not use": ({"self.me = me": "self.me, self.state = me, 0", "self.role": "self.job", "CALL_SECONDS =": "Follower, Candidate, Leader = range(3)\nCALL_SECONDS ="}, "", PASSES),
     "a role that denies leading": ({'"follower"': '"not_leader"', '"candidate"': '"pre_leader"'}, "", PASSES),
 })  # fmt: skip
 def test_a_name_alone_makes_no_leader(ending, changes, adapter, expected):
@@ -287,3 +292,17 @@ def test_slow_timers_get_the_command_that_works(child, tmp_path, ending, changes
         ("faster", "raftkit test --clock-factor=20")
     ]
     assert ending(SLOW | changes, adapter, [AGREE], clock_factor=20) == expected
+
+
+@pytest.mark.slow
+@table({
+    "no timeout within the test": ({"(0.4, 0.8)": "(5, 10)"}, "", 10),
+    "timeouts within the test": ({"(0.4, 0.8)": "(2.5, 3)"}, "", 0),
+    "only a late greeting": ({"(0.4, 0.8)": "(1e6, 1e6)", "    node.run()": f"    time.sleep(9)\n{GREETING}    node.run()"}, "", 0),
+})  # fmt: skip
+def test_slow_timers_are_named_if_they_hide_another_bug(child, tmp_path, changes, adapter, expected):
+    never_asks = {"sleep(0.02)": "sleep(0.1)", "if peer != me": "if False"}
+    changed_example(tmp_path, "with_grpc", changes | never_asks, adapter)
+    failure = run_steps(child, tmp_path, "check_one_leader").failure
+    assert (failure.kind, failure.explanation.clock_factor) == ("NoLeader", expected)
+    assert ("second problem" in failure.explanation.broken_by) == bool(expected)
