@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from enum import Enum, auto
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from raftkit.errors import ContractError, RunFailed
@@ -18,6 +19,7 @@ from raftkit.worlds.messages import (
     AppWarning,
     SetUpMistake,
 )
+from raftkit.worlds.missing_modules import advice_on_import
 
 MOST_WARNINGS = 10
 _ONLY_WRITES = (
@@ -56,7 +58,7 @@ class AppFacts:
         judges_logs: Whether a compaction or a lost entry ends the run.
     """
 
-    def __init__(self, trace: Trace, now_ns: Callable[[], int]) -> None:
+    def __init__(self, trace: Trace, now_ns: Callable[[], int], project: Path | None = None) -> None:
         self.first: AppStarted | None = None
         self.started: set[int] = set()
         self.saving: Saving | None = None
@@ -64,6 +66,7 @@ class AppFacts:
         self.judges_logs = True
         self.warnings: list[str] = []
         self._now_ns = now_ns
+        self._project = project
         self._restarts: list[AppStarted] = []
         self._doubt: ContractError | None = None
         self._has_accepted = False
@@ -210,8 +213,11 @@ class AppFacts:
             self.warnings.append(output.text)
 
     def _on_mistake(self, output: SetUpMistake) -> None:
+        advice = output.advice
+        if not advice and self._project is not None:
+            advice = advice_on_import(output.message, self._project)
         message, where, found, advice = map(
-            sanitize_lines, (output.message, output.where, output.found, output.advice)
+            sanitize_lines, (output.message, output.where, output.found, advice)
         )
         self._doubt = ContractError(message, where=where, found=found, advice=advice)
         if output.is_certain:

@@ -16,6 +16,7 @@ _DISTRIBUTIONS = {
     "jwt": "pyjwt",
 }
 """By the name that is imported, the name to install, where a Raft's usual packages have two."""
+USUAL_PACKAGES = {*_DISTRIBUTIONS, "aiohttp", "fastapi", "flask", "httpx", "requests", "starlette", "uvicorn"}
 
 
 def install_command(modules: Iterable[str], *, options: str = "") -> str:

@@ -41,6 +41,7 @@ from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.runner.repeating.python_imports import imported_files
 from raftkit.support.text import sanitize_line
+from raftkit.worlds.missing_modules import find_own_module
 
 MOST_MAINS = 10
 _LISTENS = re.compile(
@@ -244,6 +245,6 @@ def _program(main: Path, text: str) -> tuple[str, ...]:
 def _missing_modules(project: Path, used: list[Path], texts: dict[Path, str]) -> list[str]:
     names = {name for file in used for name in imported_names(texts.get(file, "")) if name.isidentifier()}
     names |= {"uvicorn"} if "fastapi" in names else set()
-    own = {part for file in texts for part in file.relative_to(project).with_suffix("").parts}
-    others = sorted(names - own - sys.stdlib_module_names - {"__main__"})
-    return [name for name in others if "_pb2" not in name and importlib.util.find_spec(name) is None]
+    others = sorted(names - sys.stdlib_module_names - {"__main__"})
+    missing = [name for name in others if "_pb2" not in name and importlib.util.find_spec(name) is None]
+    return [name for name in missing if find_own_module(name, project) is None]

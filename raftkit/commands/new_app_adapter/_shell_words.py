@@ -13,7 +13,8 @@ _EXPANSION = re.compile(r"`|\$(?:\{[^}]*\}?|\w+|\S)")
 _OPERATOR = re.compile(r"&&|\d?>+&?|[&;<()*]|\{[^}]*(?:,|\.\.)[^}]*\}")
 _NO_SHELL = "No shell runs these lines: "
 _ADVICE = {
-    "&&": "write one command, with paths from the Procfile's folder. For `cd`, move the Procfile there",
+    "&&": "write one command, with paths from the Procfile's folder. For `cd DIR`, write `python DIR/FILE`, "
+    "or move the Procfile there if DIR has all of the app's code",
     "&": "remove it, since all servers run at the same time anyway",
     ">": "remove it and its file; `raftkit logs` shows what the servers print",
     "$": "write the value itself, or for a server's line set it in a file .env. "

@@ -53,6 +53,7 @@ def assemble_test(
         checks_snapshots=has_snapshots and schedules.GO_SNAPSHOT_FIELDS.is_in(schedule),
         calls_killed=may_be_slow(request, test),
         is_app=request.location.is_app,
+        project=request.location.raft.path.parent,
         kills_close=schedules.APP_KILLS_CLOSE.is_in(schedule),
         needs_log=test.needs_log or not schedules.ELECTIONS_WITHOUT_LOG.is_in(schedule),
     )
@@ -95,6 +96,7 @@ def assemble_side_run(
         voters=test.voters,
         disk=request.mode.disk,
         is_app=request.location.is_app,
+        project=request.location.raft.path.parent,
         needs_log=needs_log,
     )
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))

@@ -100,6 +100,14 @@ def test_only_variables_of_the_app_are_candidates(child, tmp_path):
     assert refused.value.found == "for the log: history"
 
 
+def test_a_missing_variable_is_looked_for_beside_the_others(child, tmp_path):
+    server = "class Server: pass\nserver = Server()\nvars(server).update(a=1, b=2, c=3, d=4, e=5, f=6)\n"
+    changes = {"self.commit_index": "self.done", "CALL_SECONDS =": f"{server}CALL_SECONDS ="}
+    with pytest.raises(ContractError) as refused:
+        run_steps(child, changed_example(tmp_path, "with_grpc", changes), AGREE)
+    assert 'self.find("Node").NAME' in refused.value.advice
+
+
 def test_the_advice_for_shelve_works(child, tmp_path):
     changed_example(
         tmp_path, "with_grpc", at_start("import shelve\n    with shelve.open('a') as a: a['k'] = 1")

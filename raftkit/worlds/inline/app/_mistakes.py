@@ -16,6 +16,7 @@ from raftkit.support.paths import is_harness_frame, is_library_file
 from raftkit.worlds.inline._tracebacks import causes, describe_error, safe_str
 from raftkit.worlds.inline.app._getters import TITLES, Getters, StateReading
 from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
+from raftkit.worlds.missing_modules import NOT_FOUND
 
 SHOWN = 12
 _PAGE = "`raftkit docs library#apps`"
@@ -47,7 +48,8 @@ def cannot_start(
                 f"the app asks for the metadata of {cause.name}", found=details.rstrip(), advice=advice
             )
         if isinstance(cause, ModuleNotFoundError) and cause.name:
-            return _missing_module(cause.name, details)
+            # The harness adds the advice, since only it can see the folders around the project.
+            return ContractError(NOT_FOUND.format(cause.name), found=details.rstrip())
     if "_pb2" in details and type(error).__name__ in ("VersionError", "RuntimeError", "TypeError"):
         advice = f"generate the _pb2 files again, or upgrade:\n{_upgrade('grpc', 'google')}"
         return ContractError(
@@ -85,15 +87,6 @@ def _advice_on_start(error: BaseException, details: str) -> str:
         f"give the app the arguments and variables that it expects, {_IN_COMMAND} and env(). "
         "If it also ends like this without raftkit, correct the app"
     )
-
-
-def _missing_module(name: str, details: str) -> ContractError:
-    if "_pb2" in name:
-        advice = "generate it: python -m grpc_tools.protoc -I. --python_out=. --grpc_python_out=. FILE.proto"
-    else:
-        advice = f"install it where raftkit is:\n{install_command([name.partition('.')[0]])}"
-    advice += "\nIf it is in a folder of the project, set PYTHONPATH=FOLDER in the Procfile or in the adapter's env()"
-    return ContractError(f"the app imports {name}, which is not found", found=details.rstrip(), advice=advice)
 
 
 def unfit_package(name: str, version: str, oldest: str, lack: str) -> ContractError:
@@ -212,7 +205,15 @@ def _unseen_database(call: str) -> ContractError:
 def not_found(getters: Sequence[str], variables: AppVariables) -> ContractError:
     """Parts of the state have names that raftkit does not know."""
     candidates = {name: variables.candidates(name) for name in getters}
-    lines = [_getter_line(name, places) for name, places in candidates.items()]
+    # A missing part most likely lies beside the others, although a server's class may have more numbers or lists.
+    known = [place for name in TITLES for place in variables.find(name, None)]
+    lines = []
+    for name, places in candidates.items():
+        if known and not (places and places[0].has_name_like(name)):
+            places.sort(key=lambda place: _owner(place) != _owner(known[0]))
+            lines.append(_getter_line(name, [], _owner(known[0])))
+        else:
+            lines.append(_getter_line(name, places))
     if "commit_index" in getters:
         lines.append("If the app applies each entry at once, return the log's length")
     return ContractError(
