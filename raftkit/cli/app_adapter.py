@@ -3,14 +3,17 @@
 import os
 import shlex
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from itertools import dropwhile
 from pathlib import Path
 
 import typer
 
 from raftkit.commands.new_app_adapter import (
-    OUT_OF_TIME,
     PROCFILE,
     AdapterTrial,
+    ErrorOrigin,
+    FileNotWritten,
     TrialOutcome,
     TrialStage,
     is_as_written,
@@ -21,10 +24,11 @@ from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.installing import install_command
-from raftkit.support.text import sanitize_line, sanitize_lines
+from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
 from raftkit.worlds.sandbox import Level, isolation_here
 
 LAST_LINES = 5
+MOST_ERRORS = 3
 SHORTEST_SECRET = 6
 """To hide a shorter value of ``.env``, such as 1 or true, would garble an error."""
 _TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
@@ -52,7 +56,9 @@ def add_adapter(folder: Path) -> None:
         print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
         print_text(f"  {install_command(project.missing)}")
     isolation = isolation_here()
-    print_text(f"raftkit now runs the app{'' if isolation.warning else ', isolated,'} for up to a minute")
+    print_text(
+        f"raftkit now runs the app{'' if isolation.warning else ', isolated'}; that usually takes less than a minute"
+    )
     if isolation.warning:
         print_text(isolation.warning)
     has_procfile = os.path.lexists(folder / PROCFILE)
@@ -62,12 +68,15 @@ def add_adapter(folder: Path) -> None:
     def say(text: str) -> None:
         if text not in said:
             said.append(text)
-            print_text(f"  {text}")
+            # If the output is closed, finish the files. The first line after the trial then ends the command.
+            with suppress(OSError):
+                print_text(f"  {text}")
 
     try:
         outcome = AdapterTrial(folder.resolve(), project, isolate=is_isolated, say=say).run()
-    except OSError as error:
-        raise typer.BadParameter(f"{file} cannot be made: {error.strerror}", param_hint="DIR") from None
+    except FileNotWritten as error:
+        message = f"{folder / error.filename} cannot be made: {error.strerror}"
+        raise typer.BadParameter(message, param_hint="DIR") from None
     if outcome.draft.procfile.source and has_procfile:
         print_text(f"instead of {folder / PROCFILE}, which is unchanged, raftkit has used these lines:")
     elif outcome.draft.procfile.source:
@@ -95,18 +104,43 @@ def _print_findings(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> None:
 
 
 def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]:
+    yield from _exceptions(outcome, dotenv)
     for warning in [*outcome.run.warnings][:LAST_LINES] if outcome.run else ():
         yield f"warning: {sanitize_line(_without_secrets(warning, dotenv))}"
-    failure = sanitize_line(_without_secrets(outcome.failure, dotenv))
+    failure = sanitize_line(_without_secrets(outcome.failure.summary, dotenv)) if outcome.failure else ""
     if outcome.mistake is not None:
         yield str(_for_screen(outcome.mistake, dotenv))
-    elif outcome.failure == OUT_OF_TIME:
-        yield "the app is too slow to finish a trial. If a loop polls, add `time.sleep(0.01)` to it"
+    elif outcome.is_too_slow:
+        # A remark in parentheses names an option of `raftkit test`.
+        yield f"the app is too slow to finish a trial: {failure.partition(' (')[0]}"
+        if outcome.run and outcome.run.has_polled:
+            yield "  add `time.sleep(0.01)` to each loop that never waits"
+    elif outcome.is_cut_short:
+        yield f"the trial did not finish: {failure}"
     elif outcome.stage < TrialStage.TALKS:
         yield f"not all servers have exchanged messages: {failure or 'none was sent'}"
-        yield "  check that each line names the ports or the hosts of the other servers"
+        if outcome.suspects_procfile:
+            yield "  check that each line names the ports or the hosts of the other servers"
+    elif outcome.failure and outcome.failure.any_evidence.exception:
+        yield "an uncaught exception fails a test, even if the app can go on"
     elif failure:
         yield f"the trial fails, perhaps because of a bug in the app: {failure}"
+
+
+def _exceptions(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]:
+    """Yield the app's exceptions, each with the end of its traceback."""
+    errors = [*outcome.errors]
+    if outcome.run and outcome.stage < TrialStage.ELECTS:
+        errors += [error for error in outcome.run.errors.values() if error.origin is ErrorOrigin.FAILED_CALL]
+    errors = [error for error in errors if not error.is_shown_by(outcome.mistake)]
+    for error in errors[:MOST_ERRORS]:
+        yield sanitize_line(_without_secrets(error.summary, dotenv))
+        lines = _without_secrets(error.details, dotenv).splitlines()[-LAST_LINES:]
+        # Begin with the place of a frame, and not with the source line of the frame before.
+        for line in dropwhile(lambda line: line.startswith(" "), lines):
+            yield f"  {line}"
+    if len(errors) > MOST_ERRORS:
+        yield f"and {pluralize(len(errors) - MOST_ERRORS, 'more exception')}"
 
 
 def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
@@ -134,6 +168,8 @@ def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, l
     again = f"raftkit new --adapter {shlex.quote(str(folder))}"
     if outcome.stage < TrialStage.TALKS:
         remedy = f"correct {'the draft in ' if is_drafted else ''}{folder / PROCFILE}"
+        if not outcome.suspects_procfile:
+            remedy = "fix that error" if outcome.bugs else "fix that"
         if lacks_imports:
             remedy = f"install the missing imports or {remedy}"
         print_text(f"next, {remedy}, and run again:")
@@ -146,7 +182,6 @@ def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, l
     if not draft.submit:
         print_text(f"for more than elections, add a line `client:` to the Procfile, and run `{again}` again")
     has_commands = draft.submit and outcome.mistake is None
-    print_text(
-        "next, once that is corrected:" if outcome.mistake and outcome.stage < TrialStage.ELECTS else "next:"
-    )
+    is_blocked = (outcome.mistake or outcome.bugs) and outcome.stage < TrialStage.ELECTS
+    print_text("next, once that is corrected:" if is_blocked else "next:")
     print_text(f"  raftkit test {'2A 2B' if has_commands else '2A'} --profile library{options}")

@@ -12,13 +12,15 @@
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written
 from raftkit.commands.new_app_adapter._procfile import PROCFILE
 from raftkit.commands.new_app_adapter._project import AppProject, read_project
-from raftkit.commands.new_app_adapter._trial import OUT_OF_TIME, AdapterTrial, TrialOutcome, TrialStage
+from raftkit.commands.new_app_adapter._trial import AdapterTrial, FileNotWritten, TrialOutcome, TrialStage
+from raftkit.commands.new_app_adapter._watched_run import ErrorOrigin
 
 __all__ = [
-    "OUT_OF_TIME",
     "PROCFILE",
     "AdapterTrial",
     "AppProject",
+    "ErrorOrigin",
+    "FileNotWritten",
     "TrialOutcome",
     "TrialStage",
     "is_as_written",

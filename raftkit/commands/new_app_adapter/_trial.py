@@ -1,11 +1,12 @@
 """Runs an app to learn its addresses, its variables and its speed, and then tries the adapter that says so."""
 
+import os
 import shlex
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import IntEnum, auto
+from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -16,27 +17,29 @@ from raftkit.commands.new_app_adapter._procfile import FEWEST_SERVERS, MOST_SERV
 from raftkit.commands.new_app_adapter._project import AppProject, ProcfileMaker
 from raftkit.commands.new_app_adapter._submit import submit_for
 from raftkit.commands.new_app_adapter._variables import UNCOMMITTED, choose_getters, has_got_command
-from raftkit.commands.new_app_adapter._watched_run import WatchedRun
+from raftkit.commands.new_app_adapter._watched_run import AppError, ErrorOrigin, WatchedRun
 from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.errors import ContractError
-from raftkit.model import Limits, OracleSet, RunMode
+from raftkit.model import Failure, Limits, OracleSet, RunMode
 from raftkit.runner.child.abnormal_result import RunInfo
-from raftkit.runner.child.client import RunCancelled, RunnerClient
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.conditions import Conditions
 from raftkit.runner.request import RunRequest
 from raftkit.support.text import sanitize_lines
 from raftkit.trace import Event, TraceError, read_trace
 
-MOST_SECONDS = 48
-"""Of real time, for all runs together. With the start of Python, the command then ends within a minute."""
-RUN_SECONDS = 20
-"""For one run. What it has shown by then still counts."""
+MOST_EVENTS = 40_000
+"""Of one run; a watched run also limits its scheduling steps. What a run has shown by then still counts."""
+CPU_SECONDS = 60
+"""Of one run. The counts above come first, unless the app computes for long in single steps."""
 FAST = 10
 """The clock factor for a second try, which so waits 50 s for a leader."""
 LARGE_CLUSTER = 7
 """The most servers in a test of the lab."""
-OUT_OF_TIME = "the run was too slow to finish"
+_TOO_SLOW = ("TooManyEvents", "TooManySteps", "CpuLimit")
+"""Kinds of failures. None depends on real time, so a busy machine causes none."""
+_NO_RESULT = ("Hung", "Starved", "MemoryLimitExceeded", "HarnessLimit", "HarnessFault", "MachineFault")
 _ELECTION = ["check_one_leader: {save: old}"]
 _TWO_ELECTIONS = [*_ELECTION, "disconnect: old", "check_one_leader", "connect: old", "sleep: 1s"]
 _FIRST_COMMAND = [*_ELECTION, "start: {server: old, command: 1}", "sleep: 300ms"]
@@ -74,19 +77,58 @@ class TrialStage(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class TrialOutcome:
-    """What is known of an app. It has not come further because of a ``mistake`` in the set-up, or of a ``failure``."""
+    """What is known of an app. It has not come further because of a ``mistake`` in the set-up, or of a ``failure``.
+
+    Attributes:
+        errors: The app's exceptions in all runs, without those of failed calls. There is one for each place.
+    """
 
     draft: AdapterDraft
     stage: TrialStage = TrialStage.NOTHING
     mistake: ContractError | None = None
-    failure: str = ""
+    failure: Failure | None = None
     run: WatchedRun | None = None
+    errors: tuple[AppError, ...] = ()
+
+    @property
+    def bugs(self) -> list[AppError]:
+        """The exceptions that the set-up has not caused."""
+        return [error for error in self.errors if error.origin is ErrorOrigin.BUG]
+
+    @property
+    def is_too_slow(self) -> bool:
+        """Whether a run has reached its limit of work."""
+        return self.failure is not None and self.failure.kind in _TOO_SLOW
+
+    @property
+    def is_cut_short(self) -> bool:
+        """Whether a limit, a hang or a fault of the machine has ended a run."""
+        return self.is_too_slow or (self.failure is not None and self.failure.kind in _NO_RESULT)
+
+    @property
+    def suspects_procfile(self) -> bool:
+        """Whether the commands are the likely reason if the servers have not talked."""
+        if self.mistake is not None:
+            return not any(bug.is_shown_by(self.mistake) for bug in self.bugs)
+        return not self.bugs and not self.is_cut_short
+
+    def with_errors(self, errors: Iterable[AppError], occasion: str = "") -> "TrialOutcome":
+        """Add the exceptions at new places. ``occasion`` begins their summaries, if raftkit's guess led to them."""
+        by_place = {error.place: error for error in self.errors}
+        for error in errors:
+            if error.origin is not ErrorOrigin.FAILED_CALL:
+                by_place.setdefault(error.place, error._replace(summary=occasion + error.summary))
+        return replace(self, errors=tuple(by_place.values()))
 
     @property
     def has_talked(self) -> bool:
         """Whether each server has its address, and has sent or got a message."""
         addresses = self.draft.addresses
         return self.run is not None and len(self.run.talking) == len(addresses) > 0
+
+
+class FileNotWritten(OSError):
+    """One of the trial's files in the project cannot be written. ``filename`` is its name, without the folder."""
 
 
 class AdapterTrial:
@@ -96,9 +138,9 @@ class AdapterTrial:
         self, folder: Path, project: AppProject, *, isolate: bool, say: Callable[[str], None]
     ) -> None:
         self._folder, self._project, self._isolate, self._say = folder, project, isolate, say
-        self._ends_at = time.monotonic() + MOST_SECONDS
-        self._run_ends_at = self._ends_at
-        self._child = RunnerClient(should_stop=lambda: time.monotonic() > self._run_ends_at)
+        self._child = RunnerClient()
+        self._has_bug_at_command = False
+        """Whether a bug has kept the client's word out of the log. The client's line is then not to blame."""
         self._ports = [*range(FIRST_PORT, FIRST_PORT + FEWEST_SERVERS)]
         self._best = TrialOutcome(AdapterDraft(project.makers[0](self._ports)))
 
@@ -106,7 +148,7 @@ class AdapterTrial:
         """Return what has been learned.
 
         Raises:
-            OSError: A file cannot be written.
+            FileNotWritten: The adapter, the Procfile or the adapter of a watched run cannot be written.
         """
         try:
             self._find_start()
@@ -120,31 +162,38 @@ class AdapterTrial:
             return self._best
         finally:
             self._child.close()
-            (self._folder / WATCHING_ADAPTER_FILE).unlink(missing_ok=True)
+            with suppress(OSError):
+                (self._folder / WATCHING_ADAPTER_FILE).unlink()
             self._save()
 
     def _save(self) -> None:
         draft = self._best.draft
         if not self._best.has_talked:
-            draft = replace(
-                draft, doubt="in a trial, these servers did not talk to each other. Correct the Procfile."
+            remedy = (
+                "Correct the Procfile."
+                if self._best.suspects_procfile
+                else "Run `raftkit new --adapter` again."
             )
+            draft = replace(draft, doubt=f"in a trial, these servers did not talk to each other. {remedy}")
         _write(self._folder / APP_ADAPTER_FILE, draft.text)
-        if draft.procfile.source:
-            with suppress(FileExistsError), (self._folder / PROCFILE).open("x", encoding="utf-8") as file:
-                file.write(draft.procfile.draft_text)
+        if draft.procfile.source and not os.path.lexists(self._folder / PROCFILE):
+            _write(self._folder / PROCFILE, draft.procfile.draft_text)
 
     # -- how the servers start ---------------------------------------------------------
 
     def _find_start(self) -> None:
         tried: set[object] = set()
-        for maker in self._project.makers:
-            for outcome in self._outcomes_of(maker, tried):
-                is_first = len(tried) == 1
-                if is_first or outcome.stage > self._best.stage:
-                    self._best = outcome
-                if outcome.stage is TrialStage.TALKS or outcome.failure == OUT_OF_TIME:
-                    return
+        outcomes: list[TrialOutcome] = []
+        for outcome in chain.from_iterable(self._outcomes_of(maker, tried) for maker in self._project.makers):
+            if not outcomes or outcome.stage > self._best.stage:
+                self._best = outcome
+            outcomes.append(outcome)
+            if outcome.stage is TrialStage.TALKS:
+                return
+            if outcome.is_too_slow:
+                break
+        for number, outcome in enumerate(outcomes, start=1):
+            self._best = self._best.with_errors(outcome.bugs, f"with draft {number}, ")
 
     def _outcomes_of(self, maker: ProcfileMaker, tried: set[object]) -> Iterator[TrialOutcome]:
         """Try a draft, and then the same with the servers that the app has called."""
@@ -162,14 +211,17 @@ class AdapterTrial:
         """Watch elections, with faster clocks if need be."""
         outcome = self._watch_until_addressed(AdapterDraft(procfile))
         run = outcome.run
-        may_need_longer = outcome.stage > TrialStage.NOTHING and outcome.failure != OUT_OF_TIME
+        may_need_longer = outcome.stage > TrialStage.NOTHING and not outcome.is_cut_short
         if run is not None and may_need_longer and len(run.leaders) < 2:
             self._say(f"watching again, with clocks {FAST} times as fast")
             faster = self._watch_until_addressed(replace(outcome.draft, clock_factor=FAST))
             if faster.run is not None and _extent(faster.run) > _extent(run):
-                outcome = faster
-            elif faster.failure == OUT_OF_TIME:
-                outcome = replace(outcome, failure=OUT_OF_TIME)
+                outcome = replace(faster, errors=outcome.errors)
+            elif faster.is_cut_short:
+                outcome = replace(outcome, failure=faster.failure)
+            elif outcome.stage < TrialStage.TALKS:
+                outcome = replace(outcome, mistake=outcome.mistake or faster.mistake)
+            outcome = outcome.with_errors(faster.errors)
         if outcome.run is None or not outcome.has_talked:
             return replace(outcome, draft=replace(outcome.draft, clock_factor=1))
         draft = replace(
@@ -182,26 +234,31 @@ class AdapterTrial:
         names = [line.name for line in draft.procfile.servers]
         self._say("watching the servers start and elect leaders")
         run, mistake, failure = self._watch(draft, _TWO_ELECTIONS)
+        earlier_bugs: list[AppError] = []
         addresses = addresses_in(run, names)
         is_new = addresses != draft.addresses and len(set(addresses)) == len(names)
         has_worked = run.leaders and len(run.talking) == len(names)
         if is_new and not has_worked and called_ends(run) and mistake is None:
+            # The placeholders may have caused the other exceptions of the first run.
+            earlier_bugs = [error for error in run.errors.values() if error.origin is ErrorOrigin.BUG]
             run, mistake, failure = self._watch(replace(draft, addresses=addresses), _TWO_ELECTIONS)
             addresses = addresses_in(run, names) or addresses
+        errors = [*run.errors.values(), *earlier_bugs]
         if not addresses:
-            return TrialOutcome(draft, TrialStage.NOTHING, mistake, failure, run)
+            return TrialOutcome(draft, TrialStage.NOTHING, mistake, failure, run).with_errors(errors)
         mistake = mistake or _mistake_in_addresses(run, addresses)
         if len(set(addresses)) == len(names):
             draft = replace(draft, addresses=addresses)
         talks = len(run.talking) == len(names) and mistake is None
-        return TrialOutcome(draft, TrialStage.TALKS if talks else TrialStage.LISTENS, mistake, failure, run)
+        stage = TrialStage.TALKS if talks else TrialStage.LISTENS
+        return TrialOutcome(draft, stage, mistake, failure, run).with_errors(errors)
 
     # -- how a command gets in ---------------------------------------------------------
 
     def _find_client(self) -> None:
         draft, first_run = self._best.draft, self._best.run
         assert first_run is not None
-        earlier_mistake = self._best.mistake
+        earlier = self._best
         client, submits = draft.procfile.client, self._project.submits
         if client is not None:
             ports = client_ports_in(first_run, draft.addresses)
@@ -213,16 +270,25 @@ class AdapterTrial:
             )
             run, mistake, _ = self._watch(replace(draft, submit=submit), _FIRST_COMMAND)
             if has_got_command(run):
+                errors = [*run.errors.values()]
                 run, _, _ = self._watch(replace(draft, submit=submit), _TWO_ELECTIONS_WITH_COMMANDS)
                 draft = replace(draft, submit=submit, getters={**draft.getters, **choose_getters(run)})
-                self._best = replace(self._best, draft=draft, mistake=earlier_mistake)
+                self._best = replace(self._best, draft=draft, mistake=earlier.mistake, errors=earlier.errors)
+                self._best = self._best.with_errors([*errors, *run.errors.values()])
+                self._has_bug_at_command = False
                 return
+            self._best = self._best.with_errors(
+                run.errors.values(), "" if client else "after a guessed request, "
+            )
             if mistake is None and not run.answer:
                 # A bug has ended the run before its command, so only a test can tell whether this request fits.
                 self._best = replace(self._best, draft=replace(draft, submit=submit))
                 return
             if client is not None and self._best.mistake is None:
-                self._best = replace(self._best, mistake=mistake or _lost_word(run, client.number))
+                self._has_bug_at_command = self._best.bugs != earlier.bugs
+                if mistake is None and not self._has_bug_at_command:
+                    mistake = _lost_word(run, client.number)
+                self._best = replace(self._best, mistake=mistake)
         if client is None and not first_run.leaders:  # the messages are unknown, so only a test can tell
             self._best = replace(self._best, draft=replace(draft, submit=next(iter(submits), "")))
 
@@ -232,15 +298,21 @@ class AdapterTrial:
         file, draft, client_mistake = self._folder / APP_ADAPTER_FILE, self._best.draft, self._best.mistake
         _, mistake, failure = self._run(file, draft, _ELECTION)
         if mistake or failure:
-            self._best = replace(self._best, mistake=mistake, failure=failure)
+            self._end_with(mistake, failure)
             return
-        self._best = replace(self._best, stage=TrialStage.ELECTS, failure="")
-        if draft.submit:
+        self._best = replace(self._best, stage=TrialStage.ELECTS, failure=None)
+        if draft.submit and not self._has_bug_at_command:
             _, mistake, failure = self._run(file, draft, _COMMAND)
             if mistake or failure:
-                self._best = replace(self._best, mistake=client_mistake or mistake, failure=failure)
+                self._end_with(client_mistake or mistake, failure)
             else:
                 self._best = replace(self._best, stage=TrialStage.COMMITS, mistake=None)
+
+    def _end_with(self, mistake: ContractError | None, failure: Failure | None) -> None:
+        """Note why a test of the adapter has failed. Unlike a watched run, a test ends at the first exception."""
+        if any(bug.is_shown_by(mistake) for bug in self._best.bugs):
+            mistake = None  # it would blame the arguments, with which the watched run has worked
+        self._best = replace(self._best, mistake=mistake, failure=failure).with_errors(_raised(failure))
 
     def _try_other_size(self) -> None:
         """A person's Procfile says how many servers there are. In a draft, that number is only a guess."""
@@ -255,19 +327,24 @@ class AdapterTrial:
         self._say(f"trying {size} servers")
         events, mistake, failure = self._run(self._folder / APP_ADAPTER_FILE, draft, _NO_MAJORITY, size)
         if mistake or failure:
+            self._best = self._best.with_errors(_raised(failure), f"with {size} servers, ")
             return
         if len(WatchedRun(events, draft.clock_factor).talking) == size:
             self._best = replace(self._best, draft=draft)
 
     # -- one run -------------------------------------------------------------------------
 
-    def _watch(self, draft: AdapterDraft, steps: list[str]) -> tuple[WatchedRun, ContractError | None, str]:
+    def _watch(
+        self, draft: AdapterDraft, steps: list[str]
+    ) -> tuple[WatchedRun, ContractError | None, Failure | None]:
         servers = draft.procfile.servers
         # No server listens at these, so each is found by its real port.
         placeholders = tuple(f"127.0.0.1:{1 + server}" for server in range(len(servers)))
         draft = replace(draft, addresses=draft.addresses or placeholders)
         events, mistake, failure = self._run(self._folder / WATCHING_ADAPTER_FILE, draft, steps)
         run = WatchedRun(events, draft.clock_factor)
+        for error in _raised(failure):
+            run.errors.setdefault(error.place, error)
         if mistake is not None and len(run.started_ns) < len(servers):
             line = servers[len(run.started_ns)]  # they start one after the other
             place = f"{PROCFILE}:{line.number}" if line.number else line.name
@@ -278,13 +355,12 @@ class AdapterTrial:
 
     def _run(
         self, file: Path, draft: AdapterDraft, steps: list[str], servers: int = 0
-    ) -> tuple[list[Event], ContractError | None, str]:
+    ) -> tuple[list[Event], ContractError | None, Failure | None]:
         """Return the events, and what has ended the run early."""
         _write(file, draft.text)
-        self._run_ends_at = min(self._ends_at, time.monotonic() + RUN_SECONDS)
         servers = servers or len(draft.procfile.servers)
         mistake = None
-        failure = ""
+        failure = None
         with TemporaryDirectory(prefix="raftkit-") as folder:
             suite, trace = Path(folder, "trial.yaml"), Path(folder, "trace.jsonl")
             listed = "".join(f"      - {step}\n" for step in steps)
@@ -296,18 +372,16 @@ class AdapterTrial:
                 test="TestTrial",
                 implementation=str(file),
                 seed=1,
-                limits=Limits(),
+                limits=Limits(cpu_seconds=CPU_SECONDS),
                 mode=RunMode(isolate=self._isolate, clock_factor=draft.clock_factor, oracles=OracleSet.LAB),
-                conditions=Conditions(is_trial=True),
+                conditions=Conditions(is_trial=True, most_events=MOST_EVENTS),
                 trace_file=str(trace),
             )
             try:
                 result = self._child.run(request, RunInfo(part="trial", title="", servers=servers))
-                failure = result.failure.summary if result.failure else ""
+                failure = result.failure
             except ContractError as error:
                 mistake = error
-            except RunCancelled:
-                failure = OUT_OF_TIME
             events: list[Event] = []
             with suppress(
                 TraceError, OSError
@@ -317,8 +391,21 @@ class AdapterTrial:
 
 
 def _write(file: Path, text: str) -> None:
-    file.unlink(missing_ok=True)  # it may be a link
-    file.write_text(text, encoding="utf-8")
+    try:
+        file.unlink(missing_ok=True)  # it may be a link
+        file.write_text(text, encoding="utf-8")
+    except OSError as error:
+        # The next run would take half a file for the user's own work.
+        with suppress(OSError):
+            file.unlink()
+        raise FileNotWritten(error.errno, error.strerror, file.name) from None
+
+
+def _raised(failure: Failure | None) -> list[AppError]:
+    """Return the exception that has failed a run, if one has."""
+    if failure is None or failure.any_evidence.exception is None:
+        return []
+    return [AppError(failure.summary, failure.details, ErrorOrigin.BUG)]
 
 
 def _extent(run: WatchedRun) -> tuple[int, int, int]:

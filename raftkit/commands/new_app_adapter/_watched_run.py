@@ -4,10 +4,12 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable
 from contextlib import suppress
+from enum import StrEnum
 from typing import NamedTuple
 
 import msgspec
 
+from raftkit.errors import ContractError
 from raftkit.explain.slow_timers import FACTORS, FITTING_NS
 from raftkit.model.log_topics import WATCH_TOPIC
 from raftkit.trace import Disconnected, Event, Logged, RpcDelivered, RpcSent, ServerCreated
@@ -37,6 +39,39 @@ class Look(NamedTuple):
     values: dict[str, _Summary]
 
 
+class ErrorOrigin(StrEnum):
+    """The likely reason for an exception."""
+
+    BUG = "bug"
+    SET_UP = "set-up"
+    """It may be an argument, a variable, a file or an address."""
+    FAILED_CALL = "failed call"
+    """Many apps start a thread for each call, and let it end with the call's exception. That alone does no harm."""
+
+
+class AppError(NamedTuple):
+    """An exception that has ended a thread, a task or a handler of the app.
+
+    Attributes:
+        summary: Such as "server 0 raised KeyError: 1 in thread Thread-1".
+        details: Its traceback, with the innermost frame last.
+    """
+
+    summary: str
+    details: str
+    origin: ErrorOrigin
+
+    @property
+    def place(self) -> str:
+        """Where it was raised, as in "node.py:9 in timer". All servers tend to fail at the same place."""
+        places = [line for line in self.details.splitlines() if not line.startswith(" ")]
+        return places[-1] if places else ""
+
+    def is_shown_by(self, mistake: ContractError | None) -> bool:
+        """Whether a mistake has this exception's traceback."""
+        return mistake is not None and self.place in mistake.found.splitlines()
+
+
 class WatchedRun:
     """What a run has shown.
 
@@ -45,6 +80,8 @@ class WatchedRun:
         talking: The servers that have sent or got a message.
         cut_ns: When the first leader was cut off.
         answer: What came of the first command, for people.
+        errors: The first exception at each place.
+        has_polled: Whether a loop has run without ever waiting.
     """
 
     def __init__(self, events: Iterable[Event], clock_factor: int) -> None:
@@ -57,6 +94,8 @@ class WatchedRun:
         self.cut_ns: int | None = None
         self.answer = ""
         self.warnings: dict[str, None] = {}
+        self.errors: dict[str, AppError] = {}
+        self.has_polled = False
         self._first_request: RpcSent | None = None
         self._values = defaultdict[int, dict[str, _Summary]](dict)
         for event in events:
@@ -68,7 +107,7 @@ class WatchedRun:
                 self.talking |= {event.source, event.target}
             elif type(event) is Disconnected:
                 self.cut_ns = event.at_ns
-            elif type(event) is Logged and event.topic == WATCH_TOPIC and len(self.looks) < MOST_LOOKS:
+            elif type(event) is Logged and event.topic == WATCH_TOPIC:
                 with suppress(msgspec.MsgspecError, UnicodeError):
                     self._take(event)
 
@@ -105,6 +144,17 @@ class WatchedRun:
                 self.warnings[text] = None
             case "answer", str(text), _:
                 self.answer = self.answer or text
+            case "polls", _, _:
+                self.has_polled = True
+            case ("bug" | "set-up" | "failed call") as origin, str(text), _:
+                summary, _, details = text.partition("\n")
+                error = AppError(summary, details, ErrorOrigin(origin))
+                # A server that then fails to start notes its exception again, and knows more about the blame.
+                first = self.errors.get(error.place, error)
+                if first.summary == summary or first.origin is ErrorOrigin.FAILED_CALL:
+                    self.errors[error.place] = error
+            case _ if len(self.looks) >= MOST_LOOKS:
+                pass
             case "set", str(path), None:
                 values.pop(path, None)
             case "set", str(path), tuple(summary) if _PATH.fullmatch(path) and ".__" not in path:

@@ -3,7 +3,6 @@ from contextlib import closing
 import pytest
 
 from raftkit.cli.commands import run
-from raftkit.commands.new_app_adapter import _trial
 from raftkit.errors import ContractError
 from raftkit.runner.child.client import RunnerClient
 
@@ -32,14 +31,7 @@ def child():
 
 
 @pytest.fixture
-def patient_trial(monkeypatch):
-    """Lift the limits on the real time of an adapter's trial in this process. A busy machine would reach them."""
-    monkeypatch.setattr(_trial, "RUN_SECONDS", 600)
-    monkeypatch.setattr(_trial, "MOST_SECONDS", 600)
-
-
-@pytest.fixture
-def new_adapter(patient_trial, monkeypatch, capsys):
+def new_adapter(monkeypatch, capsys):
     """Run ``raftkit new --adapter .`` in a folder, and return its output."""
 
     def run_in(folder):

@@ -48,7 +48,7 @@ SHOWN_AS = {
 
 
 @pytest.fixture
-def plug_in(tmp_path, patient_trial):
+def plug_in(tmp_path):
     """Rename the variables of an example, and let raftkit write its adapter."""
 
     def run(example, changes, servers, client_line="", client=""):
@@ -122,6 +122,7 @@ def test_containers_with_one_port_are_told_apart_by_their_hosts(plug_in):
     outcome = plug_in(
         "with_tcp", {"create_server(addresses[me])": "create_server(('', 80))"}, servers, TCP_LINE, TCP_CLIENT
     )
+    assert outcome.errors == ()
     assert (outcome.draft.addresses, outcome.stage) == (("zeta:80", "alpha:80", "mu:80"), TrialStage.COMMITS)
 
 
@@ -138,9 +139,23 @@ def test_a_mistake_in_the_procfile_says_what_to_change(plug_in, servers, client_
     assert advised in mistake.advice
 
 
-def test_a_trial_that_runs_out_of_time_leaves_an_adapter_and_nothing_else(plug_in, tmp_path, monkeypatch):
-    monkeypatch.setattr(_trial, "MOST_SECONDS", 0)
-    assert plug_in("with_tcp", {}, BY_NUMBER).failure == _trial.OUT_OF_TIME
+@pytest.mark.parametrize("start", ["time.sleep(0.1)", "pass"], ids=["later", "at its start"])
+def test_an_app_that_loses_a_harmless_thread_gets_its_adapter(plug_in, start):
+    thread = f"def metrics():\n    {start}\n    {{}}['x']\nthreading.Thread(target=metrics).start()\n"
+    outcome = plug_in("with_tcp", {"class Node:": f"{thread}class Node:"}, BY_NUMBER)
+    assert (len(outcome.draft.getters), outcome.mistake) == (4, None)
+    assert [bug.place.split()[-1] for bug in outcome.bugs] == ["metrics"]
+
+
+def test_a_bug_at_the_first_command_is_not_blamed_on_the_clients_line(plug_in):
+    outcome = plug_in("with_tcp", {'self.log.append({"term"': 'self.log.add({"term"'}, *APPS["with_tcp"])
+    assert (outcome.stage, outcome.mistake, outcome.failure) == (TrialStage.ELECTS, None, None)
+    assert [bug.place.split()[-1] for bug in outcome.bugs] == ["on_put"]
+
+
+def test_a_trial_that_reaches_its_limit_leaves_an_adapter_and_nothing_else(plug_in, tmp_path, monkeypatch):
+    monkeypatch.setattr(_trial, "MOST_EVENTS", 20)
+    assert plug_in("with_tcp", {}, BY_NUMBER).is_too_slow
     assert [file.name for file in tmp_path.glob("raftkit_*")] == ["raftkit_adapter.py"]
 
 

@@ -37,6 +37,7 @@ START_NS = 30 * SECOND
 """Some apps sleep for ten seconds before they listen, so that a person can start the other servers."""
 LOOKS_NS = (MS // 10, 100 * MS)
 """The shortest and the longest time between two looks at an app that is starting."""
+MAIN_THREAD = "its main thread"
 _RUN_ENDS = Wait("the end of the run")
 
 
@@ -282,9 +283,9 @@ class AppServer(Server):
             raise
         except SystemExit as error:
             if error.code:
-                self._on_crash("its main thread", error)
+                self._on_crash(MAIN_THREAD, error)
         except Exception as error:
-            self._on_crash("its main thread", error)
+            self._on_crash(MAIN_THREAD, error)
 
     def _looks(self, main: Task, awaits_load: Callable[[], bool]) -> Iterator[bool]:
         """Wait for each moment at which the app listens and is at rest, and yield whether its time is up.

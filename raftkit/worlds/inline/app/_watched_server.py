@@ -7,35 +7,45 @@ It is not judged. It writes what it sees into the trace, as lines of JSON with t
     ["set", "self.find(\\"Node\\").epoch", ["int", 2]]     a variable has changed; null if it is gone
     ["append", 2, 0]                                      it sends such a request, with a term and a commit index
     ["rests", null, null]                                 some time has passed
+    ["bug", "server 0 raised ...", null]                  an exception and its traceback; also "set-up" or "failed call"
 """
 
 import json
 import keyword
+import platform
 import re
 from collections import deque
 from collections.abc import Iterator
 from enum import Enum
 from types import ModuleType
-from typing import Any
+from typing import Any, NoReturn
 
-from raftkit.model import MS
+from raftkit.errors import ContractError
+from raftkit.model import MS, Verdict
 from raftkit.model.log_topics import WATCH_TOPIC
-from raftkit.simulator import Task
+from raftkit.simulator import Refused, Task
 from raftkit.trace.messages import MessageKind, number
 from raftkit.worlds.inline._calls import spawn
+from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, presentable
+from raftkit.worlds.inline.app._blame import is_bug_at_start, points_to_set_up
 from raftkit.worlds.inline.app._network import AppNetwork, host_and_port
-from raftkit.worlds.inline.app._server import AppServer
+from raftkit.worlds.inline.app._process import AppProcess
+from raftkit.worlds.inline.app._server import MAIN_THREAD, AppServer
 from raftkit.worlds.inline.app._state import AppState
 from raftkit.worlds.inline.app._variables import DEEPEST, AppVariables
 from raftkit.worlds.inline.app._views import kind_of_request
 from raftkit.worlds.inline.app._words import command_of, find_word, word_of
 from raftkit.worlds.inline.app.packages import is_failed_call
 from raftkit.worlds.inline.folder import ProjectFiles
-from raftkit.worlds.messages import AppStarted, CreateServer
+from raftkit.worlds.messages import AppStarted, CreateServer, ServerRaised
 
 LOOK_NS = 200 * MS
 MOST_VALUES = 2_000
 MOST_ENTRIES = 200
+MOST_STEPS = 1_000_000
+"""Scheduling steps of all servers in one run. Unlike a time, their number does not depend on the machine's load."""
+TRACEBACK_LINES = 7
+LONGEST_TRACEBACK_LINE = 300
 _PLAIN_NAME = re.compile(r"[A-Za-z_]\w{0,79}", re.ASCII)
 _KINDS = {MessageKind.APPEND_ENTRIES: "append", MessageKind.REQUEST_VOTE: "vote"}
 
@@ -106,6 +116,8 @@ class WatchedServer(AppServer):
         self._roots: dict[str, Any] = {}
         self._values: dict[str, Any] = {}
         self._has_spoken = self._has_given_up = False
+        self._early_error: tuple[str, BaseException] | None = None
+        """The first exception during the start, with its thread. It is the reason if the server never listens."""
 
     def method(self, name: str) -> Any:
         """Return a method of the contract."""
@@ -117,8 +129,30 @@ class WatchedServer(AppServer):
         for port in self.ports if self.programs.running is None else ():
             self.note_once("listens", port)
 
+    def after_step(self, task: Task) -> None:
+        """End the run at its limit of steps."""
+        super().after_step(task)
+        if self.world.kernel.steps >= MOST_STEPS and not self.cut:
+            summary = f"more than {MOST_STEPS:,} thread switches"
+            verdict = Verdict.BUSY.value
+            self.world.emit(
+                ServerRaised(self.number, self.incarnation, verdict, "TooManySteps", summary, "", "")
+            )
+
+    def on_polling(self, task: Task) -> None:
+        """Note that a loop polls, besides the warning."""
+        super().on_polling(task)
+        self.note_once("polls", None)
+
+    def on_handler_error(self, error: BaseException) -> None:
+        """Note the exception with its traceback, in place of a warning."""
+        if isinstance(error, ModuleNotFoundError | Refused):
+            super().on_handler_error(error)
+        else:
+            self._note_error("a handler", error, is_bug=not points_to_set_up(error))
+
     def warn(self, text: str) -> None:
-        """Write it into the trace, which outlasts a run that is ended for want of time."""
+        """Write it into the trace, which outlasts a run that ends without a result."""
         self.note_once("warns", text)
 
     def note_once(self, kind: str, subject: object) -> None:
@@ -164,17 +198,72 @@ class WatchedServer(AppServer):
     def _watch(self) -> None:
         while True:
             self.look("rests")
+            # A gather() with return_exceptions, for example, keeps a task's exception for ever.
+            for name, error in self.loop.unread_errors() if self.loop else ():
+                self._note_error(f"task {name}", error, is_bug=not points_to_set_up(error))
             self.world.kernel.sleep(LOOK_NS)
+
+    # -- exceptions ----------------------------------------------------------------
+
+    @property
+    def _has_listened(self) -> bool:
+        return any(fact[0] == "listens" for fact in self._noted)
+
+    def _on_task_error(self, place: str, error: BaseException) -> None:
+        if is_failed_call(error):
+            self._note_error(place, error, is_bug=False)
+        super()._on_task_error(place, error)
+
+    def _on_thread_exit(self, name: str, error: SystemExit) -> None:
+        if error.code:
+            self._note_error(f"thread {name}", error, is_bug=False)
+        super()._on_thread_exit(name, error)
 
     def _on_crash(self, place: str, error: BaseException) -> None:
         """As in a real process, an exception ends only its thread. The tests will judge it."""
-        if self.instance is not None and not isinstance(error, ImportError):
-            return
-        # While the addresses are unknown, a server that has yet to start refuses calls. A test lets them wait.
-        if is_failed_call(error) and any(fact[0] == "listens" for fact in self._noted):
+        is_starting = self.instance is None
+        is_set_up = points_to_set_up(error)
+        if is_starting and is_failed_call(error) and self._has_listened:
+            # While the addresses are unknown, a server that has yet to start refuses calls. A test lets them wait.
             self._has_given_up = True
-        else:
+            self._note_error(place, error, is_bug=False)
+        elif isinstance(error, ImportError) or (is_starting and is_set_up):
             super()._on_crash(place, error)
+        elif is_starting and place == MAIN_THREAD:
+            self._fail_to_start(place, error)
+        else:
+            self._note_error(place, error, is_bug=not is_set_up)
+            if is_starting and self._early_error is None:
+                self._early_error = place, error
+
+    def _on_not_listening(self, process: AppProcess, stack: str) -> NoReturn:
+        if self._early_error is None:
+            super()._on_not_listening(process, stack)
+        self._fail_to_start(*self._early_error)
+        self._stop_thread()
+
+    def _fail_to_start(self, place: str, error: BaseException) -> None:
+        """End the run. Give the advice about arguments only if they may be the cause."""
+        # An app that has caught the ImportError of a refused module often raises a NameError later.
+        is_bug = not self.space.refused_imports and is_bug_at_start(error, has_listened=self._has_listened)
+        self._note_error(place, error, is_bug=is_bug)
+        if not is_bug:
+            super()._on_crash(place, error)
+            return
+        summary, details, _ = describe_error(error)
+        advice = f"correct that line of the app, which runs on Python {platform.python_version()} here"
+        message = f"the app ends at its first start, with {summary}"
+        self.report(ContractError(message, found=details.rstrip(), advice=advice))
+
+    def _note_error(self, place: str, error: BaseException, *, is_bug: bool) -> None:
+        summary, details, _ = describe_error(first_in_group(error))
+        # The trace would cut a long note, and so break its JSON.
+        lines = [
+            presentable(line, LONGEST_TRACEBACK_LINE) for line in details.splitlines()[-TRACEBACK_LINES:]
+        ]
+        heading = f"{self.name} raised {summary} in {presentable(place, LONGEST_TRACEBACK_LINE)}"
+        origin = "bug" if is_bug else "set-up"
+        self.note_once("failed call" if is_failed_call(error) else origin, "\n".join([heading, *lines]))
 
 
 def _values_below(roots: dict[str, Any], reader: AppVariables) -> Iterator[tuple[str, list[Any]]]:

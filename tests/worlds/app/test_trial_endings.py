@@ -1,0 +1,194 @@
+"""If the trial of ``raftkit new --adapter`` goes wrong, it blames the right thing: the app, the Procfile or neither."""
+
+import errno
+import os
+import sys
+from pathlib import Path
+
+import pytest
+
+from raftkit.cli import app_adapter
+from raftkit.cli.commands import run
+from raftkit.commands.new_app_adapter import AdapterTrial, _trial, is_as_written, read_project
+from raftkit.model import Failure
+from raftkit.support.exit_codes import Exit
+from raftkit.worlds.inline.app._blame import is_bug_at_start, points_to_set_up
+
+IMPORTS = "import asyncio, http.server, os, socket, sys, threading, time\n"
+LISTEN = "listener = socket.create_server(('127.0.0.1', int(sys.argv[1])))\n"
+SERVE = "while True: listener.accept()\n"
+FAIL = "def fail(*_): raise RuntimeError('boom')\n"
+TASKS = """\
+async def tick(): fail()
+async def main():
+    server = await asyncio.start_server(print, '127.0.0.1', int(sys.argv[1]))
+    {}
+asyncio.run(main())
+"""
+HANDLER = """\
+class Handler(http.server.BaseHTTPRequestHandler):
+    do_GET = fail
+import urllib.request
+threading.Timer(1, urllib.request.urlopen, [f'http://127.0.0.1:{7101 + int(sys.argv[1]) % 3}']).start()
+http.server.HTTPServer(('127.0.0.1', int(sys.argv[1])), Handler).serve_forever()
+"""
+BUGS = {
+    "timer": f"{LISTEN}threading.Timer(0.2, fail).start()\n{SERVE}",
+    "only with faster clocks": f"{LISTEN}threading.Timer(20, fail).start()\n{SERVE}",
+    "thread before it listens": f"threading.Thread(target=fail).start()\ntime.sleep(1)\n{LISTEN}{SERVE}",
+    "main thread at once": f"{LISTEN}fail()",
+    "main thread later": f"{LISTEN}time.sleep(1)\nfail()",
+    "task": TASKS.format("asyncio.create_task(tick()); await server.serve_forever()"),
+    "gathered task": TASKS.format(
+        "await asyncio.gather(tick(), server.serve_forever(), return_exceptions=True)"
+    ),
+    "handler": HANDLER,
+}
+
+
+def write_app(folder, code):
+    (folder / "node.py").write_text(IMPORTS + FAIL + code)
+    (folder / "Procfile").write_text(
+        "".join(f"s{port}: python node.py {port}\n" for port in (7101, 7102, 7103))
+    )
+    return folder
+
+
+@pytest.fixture
+def trial(child, tmp_path, monkeypatch, capsys):
+    """Try the app without isolation, in the file's one child. Return the screen, followed by the adapter."""
+    monkeypatch.setattr(_trial, "RunnerClient", lambda: child)
+    monkeypatch.setattr(child, "close", lambda: None)
+
+    def run_trial():
+        outcome = AdapterTrial(tmp_path, read_project(tmp_path), isolate=False, say=len).run()
+        app_adapter._print_findings(outcome, {})
+        app_adapter._print_next_step(tmp_path, outcome, is_drafted=False, lacks_imports=False)
+        return capsys.readouterr().out + (tmp_path / "raftkit_adapter.py").read_text()
+
+    return run_trial
+
+
+def blames_procfile(text):
+    return any(advice in text for advice in ("Correct the Procfile", "next, correct", "the ports", "argv()"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("place", BUGS)
+def test_an_exception_comes_first_and_the_procfile_is_not_blamed(trial, tmp_path, place):
+    write_app(tmp_path, BUGS[place])
+    text = trial()
+    assert "RuntimeError: boom" in text.splitlines()[0]
+    assert text.count("node.py:2 in fail") == 1
+    assert not blames_procfile(text)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("statement", "shown"), [
+    ("sys.argv[2]", "IndexError"),
+    ("socket.create_connection(('localhost', 9999))", "ConnectionRefusedError"),
+    ("None", "not all servers"),
+])  # fmt: skip
+def test_the_procfile_is_still_blamed_if_it_may_be_wrong(trial, tmp_path, statement, shown):
+    write_app(tmp_path, f"{LISTEN}threading.Timer(0.2, lambda: {statement}).start()\n{SERVE}")
+    text = trial()
+    assert shown in text.splitlines()[0]
+    assert "Correct the Procfile" in text
+
+
+@pytest.mark.slow
+def test_the_exception_of_a_draft_that_is_passed_over_is_shown(trial, tmp_path):
+    write_app(tmp_path, f"if 'x' not in sys.argv:\n    [].add\n{LISTEN}{SERVE}")
+    (tmp_path / "Procfile").unlink()
+    (tmp_path / "README.md").write_text("".join(f"python node.py {port} x\n" for port in (7101, 7102, 7103)))
+    text = trial()
+    assert '"7101", "x"' in text
+    assert text.startswith("with draft ")
+    assert "AttributeError" in text.splitlines()[0]
+
+
+@pytest.mark.slow
+def test_the_command_shows_an_exception_without_the_values_of_dotenv(new_adapter, tmp_path):
+    (tmp_path / ".env").write_text("TOKEN=hunter2")
+    code = f"token = 'hunter' + '2'\n{LISTEN}threading.Timer(0.2, lambda: {{}}[token]).start()\n{SERVE}"
+    output = new_adapter(write_app(tmp_path, code))
+    assert "KeyError: '${TOKEN}'" in output
+    assert "node.py:5" in output
+    assert "hunter2" not in output
+
+
+@pytest.mark.parametrize(("code", "is_bug"), [
+    ("undefined", True),
+    ("[].add", True),
+    ("1 / 0", True),
+    ("if not 1 in [1]: port = 1\nport", False),
+    ("{}.get('PEERS').split()", False),
+    ("int('a:1')", False),
+    ("raise Exception('usage')", False),
+    ("open('/no/peers.txt')", False),
+])  # fmt: skip
+def test_at_its_start_an_app_is_blamed_only_for_what_no_argument_explains(code, is_bug):
+    with pytest.raises(Exception) as raised:  # noqa: PT011
+        exec(code, {})
+    error = raised.value
+    assert (not points_to_set_up(error) and is_bug_at_start(error, has_listened=False)) == is_bug
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(("body", "polls"), [("pass", True), ("time.sleep(1e-5)", False)])
+def test_the_advice_on_polling_needs_a_loop_that_polls(trial, tmp_path, body, polls):
+    threads = (
+        f"def loop():\n    while True: {body}\nfor _ in range(50): threading.Thread(target=loop).start()\n"
+    )
+    write_app(tmp_path, LISTEN + threads + SERVE)
+    text = trial()
+    assert "too slow to finish a trial: more than 1,000,000 thread switches" in text
+    assert ("time.sleep(0.01)" in text) == polls
+    assert not blames_procfile(text)
+
+
+def end_each_run_with(monkeypatch, kind):
+    monkeypatch.setattr(
+        AdapterTrial, "_run", lambda *_: ([], None, Failure(kind=kind, summary="its summary"))
+    )
+
+
+@pytest.mark.parametrize("kind", ["Hung", "Starved"])
+def test_a_limit_of_real_time_says_nothing_about_speed_or_ports(new_adapter, tmp_path, monkeypatch, kind):
+    end_each_run_with(monkeypatch, kind)
+    output = new_adapter(write_app(tmp_path, LISTEN))
+    assert "did not finish: its summary" in output
+    assert not any(word in output for word in ("slow", "sleep", "Procfile", "ports"))
+
+
+def test_a_pipe_that_closes_during_the_trial_leaves_whole_files(tmp_path, monkeypatch, capsys):
+    def print_first_lines(text):
+        if text.startswith(("  ", "made")):
+            raise BrokenPipeError(errno.EPIPE, os.strerror(errno.EPIPE))
+
+    end_each_run_with(monkeypatch, "NoLeader")
+    monkeypatch.setattr(app_adapter, "print_text", print_first_lines)
+    # At a closed pipe, typer replaces both streams.
+    monkeypatch.setattr(sys, "stdout", sys.stdout)
+    monkeypatch.setattr(sys, "stderr", sys.stderr)
+    assert run(["new", "--adapter", str(write_app(tmp_path, LISTEN))]) == Exit.INTERRUPTED
+    assert capsys.readouterr().err == ""
+    assert {file.name for file in tmp_path.iterdir()} == {"node.py", "Procfile", "raftkit_adapter.py"}
+    assert is_as_written((tmp_path / "raftkit_adapter.py").read_text())
+
+
+def test_a_file_that_cannot_be_written_is_named_and_removed(tmp_path, monkeypatch, capsys):
+    (write_app(tmp_path, LISTEN) / "Procfile").unlink()
+    write_text = Path.write_text
+
+    def write_half(file, text, **options):
+        write_text(file, text, **options)
+        if file.name == "Procfile":
+            raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+
+    end_each_run_with(monkeypatch, "NoLeader")
+    monkeypatch.setattr(Path, "write_text", write_half)
+    monkeypatch.chdir(tmp_path)
+    assert run(["new", "--adapter", "."]) == Exit.USAGE
+    assert "Procfile cannot be made" in capsys.readouterr().err
+    assert not (tmp_path / "Procfile").exists()
