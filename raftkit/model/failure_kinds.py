@@ -264,6 +264,7 @@ KINDS = {
     "Skipped": _EXCEPTION,
     "OutputLimitExceeded": _EXCEPTION,
     "TooManyEvents": _EXCEPTION,
+    "TooManySteps": _EXCEPTION,
     "NotRepeatable": _EXCEPTION,
     "SuiteError": _EXCEPTION,
     "HarnessFault": _EXCEPTION,
