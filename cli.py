@@ -8,7 +8,7 @@ from pathlib import Path
 OLDEST_PYTHON = (3, 11)
 NEEDED = (
     *("typer", "rich", "pytest", "xdist", "yaml", "structlog"),
-    *("msgspec", "greenlet", "jinja2", "watchfiles", "packaging"),
+    *("msgspec", "greenlet", "jinja2", "watchfiles", "packaging", "dotenv"),
 )
 """The modules of the dependencies. Commands import them late, some only in a child process."""
 USAGE_ERROR = 4

@@ -25,7 +25,6 @@ OPENS_PORT = re.compile(
     r"\.(?:listen|recvfrom|start_server|create_server|create_datagram_endpoint)\(|\.bind\(\(|(?:TCP|UDP)Server\b"
 )
 _CLUSTER_SIZE = re.compile(r"^[ \t]+cluster_size(?: *: *int)? *= *(\d{1,3})\b", re.MULTILINE)
-_DOTENV_LINE = re.compile(r"^(?:export +)?([A-Za-z_]\w*) *=(.*)", re.ASCII | re.MULTILINE)
 _SAVES = re.compile(r"^[ \t]+saves(?: *:[^=\n]+)? *= *(True|False)\b", re.MULTILINE)
 
 
@@ -48,15 +47,6 @@ def declared_saving(adapter: Path) -> bool | None:
     """Return the value in an adapter's line ``saves = True``."""
     line = _SAVES.search(read_text(adapter))
     return None if line is None else line[1] == "True"
-
-
-def read_dotenv(project: Path) -> dict[str, str]:
-    """Return the variables in a project's file ``.env``. Their values may be secrets."""
-    variables = {}
-    for name, rest in _DOTENV_LINE.findall(read_text(project / ".env")):
-        in_quotes = re.match(r"""\s*(["'])(.*?)\1""", rest)
-        variables[name] = in_quotes[2] if in_quotes else rest.partition(" #")[0].strip()
-    return variables
 
 
 def app_files(project: Path, suffixes: tuple[str, ...] = (".py",)) -> Iterator[Path]:

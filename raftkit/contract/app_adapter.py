@@ -46,6 +46,8 @@ class _RunningApp(Protocol):
 
     def dotenv(self, name: str) -> str: ...
 
+    def dotenv_values(self) -> dict[str, str]: ...
+
 
 class AppAdapter:
     """Starts one server of an app, and is its client.
@@ -136,3 +138,7 @@ class AppAdapter:
     def dotenv(self, name: str) -> str:
         """Return the value of a variable in the project's file ``.env``."""
         return self._raftkit.dotenv(name)
+
+    def dotenv_values(self) -> dict[str, str]:
+        """Return all variables in the project's file ``.env``, or none if there is no such file."""
+        return self._raftkit.dotenv_values()

@@ -90,6 +90,7 @@ def test_the_wheel_names_its_dependencies(installed):
         "greenlet",
         "jinja2",
         "watchfiles",
+        "python-dotenv",
     ):
         assert f"Requires-Dist: {name}" in text
     entry_points = (metadata / "entry_points.txt").read_text()

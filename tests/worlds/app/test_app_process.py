@@ -31,6 +31,21 @@ def test_the_environment_is_the_adapters(child, tmp_path):
     assert lines == (["0 0 ['ID']"], ["1 1 ['ID']"])
 
 
+@pytest.mark.nightly
+def test_dotenv_reaches_an_app_only_if_it_or_its_adapter_asks(child, tmp_path):
+    (tmp_path / ".env").write_text('A="x\\"y"')
+    code = (
+        "import flask.cli\n"
+        "class Done(flask.Flask):\n"
+        "    debug = property(lambda app: False, lambda app, value: sys.exit())\n"
+        "try: Done('app').run(debug=False)\n"  # run() sets debug just after it would load .env
+        "except SystemExit: print(os.getenv('A'))\n"
+        "flask.cli.load_dotenv(); print(os.getenv('A'))"
+    )
+    adapter = "def env(self): return self.dotenv_values() if self.me else {}"
+    assert run_code(child, tmp_path, code, adapter=adapter) == (["None", 'x"y'], ['x"y', 'x"y'])
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("folder", ["'lib'", "os.getcwd() + '/lib'", "os.path.dirname(__file__) + '/lib'"])
 def test_modules_are_found_by_any_path_and_not_shared(child, tmp_path, folder):

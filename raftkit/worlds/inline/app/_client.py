@@ -162,10 +162,14 @@ class AppClient:
 
     def dotenv(self, name: str) -> str:
         """Return a variable of the project's file ``.env``."""
-        variables = read_dotenv(self._server.world.location.path.parent)
+        variables = self.dotenv_values()
         if name not in variables:
             raise LookupError(f"the project's file .env has no variable {name}")
         return variables[name]
+
+    def dotenv_values(self) -> dict[str, str]:
+        """Return all variables of that file."""
+        return read_dotenv(self._server.world.location.path.parent)
 
 
 def _reply_class(request: Any, path: str) -> Any:

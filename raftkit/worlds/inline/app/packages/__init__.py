@@ -14,6 +14,7 @@ differences, and these are the minor ones:
 - The request of a cancelled call may still arrive, and its handler is not told. ``grpc.aio`` would cancel the handler.
 - If the app drops a future or a server of gRPC, that goes on, with a warning. grpcio would cancel or stop it.
 - With Flask's reloader, the program runs once, with a warning, and not in two processes.
+- Flask's ``app.run()`` loads neither ``.env`` nor ``.flaskenv``, as if python-dotenv were not installed.
 - After gRPC's ``server.stop``, running handlers still reply. Their calls would fail after the grace period.
 - The caller gets a reply whole, and not its headers first. With ``http.server`` and no ``Content-Length``, that is when
   the handler returns.

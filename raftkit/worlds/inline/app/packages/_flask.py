@@ -1,6 +1,7 @@
 """Flask: the app runs as it is, and raftkit calls it by WSGI in the place of werkzeug's server."""
 
 import io
+import sys
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote
@@ -19,6 +20,17 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline.app._server import AppServer
 
 turn_off(flask.cli, "show_server_banner")
+_real_load_dotenv = flask.cli.load_dotenv
+
+
+@replaces(flask.cli, "load_dotenv")
+def _load_dotenv(server: "AppServer", *args: Any, **options: Any) -> Any:
+    """Load ``.env`` only if the app itself asks for that.
+
+    ``app.run()`` loads it whenever python-dotenv is installed, and raftkit installs that package for its own use.
+    """
+    caller = sys._getframe(2)  # frame 1 is the wrapper of ``replaces``
+    return caller.f_globals.get("__name__") != "flask.app" and _real_load_dotenv(*args, **options)
 
 
 @replaces(werkzeug.serving, "make_server")

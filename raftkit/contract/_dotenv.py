@@ -1,0 +1,67 @@
+"""Reads an app's file ``.env``, and the text of other small files that say how the app starts."""
+
+import codecs
+import io
+import os
+from pathlib import Path
+
+from raftkit.errors import ContractError
+
+MOST_CONFIG_BYTES = 64 * 1024
+MOST_EXPANDED_CHARACTERS = 1024 * 1024
+"""For all values of ``.env`` together. Each line ``A=${A}${A}`` doubles a value."""
+
+
+def read_config_text(file: Path) -> str:
+    """Return the text of a file such as a Procfile, with ``\\n`` at the end of each line.
+
+    Raises:
+        ContractError: The file is too large, or cannot be read.
+    """
+    try:
+        if not file.is_file():  # a pipe would never end
+            raise ContractError(f"{file} is no file", advice="remove it, or give it another name")
+        with file.open("rb") as opened:
+            data = opened.read(MOST_CONFIG_BYTES + 1)
+    except OSError as error:
+        raise ContractError(f"{file} cannot be read: {error.strerror}", advice="make it readable") from None
+    if len(data) > MOST_CONFIG_BYTES:
+        raise ContractError(
+            f"{file} has more than {MOST_CONFIG_BYTES // 1024} KiB",
+            advice="keep only what the servers need to start",
+        )
+    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes
+    text = data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
+    return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def read_dotenv(project: Path) -> dict[str, str]:
+    """Return the variables in a project's file ``.env``, as python-dotenv reads them. Their values may be secrets.
+
+    Raises:
+        ContractError: The file is too large, or cannot be read.
+    """
+    file = project / ".env"
+    if not os.path.isfile(file):  # a virtual environment often has this name
+        return {}
+
+    # Imported here, since every command imports this module.
+    from dotenv.parser import parse_stream
+    from dotenv.variables import parse_variables
+
+    # dotenv_values() would also look up ${NAME} in os.environ. A run would then depend on the user's shell, and an
+    # isolated app could read that shell's secrets.
+    variables: dict[str, str] = {}
+    characters = 0
+    for binding in parse_stream(io.StringIO(read_config_text(file))):
+        if binding.key is None or binding.value is None:  # a comment, an invalid line, or a name without "="
+            continue
+        parts = [atom.resolve(variables) for atom in parse_variables(binding.value)]
+        characters += sum(map(len, parts))
+        if characters > MOST_EXPANDED_CHARACTERS:
+            raise ContractError(
+                f"the values in {file} expand to more than {MOST_EXPANDED_CHARACTERS:,} characters",
+                advice="look for variables that repeat each other, as in A=${A}${A}",
+            )
+        variables[binding.key] = "".join(parts)
+    return variables
