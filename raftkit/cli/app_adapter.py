@@ -83,6 +83,11 @@ def add_adapter(folder: Path) -> None:
         print_text(f"made {folder / PROCFILE}, a draft from {outcome.draft.procfile.source}:")
     for line in outcome.draft.procfile.servers if outcome.draft.procfile.source else ():
         print_text(f"  {line.name}: {sanitize_line(line.command)}")
+    if env_files := outcome.draft.procfile.env_files:
+        print_text(
+            f"warning: these lines and the adapter have the values of {sanitize_line(', '.join(env_files))}"
+        )
+        print_text("  before you commit them, move any secret to .env, and write $NAME instead")
     size = "any number of" if outcome.draft.any_size else len(outcome.draft.procfile.servers)
     print_text(f"made {file}, for {size} servers")
     _print_findings(outcome, read_dotenv(folder))
@@ -121,6 +126,7 @@ def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]
         yield f"not all servers have exchanged messages: {failure or 'none was sent'}"
         if outcome.suspects_procfile:
             yield "  check that each line names the ports or the hosts of the other servers"
+            yield "  if each does, `raftkit test 2A` looks for other causes, such as slow timers"
     elif outcome.failure and outcome.failure.any_evidence.exception:
         yield "an uncaught exception fails a test, even if the app can go on"
     elif failure:

@@ -7,6 +7,9 @@
              (_compose, _examples,  ────┘       │                    _addresses and _variables conclude
               _parameters)                      ▼
                                              _adapter_text, with _submit and _any_size
+
+``_compose`` chooses the servers among the services. ``_compose_service`` says how one of them starts, with the help of
+``_compose_yaml``, ``_compose_variables`` and ``_dockerfile``.
 """
 
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written

@@ -78,7 +78,7 @@ class AdapterDraft:
             members.append(f"    # Its timers are slow: test it with --clock-factor {self.clock_factor}.")
         argv = f"return {start.argv}"
         members.append(_method("argv(self)", f"# To do: {self.doubt}\n{argv}" if self.doubt else argv))
-        if any(line.env for line in servers):
+        if any(line.env or line.port for line in servers):
             members.append(_method("env(self)", f"return {start.env}"))
         if self.addresses:
             members.append(_method("address(self, i)", f"return {start.address}"))
@@ -92,9 +92,14 @@ class AdapterDraft:
         argvs, envs = [], []
         for line in self.procfile.servers:
             argvs.append(f"[{', '.join(_with_dotenv(word, line) for word in line.argv)}]")
-            envs.append(dictionary((name, _with_dotenv(value, line)) for name, value in line.env))
+            env = {"PORT": quoted(str(line.port))} if line.port else {}
+            env |= {name: _with_dotenv(value, line) for name, value in line.env}
+            envs.append(dictionary(env.items()))
+        env_by_server = _by_server(envs)
+        if any(line.port and line.variables for line in self.procfile.servers):
+            env_by_server = f"self.dotenv_values() | {env_by_server}"
         addresses = ", ".join(map(quoted, self.addresses))
-        return StartExpressions(_by_server(argvs), _by_server(envs), f"[{addresses}][i]")
+        return StartExpressions(_by_server(argvs), env_by_server, f"[{addresses}][i]")
 
 
 def is_as_written(text: str) -> bool:

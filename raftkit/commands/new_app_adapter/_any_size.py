@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from raftkit.commands.new_app_adapter._adapter_text import StartExpressions, dictionary, f_string
 from raftkit.commands.new_app_adapter._parameters import Meaning, meaning_of
 from raftkit.commands.new_app_adapter._procfile import ProcessLine
-from raftkit.commands.new_app_adapter._shell_words import variable_pattern
+from raftkit.commands.new_app_adapter._shell_words import split_at_variables
 
 _COUNTER = re.compile(r"([0-9]{1,9}|(?<![A-Za-z])[A-Z](?![A-Za-z]))")
 _SIZE = "len(self.servers)"
@@ -20,7 +20,7 @@ def for_any_size(lines: Sequence[ProcessLine], addresses: Sequence[str]) -> Star
     """Return None unless all words count up, and some tell the app which or how many servers there are."""
     if len({(len(line.argv), *dict(line.env)) for line in lines}) > 1:
         return None
-    if any(variable_pattern(line.variables).search(line.command) for line in lines):
+    if any(is_name for line in lines for _, is_name in split_at_variables(line.command, line.variables)):
         return None
     try:
         argv = _argv([line.argv for line in lines])

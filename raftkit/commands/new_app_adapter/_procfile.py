@@ -1,29 +1,32 @@
 """Reads and writes a Procfile, which has one line ``name: command`` for each server, and perhaps one for the client."""
 
-import codecs
 import re
 import shlex
-from collections.abc import Collection
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.commands.new_app_adapter._curl import read_curl
 from raftkit.commands.new_app_adapter._shell_words import (
+    ASSIGNMENT,
     CLIENT_VARIABLES,
     LineMistake,
+    expand,
     split_at_variables,
     split_pipeline,
 )
-from raftkit.contract import read_dotenv
+from raftkit.contract import read_config_text, read_dotenv
 from raftkit.errors import ContractError
 from raftkit.support.text import sanitize_line, shorten
 
 PROCFILE = "Procfile"
-MOST_BYTES = 64 * 1024
 LONGEST_LINE = 4_000
 FEWEST_SERVERS, MOST_SERVERS = 3, 9
+DEFAULT_PORT, PORT_STEP = 5000, 100
+"""honcho and foreman give the first line this $PORT, and add the step for each further line."""
+MOST_COPIED_VALUES = 50
 _LINE = re.compile(r"([A-Za-z0-9_-]+)\s*:\s*(.*)")
-_ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)=(.*)", re.ASCII | re.DOTALL)
 _PYTHON = re.compile(r"(?:.*/)?(?:python[\d.]*|py)(?:\.exe)?")
 _EXAMPLE = "a: python node.py --port 7101"
 _HEAD = "# One line starts one server. raftkit has drafted these from"
@@ -39,6 +42,8 @@ class ProcessLine:
         typed: Its standard input.
         number: That of its line; 0 in a draft.
         variables: Those that its words may have as ``${NAME}``. A server has those of ``.env``, which may be secrets.
+        port: A server gets it as PORT, with all variables of ``.env``, as from honcho. In a draft it is None, and the
+            server gets only ``env``.
     """
 
     name: str
@@ -47,17 +52,22 @@ class ProcessLine:
     typed: str = ""
     number: int = 0
     variables: tuple[str, ...] = ()
+    port: int | None = None
 
     @property
     def command(self) -> str:
         """As a person would type it."""
         python = () if self.argv[0] in ("uvicorn", "curl") else ("python",)
-        assignments = [f"{name}={self._quoted(value)}" for name, value in self.env]
-        return " ".join([*assignments, *python, *map(self._quoted, self.argv)])
+        assignments = [f"{name}={self._quoted(value, quote='')}" for name, value in self.env]
+        # Without quotes, a variable in an argument would be split at spaces.
+        arguments = [self._quoted(word, quote='"') for word in self.argv]
+        return " ".join([*assignments, *python, *arguments])
 
-    def _quoted(self, word: str) -> str:
+    def _quoted(self, word: str, quote: str) -> str:
         parts = split_at_variables(word, self.variables)
-        return "".join(f"${{{part}}}" if is_name else shlex.quote(part) for part, is_name in parts)
+        return "".join(
+            f"{quote}${{{part}}}{quote}" if is_name else shlex.quote(part) for part, is_name in parts
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,12 +77,14 @@ class Procfile:
     Attributes:
         source: That of a new draft, such as "the README".
         was_drafted: Whether its file begins as that of a draft does.
+        env_files: The files of a Compose service whose values a new draft has copied.
     """
 
     servers: tuple[ProcessLine, ...]
     client: ProcessLine | None = None
     source: str = ""
     was_drafted: bool = False
+    env_files: tuple[str, ...] = ()
 
     @property
     def draft_text(self) -> str:
@@ -87,14 +99,20 @@ def read_procfile(file: Path) -> Procfile:
     Raises:
         ContractError: It names the line, and says what to change.
     """
-    lines = [(number, text.strip()) for number, text in enumerate(_lines_of(file), 1)]
-    was_drafted = lines[0][1].startswith(_HEAD)
+    lines = [(number, text.strip()) for number, text in enumerate(read_config_text(file).split("\n"), 1)]
+    head = lines[0][1]
+    was_drafted = head.startswith(_HEAD)
     lines = [(number, text) for number, text in lines if text and not text.startswith("#")]
-    variables = read_dotenv(file.parent).keys()
+    dotenv = read_dotenv(file.parent)
+    # Containers share the PORT of .env, so a draft from Compose gives no line a port of its own.
+    has_own_ports = not (was_drafted and "compose" in head)
+    first_port = _first_port(dotenv.pop("PORT", ""), file) if has_own_ports else 0
     processes: dict[str, ProcessLine] = {}
-    for number, text in lines:
+    for position, (number, text) in enumerate(lines):
+        port = first_port + PORT_STEP * position
         try:
-            line = _read_line(text, number, variables)
+            line = _read_line(text, dotenv, {"PORT": str(port)} if has_own_ports else {})
+            line = replace(line, number=number, port=None if was_drafted else port)
             if line.name in processes:
                 earlier = processes[line.name].number
                 raise LineMistake(
@@ -115,7 +133,7 @@ def read_procfile(file: Path) -> Procfile:
     return Procfile(tuple(processes.values()), client, was_drafted=was_drafted)
 
 
-def read_command(name: str, words: list[str], number: int = 0, typed: str = "") -> ProcessLine:
+def read_command(name: str, words: list[str]) -> ProcessLine:
     """Take the variables and the name of Python off the words of a command.
 
     Raises:
@@ -124,7 +142,7 @@ def read_command(name: str, words: list[str], number: int = 0, typed: str = "") 
     words, env = list(words), {}
     if words[:1] == ["env"]:
         del words[0]
-    while words and (assignment := _ASSIGNMENT.fullmatch(words[0])):
+    while words and (assignment := ASSIGNMENT.fullmatch(words[0])):
         env[assignment[1]] = assignment[2]
         del words[0]
     if words[:2] in (["uv", "run"], ["poetry", "run"], ["pipenv", "run"]):
@@ -148,27 +166,84 @@ def read_command(name: str, words: list[str], number: int = 0, typed: str = "") 
             f"`{words[0]}` is no program that raftkit can run",
             "begin with `python FILE`, `python -m MODULE` or `uvicorn`. Other languages: `raftkit docs protocol`",
         )
-    return ProcessLine(name, tuple(words), tuple(env.items()), typed, number)
+    return ProcessLine(name, tuple(words), tuple(env.items()))
 
 
-def _lines_of(file: Path) -> list[str]:
-    try:
-        if not file.is_file():  # a pipe would never end
-            raise ContractError(f"{file} is no file", advice="remove it, or give it another name")
-        with file.open("rb") as opened:
-            data = opened.read(MOST_BYTES + 1)
-    except OSError as error:
-        raise ContractError(f"{file} cannot be read: {error.strerror}", advice="make it readable") from None
-    if len(data) > MOST_BYTES:
-        raise ContractError(
-            f"{file} has more than {MOST_BYTES // 1024} KiB",
-            advice="keep only one line for each server, and one for the client",
+def with_dotenv_references(
+    make_line: Callable[[Mapping[str, str]], ProcessLine],
+    values: Mapping[str, str],
+    dotenv: Mapping[str, str],
+) -> ProcessLine:
+    """Return ``make_line(values)``, but with ``${NAME}`` for each value that the adapter can read from ``dotenv``.
+
+    Values of .env may be secrets, and people commit their Procfile and adapter. But a reference does not always work:
+    the value may be split into several words, or name the script. So each one is tried, and is kept only if the
+    adapter would get the same line.
+
+    Raises:
+        LineMistake: The line cannot be made, or has a literal ``$NAME`` that the adapter would take for a reference.
+    """
+    line = expected = make_line(values)
+    given = dict(values)
+    # Nearly always, all references work at once. Otherwise, bisection finds those that do not.
+    groups = [[name for name, value in values.items() if value and dotenv.get(name) == value]]
+    copied = 0
+    while groups:
+        names = groups.pop()
+        attempt = given | {name: f"${{{name}}}" for name in names}
+        with suppress(LineMistake):
+            candidate = make_line(attempt)
+            if candidate.argv[0] == expected.argv[0] and _expanded(candidate, dotenv) == expected:
+                given, line = attempt, candidate
+                continue
+        if len(names) > 1:
+            groups += [names[: len(names) // 2], names[len(names) // 2 :]]
+            continue
+        copied += 1
+        if copied > MOST_COPIED_VALUES:
+            raise LineMistake(
+                f"more than {MOST_COPIED_VALUES} values of .env are split into words",
+                "put their variables in quotes",
+            )
+    if _expanded(line, dotenv) != expected:
+        raise LineMistake(
+            "a literal `$`, as from `$$` or `\\$`, is followed by the name of a variable in .env",
+            "rename that variable",
         )
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes
-    return re.split(r"\r\n|\r|\n", data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace"))
+    return replace(line, variables=tuple(dotenv))
 
 
-def _read_line(text: str, number: int, variables: Collection[str]) -> ProcessLine:
+def _expanded(line: ProcessLine, dotenv: Mapping[str, str]) -> ProcessLine:
+    argv = tuple(expand(word, dotenv) for word in line.argv)
+    env = tuple((name, expand(value, dotenv)) for name, value in line.env)
+    return replace(line, argv=argv, env=env)
+
+
+def check_draft_line(line: ProcessLine) -> None:
+    """Raise ``LineMistake`` unless a line can be written into a Procfile and read again."""
+    for name, value in line.env:
+        if not (name.isascii() and name.isidentifier()):
+            raise LineMistake(f"a Procfile cannot set an environment variable with the name {name}")
+        if not value.isprintable():
+            raise LineMistake(f"the environment variable {name} has a line break or a control character")
+    if not line.command.isprintable():
+        raise LineMistake("the command has a line break or a control character")
+    references = {name: f"${{{name}}}" for name in line.variables}
+    reread = _read_line(f"{line.name}: {line.command}", {}, references)
+    if (reread.argv, reread.env) != (line.argv, line.env):
+        raise LineMistake("its environment both replaces and uses the same variables of .env")
+
+
+def _first_port(value: str, procfile: Path) -> int:
+    if not value:
+        return DEFAULT_PORT
+    if not re.fullmatch(r"[0-9]{1,5}", value):
+        where = str(procfile.with_name(".env"))
+        raise ContractError("PORT is not a port number", where=where, advice="write it as in PORT=7000")
+    return int(value)
+
+
+def _read_line(text: str, dotenv: Mapping[str, str], other_variables: Mapping[str, str]) -> ProcessLine:
     if len(text) > LONGEST_LINE:
         raise LineMistake(
             f"the line has more than {LONGEST_LINE:,} characters", "move its settings into a file"
@@ -182,17 +257,23 @@ def _read_line(text: str, number: int, variables: Collection[str]) -> ProcessLin
     match = _LINE.fullmatch(text)
     if match is None:
         raise LineMistake("the line does not begin with a name and a colon", f"write it as in `{_EXAMPLE}`")
-    name = "client" if match[1].lower() == "client" else match[1]
-    if name == "client":
-        variables = CLIENT_VARIABLES
-    *feeders, words = split_pipeline(match[2], variables)
+    name, command = match.groups()
+    if name.lower() == "client":
+        references = {variable: f"${{{variable}}}" for variable in CLIENT_VARIABLES}
+        return replace(_split_line("client", command, references), variables=CLIENT_VARIABLES)
+    return with_dotenv_references(
+        lambda values: _split_line(name, command, {**values, **other_variables}), dotenv, dotenv
+    )
+
+
+def _split_line(name: str, command: str, variables: Mapping[str, str]) -> ProcessLine:
+    *feeders, words = split_pipeline(command, variables)
     if feeders and (name != "client" or len(feeders) > 1 or feeders[0][:1] != ["echo"]):
         raise LineMistake(
             "`|` needs a shell",
             "No shell runs these lines: only the line `client` may begin with `echo ... |`",
         )
-    line = read_command(name, words, number, _echoed(feeders[0][1:]) if feeders else "")
-    return replace(line, variables=tuple(variables))
+    return replace(read_command(name, words), typed=_echoed(feeders[0][1:]) if feeders else "")
 
 
 def _echoed(words: list[str]) -> str:

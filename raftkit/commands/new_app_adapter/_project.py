@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from raftkit.commands.new_app_adapter._compose import compose_draft
+from raftkit.commands.new_app_adapter._compose import UnreadCluster, compose_draft
 from raftkit.commands.new_app_adapter._examples import ShownCommand, line_like, shown_commands
 from raftkit.commands.new_app_adapter._parameters import (
     AppParameter,
@@ -35,6 +35,7 @@ from raftkit.contract import (
     app_files,
     imported_names,
     is_generated,
+    read_dotenv,
     transports_of,
 )
 from raftkit.course.go.text import read_text
@@ -79,8 +80,10 @@ def read_project(project: Path) -> AppProject | None:
     A Procfile may be meant for another tool, so one with a mistake is passed over for a draft.
 
     Raises:
-        ContractError: Its Procfile has a mistake, and no draft can or may replace it.
+        ContractError: Its Procfile has a mistake, and no draft can or may replace it. Or its ``.env`` cannot be
+            read, or its Compose file starts a cluster in a way that raftkit cannot read.
     """
+    read_dotenv(project)  # every draft would fail with this file, too
     transports = transports_of(project.resolve())
     procfile = None
     mistakes: list[ContractError] = []
@@ -106,8 +109,15 @@ def read_project(project: Path) -> AppProject | None:
         compose = None
         try:
             compose = compose_draft(project)
+        except UnreadCluster:
+            raise
         except ContractError as mistake:
             mistakes.append(mistake)
+        if compose is not None and len(compose.servers) < FEWEST_SERVERS:
+            message = (
+                f"{compose.source} has fewer than {FEWEST_SERVERS} services that run the same Python program"
+            )
+            mistakes.append(ContractError(message))
         makers = _draft_makers(compose, commands, program, sources)
     protos = "\n".join(map(read_text, app_files(project, (".proto",))))
     submits = submit_candidates("\n".join(sources), protos, transports)

@@ -1,7 +1,7 @@
-"""Splits a command line into words as a shell would, and refuses all else that a shell would do with it."""
+"""Expands variables and splits a command line into words, as a shell would. All other shell syntax is refused."""
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 CLIENT_VARIABLES = ("WORD", "SERVER_HOST", "SERVER_PORT")
 _PIECE = re.compile(
@@ -9,7 +9,15 @@ _PIECE = re.compile(
     | (?P<pipe>\|(?![|&])) | (?P<plain>[^\s'"\\|]+)""",
     re.VERBOSE,
 )
-_EXPANSION = re.compile(r"`|\$(?:\{[^}]*\}?|\w+|\S)")
+ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)=(.*)", re.ASCII | re.DOTALL)
+_EXPANSION = re.compile(
+    r"""\\(?P<escaped>["\\$`])
+    | \$(?P<name>\w+)
+    | \$\{(?P<braced>\w+)(?:(?P<operator>:?-)(?P<default>[\w.:/@,=+-]*))?\}
+    | ` | \$(?:\{[^}]*\}?|\S)""",
+    re.VERBOSE,
+)
+_VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)\})")
 _OPERATOR = re.compile(r"&&|\d?>+&?|[&;<()*]|\{[^}]*(?:,|\.\.)[^}]*\}")
 _NO_SHELL = "No shell runs these lines: "
 _ADVICE = {
@@ -26,23 +34,28 @@ class LineMistake(Exception):
     """A line cannot be used. The arguments say why, and what to change."""
 
 
-def variable_pattern(names: Collection[str]) -> re.Pattern[str]:
-    """Return a pattern for ``$NAME`` and ``${NAME}``. One of its two groups has one of these names."""
-    name = "|".join(names) or "(?!)"
-    return re.compile(rf"\$(?:({name})\b|\{{({name})\}})")
-
-
 def split_at_variables(word: str, names: Collection[str]) -> list[tuple[str, bool]]:
     """Return the parts of a word, each with whether it is the name of a variable, or else plain text."""
-    parts = enumerate(variable_pattern(names).split(word))
-    return [(part, position % 3 > 0) for position, part in parts if part] or [("", False)]
+    parts = []
+    position = 0
+    for found in _VARIABLE.finditer(word):
+        name = found[1] or found[2]
+        if name in names:
+            parts += [(word[position : found.start()], False), (name, True)]
+            position = found.end()
+    parts.append((word[position:], False))
+    return [part for part in parts if part[0]] or [("", False)]  # an empty word is still an argument
 
 
-def split_pipeline(line: str, variables: Collection[str]) -> list[list[str]]:
-    """Return the words of each command between the signs ``|``. These variables stay in them, as ``${NAME}``.
+def split_pipeline(
+    line: str, variables: Mapping[str, str], *, expands_in_single_quotes: bool = True
+) -> list[list[str]]:
+    """Return the words of each command between the signs ``|``, with the values of these variables.
+
+    foreman expands a variable even in single quotes. A shell does not.
 
     Raises:
-        LineMistake: The line has other syntax of a shell.
+        LineMistake: The line has another variable, or other syntax of a shell.
     """
     if odd := re.search("[\u2018\u2019\u201c\u201d]", line):
         raise LineMistake(f"{odd[0]} is a quote for prose", "write ' or \" instead")
@@ -59,31 +72,64 @@ def split_pipeline(line: str, variables: Collection[str]) -> list[list[str]]:
         if piece["pipe"] or piece["gap"]:
             is_in_word = False
             continue
-        text = _text_of(piece, variables, begins_word=not is_in_word)
-        if is_in_word:
-            commands[-1][-1] += text
-        else:
-            commands[-1].append(text)
-        is_in_word = True
+
+        words = commands[-1]
+        # In `A=1 B=$A python node.py $A`, only B sees the new value of A.
+        assignments = [*map(ASSIGNMENT.fullmatch, words if is_in_word else [*words, piece[0]])]
+        is_assignment = all(assignments)
+        visible = variables
+        if is_assignment:
+            visible = {**variables, **{earlier[1]: earlier[2] for earlier in assignments[:-1] if earlier}}
+        text = _text_of(piece, visible, begins_word=not is_in_word)
+        if piece.lastgroup == "single" and expands_in_single_quotes:
+            text = expand(text, visible)
+
+        # Without quotes, a value with spaces gives several words, and an empty one gives none.
+        is_split = piece.lastgroup == "plain" and not is_assignment
+        for number, part in enumerate(re.split(r"[ \t\n]+", text) if is_split else [text]):
+            if number > 0:
+                is_in_word = False
+            if is_in_word:
+                words[-1] += part
+            elif part or not is_split:
+                words.append(part)
+                is_in_word = True
     return commands
 
 
-def _text_of(piece: re.Match[str], variables: Collection[str], *, begins_word: bool) -> str:
+def expand(text: str, variables: Mapping[str, str]) -> str:
+    """Replace ``$NAME`` and ``${NAME}`` for these variables, and leave all else."""
+    return "".join(
+        variables[part] if is_name else part for part, is_name in split_at_variables(text, variables)
+    )
+
+
+def _text_of(piece: re.Match[str], variables: Mapping[str, str], *, begins_word: bool) -> str:
     text = piece[str(piece.lastgroup)]
     if piece.lastgroup in ("single", "escaped"):
         return text
-    variable = variable_pattern(variables)
-    unescaped = variable.sub(" ", re.sub(r"\\.", " ", text))
-    text = variable.sub(lambda name: f"${{{name[1] or name[2]}}}", text)  # a quote may end its name
-    if found := _EXPANSION.search(unescaped):
-        raise _shell_syntax(found[0], "$")
+    expanded = _EXPANSION.sub(lambda found: _value_of(found, variables), text)
     if piece.lastgroup == "double":
-        return re.sub(r"""\\(["\\$`])""", r"\1", text)
-    if found := _OPERATOR.search(unescaped):
+        return expanded
+    if found := _OPERATOR.search(_EXPANSION.sub(" ", text)):
         raise _shell_syntax(found[0], ">" if ">" in found[0] else found[0].replace(";", "&&"))
     if begins_word and text.startswith("~"):
         raise _shell_syntax("~", "~")
-    return text
+    return expanded
+
+
+def _value_of(found: re.Match[str], variables: Mapping[str, str]) -> str:
+    if found["escaped"]:
+        return found["escaped"]
+    name = found["name"] or found["braced"]
+    value = variables.get(name)
+    if found["operator"] and (value is None or (value == "" and found["operator"] == ":-")):
+        return found["default"]
+    if value is not None:
+        return value
+    if name:
+        raise LineMistake(f"`{found[0]}` is not set", _ADVICE["$"])
+    raise _shell_syntax(found[0], "$")
 
 
 def _shell_syntax(sign: str, kind: str) -> LineMistake:

@@ -13,9 +13,9 @@ from raftkit.commands.new_app_adapter import TrialOutcome, is_as_written, read_p
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
 from raftkit.commands.new_app_adapter._any_size import for_any_size
 from raftkit.commands.new_app_adapter._compose import compose_draft
-from raftkit.commands.new_app_adapter._procfile import MOST_BYTES, ProcessLine, Procfile, read_procfile
+from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile, read_procfile
 from raftkit.commands.new_app_adapter._submit import submit_for
-from raftkit.contract import read_dotenv
+from raftkit.contract import MOST_CONFIG_BYTES, read_dotenv
 from raftkit.errors import ContractError
 
 SERVERS = "a: python node.py 1\nb: python node.py 2\nc: python node.py 3\n"
@@ -63,7 +63,7 @@ def test_the_editor_makes_no_difference(read, encode):
     ("d: cd src && python node.py", "`&&`", "move the Procfile"),
     ("d: python node.py &", "`&`", "remove it"),
     ("d: python node.py > out.log", "`>`", "raftkit logs"),
-    ("d: python node.py $PORT", "`$PORT`", "the value itself"),
+    ("d: python node.py $HOST", "`$HOST`", "the value itself"),
     ('d: python node.py "$(id)"', "`$(`", "the value itself"),
     ("d: python node.py `id`", "```", "the value itself"),
     ("d: python node.py *.json", "`*`", "quotes"),
@@ -99,7 +99,7 @@ def test_a_mistake_is_named_with_its_line_and_a_remedy(read, line, named, advise
     ("", "starts 0"),
     ("a: python node.py\nclient: python client.py", "starts 1"),
     ("".join(f"s{number}: python node.py\n" for number in range(10)), "starts 10"),
-    (SERVERS + "#" * MOST_BYTES, "64 KiB"),
+    (SERVERS + "#" * MOST_CONFIG_BYTES, "64 KiB"),
 ], ids=["empty", "one server", "ten servers", "too large"])  # fmt: skip
 def test_the_size_is_limited(read, text, named):
     with pytest.raises(ContractError, match=named):
@@ -160,6 +160,59 @@ def test_any_bytes_are_read_or_refused_with_advice(read, data):
     except ContractError as refused:
         advice = refused.advice
     assert advice
+
+
+def starts(folder, procfile, dotenv=""):
+    """Return the arguments and variables of each server."""
+    (folder / "Procfile").write_text(procfile)
+    (folder / ".env").write_text(dotenv)
+    draft = AdapterDraft(read_procfile(folder / "Procfile"))
+    adapters = [adapter_of(draft, me) for me in range(len(draft.procfile.servers))]
+    for adapter in adapters:
+        adapter._raftkit.dotenv = read_dotenv(folder).get
+        adapter._raftkit.dotenv_values = lambda: read_dotenv(folder)
+    return [(adapter.argv(), adapter.env()) for adapter in adapters]
+
+
+@pytest.mark.parametrize(("dotenv", "first"), [("", 5000), ("PORT=", 5000), ("PORT=7000", 7000)])
+def test_each_line_has_its_own_port_as_in_honcho(tmp_path, dotenv, first):
+    procfile = "a: python n.py $PORT\n\n# why\nclient: python c.py\nb: python n.py h:${PORT}\nc: python n.py"
+    assert starts(tmp_path, procfile, dotenv) == [
+        (["n.py", f"{first}"], {"PORT": f"{first}"}),
+        (["n.py", f"h:{first + 200}"], {"PORT": f"{first + 200}"}),
+        (["n.py"], {"PORT": f"{first + 300}"}),
+    ]
+
+
+@pytest.mark.parametrize(("command", "arguments", "env"), [
+    ("python n.py $PEERS x${PEERS}y", ["a", "b", "xa", "by"], {}),
+    ('python n.py "$PEERS" $EMPTY "$EMPTY"', ["a b", ""], {}),
+    ("python n.py '$ID' ${ID:-2} ${EMPTY:-3} ${UNSET-4} \\$PORT", ["1", "1", "3", "4", "$PORT"], {}),
+    ("ID=2 ALL=$PEERS:$ID python n.py $ID", ["1"], {"ID": "2", "ALL": "a b:2"}),
+    ("PORT=80 python $SCRIPT $PORT", ["5000"], {"PORT": "80"}),
+])  # fmt: skip
+def test_variables_expand_as_in_a_shell_and_a_server_gets_those_of_dotenv(tmp_path, command, arguments, env):
+    dotenv = {"PEERS": "a b", "EMPTY": "", "ID": "1", "SCRIPT": "n.py"}
+    text = "".join(f"{name}='{value}'\n" for name, value in dotenv.items())
+    first = starts(tmp_path, f"x: {command}\n{SERVERS}", text)[0]
+    assert first == (["n.py", *arguments], dotenv | {"PORT": "5000"} | env)
+
+
+@pytest.mark.parametrize(("source", "port"), [("compose.yaml", "7000"), ("the options in the code", "7200")])
+def test_a_draft_has_only_the_variables_of_its_lines(tmp_path, source, port):
+    head = Procfile((), source=source).draft_text
+    lines = "".join(f"{name}: python n.py $PORT\n" for name in "abc")
+    assert starts(tmp_path, head + lines, "PORT=7000\nOTHER=1")[2] == (["n.py", port], {})
+
+
+@pytest.mark.parametrize(("line", "dotenv", "named"), [
+    ("", "PORT=http", "not a port number"),
+    ("d: python n.py \\$ID", "ID=1", "a literal"),
+    ("d: python n.py" + "".join(f" $A{n}" for n in range(51)), "".join(f"A{n}=a b\n" for n in range(51)), "more than 50"),
+], ids=["a port", "a dollar", "many"])  # fmt: skip
+def test_a_mistake_with_dotenv_is_named(tmp_path, line, dotenv, named):
+    with pytest.raises(ContractError, match=named):
+        starts(tmp_path, SERVERS + line, dotenv)
 
 
 def submitted(read, client):
@@ -233,7 +286,7 @@ def test_values_of_dotenv_stay_out_of_the_draft_the_adapter_and_the_screen(tmp_p
 @pytest.mark.parametrize("text", [
     "a0: &a0 {k: v}\n" + "".join(f"a{n + 1}: &a{n + 1} {{<<: [*a{n}, *a{n}]}}\n" for n in range(60)),
     "services: &all {a: *all}",
-    "#" * MOST_BYTES + "\n",
+    "#" * MOST_CONFIG_BYTES + "\n",
 ], ids=["merge keys", "a circle", "bytes"])  # fmt: skip
 def test_a_compose_file_is_limited_in_size(tmp_path, text):
     (tmp_path / "node.py").write_text("server.listen()")
@@ -268,22 +321,6 @@ def test_lines_that_count_up_start_any_number_of_servers(read, commands, argv, e
 ], ids=["the app has its own table", "a join", "a gap"])  # fmt: skip
 def test_other_lines_fix_the_number_of_servers(read, commands):
     assert adapter_of(draft_for_any_size(read, commands)).cluster_size == 3
-
-
-@pytest.mark.parametrize("text", ["", "[", "- 1", "services: 1", "services: {1: 2, a: {command: [[python]]}, b: {build: [1]}}"])  # fmt: skip
-def test_a_malformed_compose_file_gives_none(tmp_path, text):
-    (tmp_path / "compose.yaml").write_text(text)
-    assert compose_draft(tmp_path) is None
-
-
-@pytest.mark.parametrize("service", [
-    r'{command: ["A=1\nclient: python other.py #", python, node.py]}',
-    r'{command: ["A=\e[2J\udc80", python, node.py]}',
-    "{command: !!pairs [{A.py: [a]}], entrypoint: python}",
-], ids=["a new line", "no text", "a nested value"])  # fmt: skip
-def test_a_compose_file_puts_only_plain_words_into_a_draft(tmp_path, service):
-    (tmp_path / "compose.yaml").write_text(f"services:\n  a: {service}")
-    assert compose_draft(tmp_path) is None
 
 
 def test_curl_may_have_a_variable_as_a_whole_value(read):
