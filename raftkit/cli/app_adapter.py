@@ -11,6 +11,7 @@ import typer
 
 from raftkit.commands.new_app_adapter import (
     PROCFILE,
+    SHORTEST_SECRET,
     AdapterTrial,
     ErrorOrigin,
     FileNotWritten,
@@ -29,8 +30,6 @@ from raftkit.worlds.sandbox import Level, isolation_here
 
 LAST_LINES = 5
 MOST_ERRORS = 3
-SHORTEST_SECRET = 6
-"""To hide a shorter value of ``.env``, such as 1 or true, would garble an error."""
 _TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
 
 
@@ -85,9 +84,9 @@ def add_adapter(folder: Path) -> None:
         print_text(f"  {line.name}: {sanitize_line(line.command)}")
     if env_files := outcome.draft.procfile.env_files:
         print_text(
-            f"warning: these lines and the adapter have the values of {sanitize_line(', '.join(env_files))}"
+            f"warning: these lines and the adapter have values from {sanitize_line(', '.join(env_files))}"
         )
-        print_text("  before you commit them, move any secret to .env, and write $NAME instead")
+        print_text("  check them for secrets before you commit them")
     size = "any number of" if outcome.draft.any_size else len(outcome.draft.procfile.servers)
     print_text(f"made {file}, for {size} servers")
     _print_findings(outcome, read_dotenv(folder))
@@ -151,9 +150,14 @@ def _exceptions(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[st
 
 def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
     """An app's error may quote a value of ``.env``. One value may contain another, so the longest goes first."""
-    for name in sorted(dotenv, key=lambda name: -len(dotenv[name])):
-        if len(dotenv[name]) >= SHORTEST_SECRET:
-            text = text.replace(dotenv[name], f"${{{name}}}")
+    names_by_secret = {}
+    for name, value in dotenv.items():
+        # An exception has the repr() of a value, and a traceback may have only some of its lines.
+        for secret in (value, repr(value)[1:-1], *value.splitlines()):
+            if len(secret) >= SHORTEST_SECRET:
+                names_by_secret[secret] = name
+    for secret in sorted(names_by_secret, key=len, reverse=True):
+        text = text.replace(secret, f"${{{names_by_secret[secret]}}}")
     return text
 
 

@@ -9,17 +9,18 @@
                                              _adapter_text, with _submit and _any_size
 
 ``_compose`` chooses the servers among the services. ``_compose_service`` says how one of them starts, with the help of
-``_compose_yaml``, ``_compose_variables`` and ``_dockerfile``.
+``_compose_yaml``, ``_compose_variables`` and ``_dockerfile``, and ``_compose_line`` writes that as a line.
 """
 
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written
-from raftkit.commands.new_app_adapter._procfile import PROCFILE
+from raftkit.commands.new_app_adapter._procfile import PROCFILE, SHORTEST_SECRET
 from raftkit.commands.new_app_adapter._project import AppProject, read_project
 from raftkit.commands.new_app_adapter._trial import AdapterTrial, FileNotWritten, TrialOutcome, TrialStage
 from raftkit.commands.new_app_adapter._watched_run import ErrorOrigin
 
 __all__ = [
     "PROCFILE",
+    "SHORTEST_SECRET",
     "AdapterTrial",
     "AppProject",
     "ErrorOrigin",

@@ -9,12 +9,11 @@ import os
 import posixpath
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping
-from dataclasses import replace
-from functools import partial
-from pathlib import Path, PurePosixPath
+from collections.abc import Mapping
+from pathlib import Path
 from typing import Any, NamedTuple
 
+from raftkit.commands.new_app_adapter._compose_line import draft_line, line_in_project
 from raftkit.commands.new_app_adapter._compose_service import (
     ComposeService,
     Container,
@@ -26,14 +25,10 @@ from raftkit.commands.new_app_adapter._compose_yaml import as_mapping, load_comp
 from raftkit.commands.new_app_adapter._procfile import (
     FEWEST_SERVERS,
     MOST_SERVERS,
+    SHORTEST_SECRET,
     ProcessLine,
     Procfile,
-    check_draft_line,
-    read_command,
-    with_dotenv_references,
 )
-from raftkit.commands.new_app_adapter._shell_words import LineMistake, split_pipeline
-from raftkit.contract import read_dotenv
 from raftkit.errors import ContractError
 from raftkit.support.text import sanitize_line, shorten
 
@@ -53,6 +48,7 @@ class UnreadCluster(ContractError):
 
 
 class _UnreadContainer(NamedTuple):
+    service: ComposeService
     mistake: ServiceMistake
     command: str | None  # None if raftkit does not even know that
 
@@ -79,13 +75,53 @@ def compose_draft(project: Path) -> Procfile | None:
     try:
         builders = _builders(_services(project, layers))
         servers = _servers(builders, source)
-        lines = [_draft_line(service, builders[service]) for service in servers]
+        lines = [draft_line(service, builders[service]) for service in servers]
         if len({line.name for line in lines}) < len(lines):
             raise ServiceMistake("services", "two names differ only in punctuation")
+        containers = [service.container(builders[service]) for service in servers]
+        _check_own_files(servers, containers, lines)
     except ServiceMistake as mistake:
         raise _error(source, mistake, may_be_cluster=len(layers) >= FEWEST_SERVERS) from None
-    env_files = [file for service in servers for file in service.container(builders[service]).env_files]
-    return Procfile(tuple(lines), source=source, env_files=tuple(dict.fromkeys(env_files))) if lines else None
+    if not lines:
+        return None
+    env_files = [file for container in containers for file in container.env_files]
+    if any(_has_dotenv_value(line, servers[0].variables) for line in lines):
+        env_files.append(".env")
+    return Procfile(tuple(lines), source=source, env_files=tuple(dict.fromkeys(env_files)))
+
+
+def _check_own_files(
+    servers: list[ComposeService], containers: list[Container], lines: list[ProcessLine]
+) -> None:
+    """Refuse servers that Compose gives different files. With a Procfile, all see the same."""
+    if not servers:
+        return
+    first = servers[0]
+    # A folder of its own mostly holds a server's data. But it must hold its settings if nothing else differs.
+    have_same_lines = len({(line.argv, line.env) for line in lines}) == 1
+    matters = os.path.exists if have_same_lines else os.path.isfile
+    mounts = [
+        {(target, path) for target, path in container.volumes if matters(first.project / path)}
+        for container in containers
+    ]
+    message = "the servers get different files, and a Procfile cannot say that"
+    for service, own_mounts in zip(servers, mounts, strict=True):
+        if own_mounts != mounts[0]:
+            raise service.mistake("volumes", message)
+        for key in ("configs", "secrets"):
+            if service.values(key) != first.values(key):
+                raise service.mistake(key, message)
+
+
+def _has_dotenv_value(line: ProcessLine, variables: Mapping[str, str]) -> bool:
+    """Whether a value is in the line itself, since no reference would give the same line."""
+    text = " ".join([*line.argv, *(value for _, value in line.env)])
+    for name, value in variables.items():
+        if f"${{{name}}}" not in text and any(
+            len(word) >= SHORTEST_SECRET and word in text for word in value.split()
+        ):
+            return True
+    return False
 
 
 def _first_file(project: Path, names: tuple[str, ...]) -> list[Path]:
@@ -140,7 +176,7 @@ def _builders(services: list[ComposeService]) -> dict[ComposeService, ComposeSer
         images = service.values("image")[-1:]
         with_same_image = [other for other in services if images and other.values("image")[-1:] == images]
         builder = next((other for other in (service, *with_same_image) if other.values("build")), None)
-        command = str([*service.values("entrypoint"), *service.values("command")])
+        command = _written_command(service)
         may_run_python = re.search(r"python|uvicorn|\.py\b|\$", command) or service.values("extends")
         # An image that several services share may have been built by hand.
         if builder or may_run_python or len(with_same_image) >= FEWEST_SERVERS:
@@ -152,130 +188,66 @@ def _servers(builders: Mapping[ComposeService, ComposeService], source: str) -> 
     """Return the services that run the most common program, unless another one may be a server, too."""
     by_program = defaultdict[str, list[ComposeService]](list)
     unread: list[_UnreadContainer] = []
+    with_inactive_profile = []
     for service, builder in builders.items():
         command = None
         replicas = 1
         try:
             replicas = service.replicas()
+            if replicas == 0 and service.values("profiles"):
+                with_inactive_profile.append(service)
             # In a Procfile, the name "client" is reserved.
             if replicas == 0 or service.name.lower() == "client":
                 continue
             container = service.container(builder)
             command = " ".join(container.words)
-            argv = _line_in_project(service, container).argv
+            argv = line_in_project(service, container).argv
             by_program[argv[1] if argv[0] == "-m" else argv[0]].append(service)
         except ServiceMistake as mistake:
-            unread += [_UnreadContainer(mistake, command)] * min(replicas, FEWEST_SERVERS)
+            unread += [_UnreadContainer(service, mistake, command)] * min(replicas, FEWEST_SERVERS)
 
     program = max(by_program, key=lambda program: len(by_program[program]), default="")
     servers = by_program[program]
+    is_cluster = len(servers) >= FEWEST_SERVERS
+    if not is_cluster and len(with_inactive_profile) >= FEWEST_SERVERS:
+        raise with_inactive_profile[0].mistake("profiles", "COMPOSE_PROFILES in .env enables none of these")
+
+    # Beside a whole cluster, a service with another program and another image is a dashboard or the like.
     name = posixpath.basename(program)
-    possible_servers = [
-        other for other in unread if other.command is None or (name and name in other.command)
-    ]
+    origins = {_origin(builders[server]) for server in servers}
+    possible_servers = []
+    for other in unread:
+        may_have_program = other.service.values("extends") or _origin(builders[other.service]) in origins
+        names_program = name and name in (other.command or _written_command(other.service))
+        if names_program or (other.command is None and (may_have_program or not is_cluster)):
+            possible_servers.append(other)
     if possible_servers:
         may_be_cluster = len(servers) + len(possible_servers) >= FEWEST_SERVERS
         raise _error(source, possible_servers[0].mistake, may_be_cluster=may_be_cluster)
 
-    # The remaining ones run other programs. Beside a whole cluster, they are dashboards and the like.
-    if len(servers) < FEWEST_SERVERS and unread:
+    if not is_cluster and unread:
         counts = Counter(other.mistake.args[0] for other in unread)
-        most_common = max((other.mistake for other in unread), key=lambda mistake: counts[mistake.args[0]])
-        may_be_cluster = max(counts.values()) >= FEWEST_SERVERS
+        commonest = max(unread, key=lambda other: counts[other.mistake.args[0]])
+        # Without a Dockerfile, three services of one image are a database rather than this project.
+        builder = builders[commonest.service]
+        has_own_image = bool(builder.values("build")) or os.path.isfile(builder.project / "Dockerfile")
+        may_be_cluster = max(counts.values()) >= FEWEST_SERVERS and has_own_image
         if may_be_cluster or not servers:
-            raise _error(source, most_common, may_be_cluster=may_be_cluster)
+            raise _error(source, commonest.mistake, may_be_cluster=may_be_cluster)
     if len(servers) > MOST_SERVERS:
         too_many = f"{len(servers)} run {program}, and the tests need at most {MOST_SERVERS}"
         raise _error(source, ServiceMistake("services", too_many), may_be_cluster=False)
     return servers
 
 
-def _draft_line(service: ComposeService, builder: ComposeService) -> ProcessLine:
-    def make_line(variables: Mapping[str, str]) -> ProcessLine:
-        changed = replace(service, variables=variables)
-        return _line_in_project(changed, changed.container(builder))
-
-    with reading(f"services.{service.name}"):
-        line = with_dotenv_references(make_line, service.variables, read_dotenv(service.project))
-        # In `A=1 B=${A}`, B would get the new value of A, and not that of .env. So A goes last.
-        env = sorted(line.env, key=lambda pair: pair[0] in line.variables and pair[1] != f"${{{pair[0]}}}")
-        line = replace(line, env=tuple(env))
-        check_draft_line(line)
-    return line
+def _written_command(service: ComposeService) -> str:
+    return str([*service.values("entrypoint"), *service.values("command")])
 
 
-def _line_in_container(service: ComposeService, container: Container) -> ProcessLine:
-    """Return the line as it runs in the container, after any ``sh -c``."""
-    words = container.words
-    with service.reading(container.key):
-        if not words:
-            raise LineMistake("raftkit cannot see which command this image runs")
-        if len(words) > 2 and posixpath.basename(words[0]) in ("sh", "bash") and words[1] == "-c":
-            words = _shell_words(words[2], service, container)
-        line = read_command(re.sub(r"[^A-Za-z0-9_-]", "-", service.name), words)
-    return replace(line, env=tuple((container.env | dict(line.env)).items()))
-
-
-def _shell_words(script: str, service: ComposeService, container: Container) -> list[str]:
-    # The shell must pass a reference on unchanged, so each stands for itself.
-    variables = service.references
-    if hostname := service.string("hostname"):
-        variables["HOSTNAME"] = hostname
-    script = script.replace("\\\n", "").strip()
-    commands = split_pipeline(script, variables | container.env, expands_in_single_quotes=False)
-    if len(commands) > 1 or "\n" in script:
-        raise LineMistake("it runs more than one command")
-    return commands[0][1:] if commands[0][:1] == ["exec"] else commands[0]
-
-
-def _line_in_project(service: ComposeService, container: Container) -> ProcessLine:
-    """Return the line with the project's paths for the script and for PYTHONPATH."""
-    line = _line_in_container(service, container)
-    program, *arguments = line.argv
-    env = dict(line.env)
-    in_project = partial(_path_in_project, service.project, container)
-    python_path = [
-        in_project(path, os.path.isdir) or path for path in env.get("PYTHONPATH", "").split(":") if path
-    ]
-
-    is_module = program in ("-m", "uvicorn")
-    found = _module_folder(arguments, in_project) if is_module else in_project(program, os.path.isfile)
-    if found is None and service.values("working_dir"):
-        raise service.mistake("working_dir", "no volume and no COPY says where the program is in the project")
-    if is_module:
-        # Python looks for a module in its working directory first.
-        folder = found or container.context
-        if folder != "." and folder not in python_path:
-            python_path.insert(0, folder)
-    else:
-        # The image may get its code in another way, as from an earlier stage.
-        paths = [Path(container.context, program.lstrip("/")), Path(container.context, Path(program).name)]
-        existing = [path for path in paths if os.path.isfile(service.project / path)]
-        program = found or (existing or paths)[0].as_posix()
-    if python_path:
-        env["PYTHONPATH"] = ":".join(python_path)
-    return replace(line, argv=(program, *arguments), env=tuple(env.items()))
-
-
-def _module_folder(arguments: list[str], in_project: Callable[..., str | None]) -> str | None:
-    """Return the project's folder that stands for the working directory. The image may have only a package of it."""
-    package = re.split(r"[.:]", arguments[0])[0] if arguments else ""
-    for name, exists in ((package, os.path.isdir), (f"{package}.py", os.path.isfile)):
-        path = in_project(name, exists)
-        if path is not None and posixpath.basename(path) == name:
-            return posixpath.dirname(path) or "."
-    return in_project(".", os.path.isdir)
-
-
-def _path_in_project(
-    project: Path, container: Container, path: str, exists: Callable[[Path], bool]
-) -> str | None:
-    """Return the file or folder that a volume or COPY has put at a path of the container."""
-    absolute = PurePosixPath(posixpath.normpath(posixpath.join(container.working_dir, path)))
-    for target, source in reversed(container.mounts):
-        target = posixpath.normpath(target)
-        if absolute.is_relative_to(target):
-            found = posixpath.normpath(PurePosixPath(source, absolute.relative_to(target)))
-            if not found.startswith("..") and exists(project / found):
-                return found
-    return None
+def _origin(builder: ComposeService) -> str:
+    """Return its build context, or else its image. This also works for a service that raftkit cannot read."""
+    builds = builder.values("build")
+    if not builds:
+        return str(builder.values("image"))
+    context = builds[0].get("context", ".") if isinstance(builds[0], dict) else builds[0]
+    return posixpath.normpath(str(context))

@@ -51,8 +51,8 @@ class Container:
         key: The key that gives the first word, for messages.
         working_dir: A path in the container.
         context: The folder of its build, relative to the project.
-        mounts: Each pair has a path in the container, and the project's path that appears there. Later ones hide
-            earlier ones.
+        copies: Each pair has a path in the container, and the project's path that the Dockerfile has copied there.
+        volumes: Such pairs for its volumes. In both lists, a later pair hides an earlier one.
         env_files: The files other than ``.env`` whose values are in ``env``.
     """
 
@@ -61,7 +61,8 @@ class Container:
     env: dict[str, str]
     working_dir: str
     context: str
-    mounts: list[tuple[str, str]]
+    copies: list[tuple[str, str]]
+    volumes: list[tuple[str, str]]
     env_files: list[str]
 
 
@@ -149,7 +150,8 @@ class ComposeService:
             env=image.env | env,
             working_dir=self.string("working_dir") or image.working_dir,
             context=context,
-            mounts=[*copies, *self._volumes()],
+            copies=copies,
+            volumes=self._volumes(),
             env_files=env_files,
         )
 
@@ -157,6 +159,8 @@ class ComposeService:
         # A shell's values may be secrets. They must get neither into a draft nor to an isolated app.
         if name in self.shell_names:
             raise LineMistake(f"Compose would take ${name} from your shell, and raftkit reads only .env")
+        if name == "COMPOSE_PROJECT_NAME" and name not in self.variables:
+            raise LineMistake(f"Compose sets ${name} itself, and raftkit reads only .env")
         return self.variables.get(name)
 
     def _interpolated(self, value: Any) -> str:

@@ -13,8 +13,11 @@ from raftkit.commands.new_app_adapter._compose_variables import interpolate
 from raftkit.commands.new_app_adapter._shell_words import LineMistake
 
 MOST_STAGES = 100
+LONGEST_PATH = 1_000
+MOST_CHARACTERS = 1_000_000
+"""Of all arguments together, with the values of their variables."""
 _UNREAD_SYNTAX = re.compile(
-    r"""^\s*#\s*escape\s*=|^\s*(?:RUN|COPY|ADD)\b.*[^<]<<-?["']?[A-Za-z]|^\s*ONBUILD\b""",
+    r"""^[ \t]*+(?:#[ \t]*escape[ \t]*=|(?:RUN|COPY|ADD)\b.*[^<]<<-?["']?[A-Za-z]|ONBUILD\b)""",
     re.IGNORECASE | re.MULTILINE,
 )
 _LITERAL_DOLLAR = re.compile(r"""\\\$|\$\$|'[^']*\$""")
@@ -47,9 +50,17 @@ def read_dockerfile(text: str, target: str, build_args: Mapping[str, str]) -> Do
     image = DockerImage()
     arguments: dict[str, str] = {}
     has_own_command = False
+    characters = 0
 
     def expanded(word: str) -> str:
-        return interpolate(word, lambda name: image.env.get(name, arguments.get(name)))
+        nonlocal characters
+        value = interpolate(word, lambda name: image.env.get(name, arguments.get(name)))
+        characters += len(value)
+        if characters > MOST_CHARACTERS:
+            raise LineMistake(
+                f"the Dockerfile's variables expand to more than {MOST_CHARACTERS:,} characters"
+            )
+        return value
 
     for instruction, rest in _instructions(text):
         if instruction in ("ENV", "ARG") and _LITERAL_DOLLAR.search(rest):
@@ -70,7 +81,7 @@ def read_dockerfile(text: str, target: str, build_args: Mapping[str, str]) -> Do
             if not has_own_command:
                 image.command = []
         elif instruction == "WORKDIR":
-            image.working_dir = posixpath.join(image.working_dir, expanded(rest.strip('"')))
+            image.working_dir = _absolute(image, expanded(rest.strip('"')))
         elif instruction == "ARG":
             for name, has_default, default in (word.partition("=") for word in _words(rest)):
                 if name in build_args or has_default:
@@ -80,11 +91,18 @@ def read_dockerfile(text: str, target: str, build_args: Mapping[str, str]) -> Do
         elif instruction in ("COPY", "ADD") and "--from=" not in rest:
             paths = [expanded(word) for word in _words(rest) if not word.startswith("--")]
             for source in paths[:-1]:
-                image.copies += _copies(source, posixpath.join(image.working_dir, paths[-1]))
+                image.copies += _copies(source, _absolute(image, paths[-1]))
 
     if target and target.lower() not in stages:
         raise LineMistake(f"the Dockerfile has no stage {target}")
     return stages[target.lower()] if target else image
+
+
+def _absolute(image: DockerImage, path: str) -> str:
+    path = posixpath.join(image.working_dir, path)
+    if len(path) > LONGEST_PATH:
+        raise LineMistake(f"a path in the Dockerfile has more than {LONGEST_PATH:,} characters")
+    return path
 
 
 def _instructions(text: str) -> Iterator[tuple[str, str]]:

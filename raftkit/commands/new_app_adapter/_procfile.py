@@ -26,6 +26,8 @@ FEWEST_SERVERS, MOST_SERVERS = 3, 9
 DEFAULT_PORT, PORT_STEP = 5000, 100
 """honcho and foreman give the first line this $PORT, and add the step for each further line."""
 MOST_COPIED_VALUES = 50
+SHORTEST_SECRET = 6
+"""A shorter value of ``.env``, such as 1 or true, also appears by chance."""
 _LINE = re.compile(r"([A-Za-z0-9_-]+)\s*:\s*(.*)")
 _PYTHON = re.compile(r"(?:.*/)?(?:python[\d.]*|py)(?:\.exe)?")
 _EXAMPLE = "a: python node.py --port 7101"
@@ -239,7 +241,11 @@ def _first_port(value: str, procfile: Path) -> int:
         return DEFAULT_PORT
     if not re.fullmatch(r"[0-9]{1,5}", value):
         where = str(procfile.with_name(".env"))
-        raise ContractError("PORT is not a port number", where=where, advice="write it as in PORT=7000")
+        raise ContractError(
+            "PORT is not a port number",
+            where=where,
+            advice="write it as in PORT=7000; the Procfile's ports begin there",
+        )
     return int(value)
 
 

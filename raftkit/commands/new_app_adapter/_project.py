@@ -90,7 +90,8 @@ def read_project(project: Path) -> AppProject | None:
     try:
         procfile = _usable_procfile(project)
     except ContractError as mistake:
-        if not transports or os.path.lexists(project / APP_ADAPTER_FILE):
+        is_in_dotenv = mistake.where == str(project / ".env")
+        if is_in_dotenv or not transports or os.path.lexists(project / APP_ADAPTER_FILE):
             raise
         mistakes.append(mistake)
     project = project.resolve()

@@ -110,8 +110,20 @@ def test_dotenv_as_an_env_file_is_not_copied(project):
 
 
 def test_a_value_that_python_dotenv_reads_differently_is_that_of_compose(project):
-    folder = project("command: python node.py $B", {".env": "A=1\nB=$A"})
-    assert start_of(folder)[0] == ["node.py", "1"]
+    folder = project("command: python node.py $B", {".env": "A=1\nB=hunter$A"})
+    assert start_of(folder)[0] == ["node.py", "hunter1"]
+    assert compose_draft(folder).env_files == (".env",)
+
+
+def test_a_profile_can_be_enabled(project):
+    folder = project("build: ., profiles: [cluster]", {".env": "COMPOSE_PROFILES=ui,cluster"})
+    assert len(compose_draft(folder).servers) == 3
+
+
+def test_a_cluster_of_another_image_is_passed_over_without_a_dockerfile(project):
+    folder = project("image: redis")
+    (folder / "Dockerfile").unlink()
+    assert [mistake.where for mistake in read_project(folder).mistakes] == ["services.a.image"]
 
 
 @pytest.mark.parametrize(("override", "start"), [
@@ -144,7 +156,9 @@ def test_the_dockerfile_completes_a_service(project, keys, dockerfile, start):
     ("db: {image: redis, extends: null}", "abc"),
     ("web: {build: ., command: npm start}", "abc"),
     ("d: {build: ., profiles: [debug]}, e: {build: ., scale: 0}, client: {build: .}", "abc"),
+    ("ui: {build: ../frontend}", "abc"),
     ("d: {image: raft}", "abcd"),
+    ("d: {build: ., command: python node.py 4, volumes: ['./src:/data']}", "abcd"),
 ])  # fmt: skip
 def test_only_servers_that_start_are_drafted(project, others, names):
     folder = project("", {"compose.yaml": cluster("build: ., image: raft", others)})
@@ -157,6 +171,14 @@ def test_only_servers_that_start_are_drafted(project, others, names):
     ("", {"compose.yaml": "include: [other.yaml]"}, "include", "does not read"),
     ("", {"compose.yaml": "services: {a: {build: ., deploy: {replicas: 3}}}"}, "services.a.deploy.replicas", "one service for each"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: ., command: sh -c 'sleep 1; python node.py'}")}, "services.d.command", "`;`"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: {context: ./}, env_file: gone}")}, "services.d.env_file", "gone"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: ., command: python node.py 4, volumes: ['./4.json:/app/id.json']}"), "4.json": ""}, "services.d.volumes", "different files"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: ., volumes: ['./src:/settings']}")}, "services.d.volumes", "different files"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: ., configs: [four]}")}, "services.d.configs", "different files"),
+    ("build: ., profiles: [cluster]", {}, "services.a.profiles", "COMPOSE_PROFILES"),
+    ("build: ., environment: [A=$COMPOSE_PROJECT_NAME]", {}, "services.a.environment", "COMPOSE_PROJECT_NAME"),
+    ("build: .", {"Dockerfile": "\n" * 30_000 + "WORKDIR abc\n" * 300}, "services.a.build", "a path"),
+    ("build: .", {"Dockerfile": f"ENV A={'a' * 15_000}\n" + "ENV B=$A\n" * 99}, "services.a.build", "expand"),
     ("image: built-by-hand", {}, "services.a.image", "which command"),
     ("build: ., entrypoint: ./start.sh", {}, "services.a.entrypoint", "start.sh"),
     ("command: python node.py > log", {}, "services.a.command", "operator"),

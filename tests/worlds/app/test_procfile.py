@@ -215,6 +215,32 @@ def test_a_mistake_with_dotenv_is_named(tmp_path, line, dotenv, named):
         starts(tmp_path, SERVERS + line, dotenv)
 
 
+def test_a_mistake_in_dotenv_does_not_discard_the_procfile(tmp_path):
+    for name, text in {"node.py": "server.listen()", "Procfile": SERVERS, ".env": "PORT=$BASE"}.items():
+        (tmp_path / name).write_text(text)
+    with pytest.raises(ContractError, match="not a port number"):
+        read_project(tmp_path)
+
+
+@pytest.mark.parametrize(("values", "env"), [("${A} ${A} ${A}", {"X": "a"}), ("${A} ${A} ${B}", None)])
+def test_only_a_reference_that_all_servers_share_fits_any_number(values, env):
+    lines = [
+        ProcessLine(f"s{me}", ("x.py", str(me), "h:1,h:2,h:3"), (("X", value),), variables=("A", "B"))
+        for me, value in enumerate(values.split())
+    ]
+    start = for_any_size(lines, ("h:1", "h:2", "h:3"))
+    assert (start and eval(start.env, {"self": Mock(dotenv=str.lower)})) == env
+
+
+def test_a_secret_with_several_lines_stays_off_the_screen(read, capsys):
+    key = "first-line\nsecond-line"
+    mistake = ContractError(f"invalid literal: {key!r}", found="second-line")
+    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake), {"KEY": key})
+    shown = capsys.readouterr().out
+    assert "'${KEY}'" in shown
+    assert "-line" not in shown
+
+
 def submitted(read, client):
     procfile = read(f"{SERVERS}client: {client}")
     adapter = adapter_of(
