@@ -25,10 +25,11 @@ from raftkit.commands.new_app_adapter._compose_yaml import as_mapping, load_comp
 from raftkit.commands.new_app_adapter._procfile import (
     FEWEST_SERVERS,
     MOST_SERVERS,
-    SHORTEST_SECRET,
     ProcessLine,
     Procfile,
 )
+from raftkit.commands.new_app_adapter._shell_words import expand
+from raftkit.contract import read_dotenv
 from raftkit.errors import ContractError
 from raftkit.support.text import sanitize_line, shorten
 
@@ -85,7 +86,7 @@ def compose_draft(project: Path) -> Procfile | None:
     if not lines:
         return None
     env_files = [file for container in containers for file in container.env_files]
-    if any(_has_dotenv_value(line, servers[0].variables) for line in lines):
+    if any(map(_has_dotenv_value, servers, lines)):
         env_files.append(".env")
     return Procfile(tuple(lines), source=source, env_files=tuple(dict.fromkeys(env_files)))
 
@@ -113,15 +114,13 @@ def _check_own_files(
                 raise service.mistake(key, message)
 
 
-def _has_dotenv_value(line: ProcessLine, variables: Mapping[str, str]) -> bool:
-    """Whether a value is in the line itself, since no reference would give the same line."""
-    text = " ".join([*line.argv, *(value for _, value in line.env)])
-    for name, value in variables.items():
-        if f"${{{name}}}" not in text and any(
-            len(word) >= SHORTEST_SECRET and word in text for word in value.split()
-        ):
-            return True
-    return False
+def _has_dotenv_value(service: ComposeService, line: ProcessLine) -> bool:
+    """Whether a line uses a variable of ``.env`` without a reference to it."""
+    written = str([service.values(key) for key in ("build", "command", "entrypoint", "environment")])
+    used = set(re.findall(r"(?<!\$)\$\{?(\w+)", written))
+    dotenv = read_dotenv(service.project)
+    used |= {name for name, value in line.env if expand(value, dotenv) == service.variables.get(name)}
+    return any(service.variables.get(name) and f"${{{name}}}" not in line.command for name in used)
 
 
 def _first_file(project: Path, names: tuple[str, ...]) -> list[Path]:

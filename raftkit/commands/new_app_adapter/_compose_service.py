@@ -188,7 +188,7 @@ class ComposeService:
         given: dict[str, str | None] = {}
         for layer in layers:
             if isinstance(layer, list):
-                for item in layer:
+                for item in as_list(layer):
                     name, has_value, value = self._interpolated(item).partition("=")
                     given[name] = value if has_value else None
             else:

@@ -5,6 +5,7 @@ every scalar as it is written, and only marks those that Compose may rewrite. Ke
 """
 
 import re
+from collections.abc import Sized
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -16,6 +17,10 @@ from raftkit.errors import ContractError
 
 MOST_VALUES = 50_000
 """With aliases and merge keys, a small file can stand for billions of values."""
+LONG_VALUE = 100
+"""A string counts as one more value for each so many characters."""
+MOST_ITEMS = 1_000
+"""Of one list or mapping that raftkit reads."""
 _TYPED_SCALAR = re.compile(
     r"""(?: true|True|TRUE|false|False|FALSE
     | [-+]?\.(?:inf|Inf|INF|nan|NaN|NAN)
@@ -78,12 +83,15 @@ def load_compose_file(file: Path) -> Any:
 def _has_too_many_values(root: yaml.Node | None) -> bool:
     """A node counts once for each alias that leads to it."""
     nodes = [root]
+    characters = 0
     for node in nodes:
         if isinstance(node, yaml.SequenceNode):
             nodes += node.value
         elif isinstance(node, yaml.MappingNode):
             nodes += [part for pair in node.value for part in pair]
-        if len(nodes) > MOST_VALUES:
+        elif isinstance(node, yaml.ScalarNode):
+            characters += len(node.value)
+        if len(nodes) + characters // LONG_VALUE > MOST_VALUES:
             return True
     return False
 
@@ -94,6 +102,7 @@ def as_mapping(value: Any) -> dict[str, Any]:
         return {}
     if not isinstance(value, dict) or not all(isinstance(key, str) for key in value):
         raise _unexpected(value, "a mapping")
+    _check_size(value)
     return value
 
 
@@ -105,6 +114,7 @@ def as_list(value: Any) -> list[Any]:
         return [value]
     if not isinstance(value, list):
         raise _unexpected(value, "a list")
+    _check_size(value)
     return value
 
 
@@ -122,6 +132,11 @@ def as_string(value: Any) -> str:
     if re.fullmatch(r"-?\d{1,6}\.\d{1,4}", value):
         return repr(float(value)).removesuffix(".0")
     raise LineMistake(f"Compose may rewrite {value} as a number or a date, since it has no quotes")
+
+
+def _check_size(items: Sized) -> None:
+    if len(items) > MOST_ITEMS:
+        raise LineMistake(f"it has more than {MOST_ITEMS:,} items")
 
 
 def _unexpected(value: Any, wanted: str) -> LineMistake:

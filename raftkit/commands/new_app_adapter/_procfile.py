@@ -26,8 +26,6 @@ FEWEST_SERVERS, MOST_SERVERS = 3, 9
 DEFAULT_PORT, PORT_STEP = 5000, 100
 """honcho and foreman give the first line this $PORT, and add the step for each further line."""
 MOST_COPIED_VALUES = 50
-SHORTEST_SECRET = 6
-"""A shorter value of ``.env``, such as 1 or true, also appears by chance."""
 _LINE = re.compile(r"([A-Za-z0-9_-]+)\s*:\s*(.*)")
 _PYTHON = re.compile(r"(?:.*/)?(?:python[\d.]*|py)(?:\.exe)?")
 _EXAMPLE = "a: python node.py --port 7101"

@@ -115,6 +115,16 @@ def test_a_value_that_python_dotenv_reads_differently_is_that_of_compose(project
     assert compose_draft(folder).env_files == (".env",)
 
 
+@pytest.mark.parametrize(("keys", "env_files"), [
+    ("build: ., env_file: .env", (".env",)),
+    ("command: python node.py $PEERS", (".env",)),
+    ("command: 'python node.py \"$PEERS\" $HOST', ports: [$URL]", ()),
+])  # fmt: skip
+def test_a_draft_says_whether_it_has_copied_from_dotenv(project, keys, env_files):
+    folder = project(keys, {".env": DOTENV + "URL=db://me:hunter2@$HOST"})
+    assert compose_draft(folder).env_files == env_files
+
+
 def test_a_profile_can_be_enabled(project):
     folder = project("build: ., profiles: [cluster]", {".env": "COMPOSE_PROFILES=ui,cluster"})
     assert len(compose_draft(folder).servers) == 3
@@ -179,6 +189,7 @@ def test_only_servers_that_start_are_drafted(project, others, names):
     ("build: ., environment: [A=$COMPOSE_PROJECT_NAME]", {}, "services.a.environment", "COMPOSE_PROJECT_NAME"),
     ("build: .", {"Dockerfile": "\n" * 30_000 + "WORKDIR abc\n" * 300}, "services.a.build", "a path"),
     ("build: .", {"Dockerfile": f"ENV A={'a' * 15_000}\n" + "ENV B=$A\n" * 99}, "services.a.build", "expand"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: ., environment: [" + "A," * 1_001 + "]}")}, "services.d.environment", "1,000 items"),
     ("image: built-by-hand", {}, "services.a.image", "which command"),
     ("build: ., entrypoint: ./start.sh", {}, "services.a.entrypoint", "start.sh"),
     ("command: python node.py > log", {}, "services.a.command", "operator"),

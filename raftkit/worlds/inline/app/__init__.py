@@ -12,8 +12,7 @@
     the app ──▶ grpc, flask, ... ──┴── packages/ has one file for each, which replaces its use of sockets
             ──▶ socket, asyncio, ... ── sockets/ has TCP and UDP
 
-``_watched_server`` takes the place of ``_server`` while ``raftkit new`` learns about an app, and
-``_blame`` tells it whether an exception is a bug.
+``_watched_server`` takes the place of ``_server`` while ``raftkit new`` learns about an app.
 Only a world with an app imports this package.
 """
 

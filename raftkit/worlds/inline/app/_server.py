@@ -37,7 +37,6 @@ START_NS = 30 * SECOND
 """Some apps sleep for ten seconds before they listen, so that a person can start the other servers."""
 LOOKS_NS = (MS // 10, 100 * MS)
 """The shortest and the longest time between two looks at an app that is starting."""
-MAIN_THREAD = "its main thread"
 _RUN_ENDS = Wait("the end of the run")
 
 
@@ -283,9 +282,9 @@ class AppServer(Server):
             raise
         except SystemExit as error:
             if error.code:
-                self._on_crash(MAIN_THREAD, error)
+                self._on_crash("its main thread", error)
         except Exception as error:
-            self._on_crash(MAIN_THREAD, error)
+            self._on_crash("its main thread", error)
 
     def _looks(self, main: Task, awaits_load: Callable[[], bool]) -> Iterator[bool]:
         """Wait for each moment at which the app listens and is at rest, and yield whether its time is up.
