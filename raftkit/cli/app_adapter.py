@@ -1,6 +1,7 @@
 """``raftkit new --adapter`` in the folder of an app: what it prints before and after its trial."""
 
 import os
+import re
 import shlex
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -11,9 +12,7 @@ import typer
 
 from raftkit.commands.new_app_adapter import (
     PROCFILE,
-    SHORTEST_SECRET,
     AdapterTrial,
-    ErrorOrigin,
     FileNotWritten,
     TrialOutcome,
     TrialStage,
@@ -29,7 +28,12 @@ from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
 from raftkit.worlds.sandbox import Level, isolation_here
 
 LAST_LINES = 5
-MOST_ERRORS = 3
+MOST_TRACEBACKS = 3
+MOST_ERRORS = 10
+SHORTEST_SECRET = 6
+"""To hide a shorter value of ``.env``, such as 1 or true, would garble an error."""
+CLIPPED_SECRET = 40
+"""An error may have only the beginning of a long value. These many characters of it identify the value."""
 _TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
 
 
@@ -123,7 +127,7 @@ def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]
         yield f"the trial did not finish: {failure}"
     elif outcome.stage < TrialStage.TALKS:
         yield f"not all servers have exchanged messages: {failure or 'none was sent'}"
-        if outcome.suspects_procfile:
+        if not outcome.errors:
             yield "  check that each line names the ports or the hosts of the other servers"
             yield "  if each does, `raftkit test 2A` looks for other causes, such as slow timers"
     elif outcome.failure and outcome.failure.any_evidence.exception:
@@ -136,14 +140,16 @@ def _exceptions(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[st
     """Yield the app's exceptions, each with the end of its traceback."""
     errors = [*outcome.errors]
     if outcome.run and outcome.stage < TrialStage.ELECTS:
-        errors += [error for error in outcome.run.errors.values() if error.origin is ErrorOrigin.FAILED_CALL]
+        errors += [error for error in outcome.run.errors.values() if error.may_be_harmless]
     errors = [error for error in errors if not error.is_shown_by(outcome.mistake)]
-    for error in errors[:MOST_ERRORS]:
+    for error in errors[:MOST_TRACEBACKS]:
         yield sanitize_line(_without_secrets(error.summary, dotenv))
         lines = _without_secrets(error.details, dotenv).splitlines()[-LAST_LINES:]
         # Begin with the place of a frame, and not with the source line of the frame before.
         for line in dropwhile(lambda line: line.startswith(" "), lines):
             yield f"  {line}"
+    for error in errors[MOST_TRACEBACKS:MOST_ERRORS]:
+        yield sanitize_line(_without_secrets(f"{error.summary}, at {error.place}", dotenv))
     if len(errors) > MOST_ERRORS:
         yield f"and {pluralize(len(errors) - MOST_ERRORS, 'more exception')}"
 
@@ -157,7 +163,10 @@ def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
             if len(secret) >= SHORTEST_SECRET:
                 names_by_secret[secret] = name
     for secret in sorted(names_by_secret, key=len, reverse=True):
-        text = text.replace(secret, f"${{{names_by_secret[secret]}}}")
+        reference = f"${{{names_by_secret[secret]}}}"
+        text = text.replace(secret, reference)
+        if len(secret) > CLIPPED_SECRET:
+            text = re.sub(re.escape(secret[:CLIPPED_SECRET]) + r"\S*", reference.replace("\\", "\\\\"), text)
     return text
 
 
@@ -178,8 +187,11 @@ def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, l
     again = f"raftkit new --adapter {shlex.quote(str(folder))}"
     if outcome.stage < TrialStage.TALKS:
         remedy = f"correct {'the draft in ' if is_drafted else ''}{folder / PROCFILE}"
-        if not outcome.suspects_procfile:
-            remedy = "fix that error" if outcome.bugs else "fix that"
+        if outcome.is_cut_short:
+            remedy = "fix that"
+        elif outcome.errors or (outcome.run and outcome.run.errors):
+            # An exception does not tell whether the code or its arguments are wrong.
+            remedy = f"{remedy} or the app" if is_drafted else f"correct the app or {folder / PROCFILE}"
         if lacks_imports:
             remedy = f"install the missing imports or {remedy}"
         print_text(f"next, {remedy}, and run again:")
@@ -192,6 +204,6 @@ def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, l
     if not draft.submit:
         print_text(f"for more than elections, add a line `client:` to the Procfile, and run `{again}` again")
     has_commands = draft.submit and outcome.mistake is None
-    is_blocked = (outcome.mistake or outcome.bugs) and outcome.stage < TrialStage.ELECTS
+    is_blocked = (outcome.mistake or outcome.errors) and outcome.stage < TrialStage.ELECTS
     print_text("next, once that is corrected:" if is_blocked else "next:")
     print_text(f"  raftkit test {'2A 2B' if has_commands else '2A'} --profile library{options}")

@@ -11,7 +11,8 @@ from collections.abc import Iterator
 from itertools import takewhile
 from pathlib import Path
 
-from raftkit.contract import app_files
+from raftkit.contract import app_files, imported_names
+from raftkit.course.go.text import read_text
 from raftkit.support.installing import USUAL_PACKAGES, install_command
 
 NOT_FOUND = "the app imports {}, which is not found"
@@ -45,8 +46,12 @@ def find_own_module(name: str, project: Path) -> Path | None:
         return None  # a file such as transport/grpc.py uses that package, and does not replace it
     path = name.replace(".", "/")
     for folder in dict.fromkeys(_own_folders(project)):
+        file = folder / f"{path}.py"
+        is_module = os.path.isfile(file) and name not in imported_names(
+            read_text(file)
+        )  # else it is a wrapper
         # A package needs no __init__.py, but a folder without any Python is only data.
-        if os.path.isfile(folder / f"{path}.py") or any(app_files(folder / path)):
+        if is_module or any(app_files(folder / path)):
             return folder
     return None
 
@@ -74,10 +79,16 @@ def _advice_on_path(name: str, folder: Path, project: Path) -> str:
         )
     example = project.relative_to(root) / "FILE"
     lines = [
-        f"{name} is your own code, outside the Procfile's folder.",
+        f"there is a module {name} in {os.path.relpath(folder, project)}/, outside the Procfile's folder.",
         f"Move the Procfile to {os.path.relpath(root, project)}/, and remove the adapter.",
         f"Write the paths from there, as in `python {example}`.",
     ]
     if folder != root:
         lines.append(f"Put {variable} before each command.")
-    return "\n".join([*lines, "Then run `raftkit new --adapter .` there"])
+    return "\n".join(
+        [
+            *lines,
+            "Then run `raftkit new --adapter .` there.",
+            "If the app means a published package instead, add that to raftkit's environment",
+        ]
+    )

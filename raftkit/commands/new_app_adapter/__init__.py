@@ -13,17 +13,14 @@
 """
 
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written
-from raftkit.commands.new_app_adapter._procfile import PROCFILE, SHORTEST_SECRET
+from raftkit.commands.new_app_adapter._procfile import PROCFILE
 from raftkit.commands.new_app_adapter._project import AppProject, read_project
 from raftkit.commands.new_app_adapter._trial import AdapterTrial, FileNotWritten, TrialOutcome, TrialStage
-from raftkit.commands.new_app_adapter._watched_run import ErrorOrigin
 
 __all__ = [
     "PROCFILE",
-    "SHORTEST_SECRET",
     "AdapterTrial",
     "AppProject",
-    "ErrorOrigin",
     "FileNotWritten",
     "TrialOutcome",
     "TrialStage",

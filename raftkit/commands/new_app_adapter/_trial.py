@@ -17,7 +17,7 @@ from raftkit.commands.new_app_adapter._procfile import FEWEST_SERVERS, MOST_SERV
 from raftkit.commands.new_app_adapter._project import AppProject, ProcfileMaker
 from raftkit.commands.new_app_adapter._submit import submit_for
 from raftkit.commands.new_app_adapter._variables import UNCOMMITTED, choose_getters, has_got_command
-from raftkit.commands.new_app_adapter._watched_run import AppError, ErrorOrigin, WatchedRun
+from raftkit.commands.new_app_adapter._watched_run import AppError, WatchedRun
 from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.errors import ContractError
@@ -80,7 +80,7 @@ class TrialOutcome:
     """What is known of an app. It has not come further because of a ``mistake`` in the set-up, or of a ``failure``.
 
     Attributes:
-        errors: The app's exceptions in all runs, without those of failed calls. There is one for each place.
+        errors: The app's exceptions in all runs, without those that may be harmless. There is one for each place.
     """
 
     draft: AdapterDraft
@@ -89,11 +89,6 @@ class TrialOutcome:
     failure: Failure | None = None
     run: WatchedRun | None = None
     errors: tuple[AppError, ...] = ()
-
-    @property
-    def bugs(self) -> list[AppError]:
-        """The exceptions that the set-up has not caused."""
-        return [error for error in self.errors if error.origin is ErrorOrigin.BUG]
 
     @property
     def is_too_slow(self) -> bool:
@@ -105,18 +100,11 @@ class TrialOutcome:
         """Whether a limit, a hang or a fault of the machine has ended a run."""
         return self.is_too_slow or (self.failure is not None and self.failure.kind in _NO_RESULT)
 
-    @property
-    def suspects_procfile(self) -> bool:
-        """Whether the commands are the likely reason if the servers have not talked."""
-        if self.mistake is not None:
-            return not any(bug.is_shown_by(self.mistake) for bug in self.bugs)
-        return not self.bugs and not self.is_cut_short
-
     def with_errors(self, errors: Iterable[AppError], occasion: str = "") -> "TrialOutcome":
         """Add the exceptions at new places. ``occasion`` begins their summaries, if raftkit's guess led to them."""
         by_place = {error.place: error for error in self.errors}
         for error in errors:
-            if error.origin is not ErrorOrigin.FAILED_CALL:
+            if not error.may_be_harmless:
                 by_place.setdefault(error.place, error._replace(summary=occasion + error.summary))
         return replace(self, errors=tuple(by_place.values()))
 
@@ -139,8 +127,6 @@ class AdapterTrial:
     ) -> None:
         self._folder, self._project, self._isolate, self._say = folder, project, isolate, say
         self._child = RunnerClient()
-        self._has_bug_at_command = False
-        """Whether a bug has kept the client's word out of the log. The client's line is then not to blame."""
         self._ports = [*range(FIRST_PORT, FIRST_PORT + FEWEST_SERVERS)]
         self._best = TrialOutcome(AdapterDraft(project.makers[0](self._ports)))
 
@@ -169,12 +155,9 @@ class AdapterTrial:
     def _save(self) -> None:
         draft = self._best.draft
         if not self._best.has_talked:
-            remedy = (
-                "Correct the Procfile."
-                if self._best.suspects_procfile
-                else "Run `raftkit new --adapter` again."
+            draft = replace(
+                draft, doubt="in a trial, these servers did not talk. `raftkit new --adapter` says more."
             )
-            draft = replace(draft, doubt=f"in a trial, these servers did not talk to each other. {remedy}")
         _write(self._folder / APP_ADAPTER_FILE, draft.text)
         if draft.procfile.source and not os.path.lexists(self._folder / PROCFILE):
             _write(self._folder / PROCFILE, draft.procfile.draft_text)
@@ -193,7 +176,9 @@ class AdapterTrial:
             if outcome.is_too_slow:
                 break
         for number, outcome in enumerate(outcomes, start=1):
-            self._best = self._best.with_errors(outcome.bugs, f"with draft {number}, ")
+            # If the servers of a guessed draft do not even start, its arguments are the likely reason.
+            if outcome.stage > TrialStage.NOTHING:
+                self._best = self._best.with_errors(outcome.errors, f"with draft {number}, ")
 
     def _outcomes_of(self, maker: ProcfileMaker, tried: set[object]) -> Iterator[TrialOutcome]:
         """Try a draft, and then the same with the servers that the app has called."""
@@ -234,16 +219,13 @@ class AdapterTrial:
         names = [line.name for line in draft.procfile.servers]
         self._say("watching the servers start and elect leaders")
         run, mistake, failure = self._watch(draft, _TWO_ELECTIONS)
-        earlier_bugs: list[AppError] = []
         addresses = addresses_in(run, names)
         is_new = addresses != draft.addresses and len(set(addresses)) == len(names)
         has_worked = run.leaders and len(run.talking) == len(names)
         if is_new and not has_worked and called_ends(run) and mistake is None:
-            # The placeholders may have caused the other exceptions of the first run.
-            earlier_bugs = [error for error in run.errors.values() if error.origin is ErrorOrigin.BUG]
             run, mistake, failure = self._watch(replace(draft, addresses=addresses), _TWO_ELECTIONS)
             addresses = addresses_in(run, names) or addresses
-        errors = [*run.errors.values(), *earlier_bugs]
+        errors = run.errors.values()
         if not addresses:
             return TrialOutcome(draft, TrialStage.NOTHING, mistake, failure, run).with_errors(errors)
         mistake = mistake or _mistake_in_addresses(run, addresses)
@@ -275,7 +257,6 @@ class AdapterTrial:
                 draft = replace(draft, submit=submit, getters={**draft.getters, **choose_getters(run)})
                 self._best = replace(self._best, draft=draft, mistake=earlier.mistake, errors=earlier.errors)
                 self._best = self._best.with_errors([*errors, *run.errors.values()])
-                self._has_bug_at_command = False
                 return
             self._best = self._best.with_errors(
                 run.errors.values(), "" if client else "after a guessed request, "
@@ -285,10 +266,7 @@ class AdapterTrial:
                 self._best = replace(self._best, draft=replace(draft, submit=submit))
                 return
             if client is not None and self._best.mistake is None:
-                self._has_bug_at_command = self._best.bugs != earlier.bugs
-                if mistake is None and not self._has_bug_at_command:
-                    mistake = _lost_word(run, client.number)
-                self._best = replace(self._best, mistake=mistake)
+                self._best = replace(self._best, mistake=mistake or _lost_word(run, client.number))
         if client is None and not first_run.leaders:  # the messages are unknown, so only a test can tell
             self._best = replace(self._best, draft=replace(draft, submit=next(iter(submits), "")))
 
@@ -301,7 +279,7 @@ class AdapterTrial:
             self._end_with(mistake, failure)
             return
         self._best = replace(self._best, stage=TrialStage.ELECTS, failure=None)
-        if draft.submit and not self._has_bug_at_command:
+        if draft.submit:
             _, mistake, failure = self._run(file, draft, _COMMAND)
             if mistake or failure:
                 self._end_with(client_mistake or mistake, failure)
@@ -310,8 +288,6 @@ class AdapterTrial:
 
     def _end_with(self, mistake: ContractError | None, failure: Failure | None) -> None:
         """Note why a test of the adapter has failed. Unlike a watched run, a test ends at the first exception."""
-        if any(bug.is_shown_by(mistake) for bug in self._best.bugs):
-            mistake = None  # it would blame the arguments, with which the watched run has worked
         self._best = replace(self._best, mistake=mistake, failure=failure).with_errors(_raised(failure))
 
     def _try_other_size(self) -> None:
@@ -405,7 +381,7 @@ def _raised(failure: Failure | None) -> list[AppError]:
     """Return the exception that has failed a run, if one has."""
     if failure is None or failure.any_evidence.exception is None:
         return []
-    return [AppError(failure.summary, failure.details, ErrorOrigin.BUG)]
+    return [AppError(failure.summary, failure.details)]
 
 
 def _extent(run: WatchedRun) -> tuple[int, int, int]:

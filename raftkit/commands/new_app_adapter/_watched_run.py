@@ -4,7 +4,6 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable
 from contextlib import suppress
-from enum import StrEnum
 from typing import NamedTuple
 
 import msgspec
@@ -39,27 +38,19 @@ class Look(NamedTuple):
     values: dict[str, _Summary]
 
 
-class ErrorOrigin(StrEnum):
-    """The likely reason for an exception."""
-
-    BUG = "bug"
-    SET_UP = "set-up"
-    """It may be an argument, a variable, a file or an address."""
-    FAILED_CALL = "failed call"
-    """Many apps start a thread for each call, and let it end with the call's exception. That alone does no harm."""
-
-
 class AppError(NamedTuple):
     """An exception that has ended a thread, a task or a handler of the app.
 
     Attributes:
         summary: Such as "server 0 raised KeyError: 1 in thread Thread-1".
         details: Its traceback, with the innermost frame last.
+        may_be_harmless: It is in a future, which the app may read, or it says that a call has failed. Many apps start
+            a thread for each call, and let it end with that exception.
     """
 
     summary: str
     details: str
-    origin: ErrorOrigin
+    may_be_harmless: bool = False
 
     @property
     def place(self) -> str:
@@ -146,12 +137,11 @@ class WatchedRun:
                 self.answer = self.answer or text
             case "polls", _, _:
                 self.has_polled = True
-            case ("bug" | "set-up" | "failed call") as origin, str(text), _:
+            case ("raised" | "tolerated") as kind, str(text), _:
                 summary, _, details = text.partition("\n")
-                error = AppError(summary, details, ErrorOrigin(origin))
-                # A server that then fails to start notes its exception again, and knows more about the blame.
-                first = self.errors.get(error.place, error)
-                if first.summary == summary or first.origin is ErrorOrigin.FAILED_CALL:
+                error = AppError(summary, details, may_be_harmless=kind == "tolerated")
+                first = self.errors.setdefault(error.place, error)
+                if first.may_be_harmless and not error.may_be_harmless:
                     self.errors[error.place] = error
             case _ if len(self.looks) >= MOST_LOOKS:
                 pass

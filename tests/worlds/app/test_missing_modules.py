@@ -38,6 +38,12 @@ def test_only_a_foreign_module_is_installed(tmp_path, module, files, advised):
     assert read_project(top / "app").missing == ([module] if advised == INSTALL else [])
 
 
+def test_a_file_that_imports_its_own_name_does_not_replace_that_package(tmp_path):
+    (tmp_path / "app/storage").mkdir(parents=True)
+    (tmp_path / "app/storage/redis.py").write_text("import redis")
+    assert INSTALL in advice_on_import(NOT_FOUND.format("redis"), tmp_path / "app")
+
+
 @pytest.mark.slow
 def test_the_advice_on_a_module_that_isolation_hides_works(child, tmp_path):
     top = tmp_path / "top"

@@ -109,10 +109,13 @@ def test_a_foreign_procfile_is_named_and_the_app_gets_its_secret_from_dotenv(tmp
     (tmp_path / "node.py").write_text("import sys\nint(sys.argv[1])\nserver.listen()")
     (tmp_path / "Procfile").write_text("web: gunicorn node:app")
     (tmp_path / ".env").write_text("TOKEN=hunter2")
-    (tmp_path / "compose.yaml").write_text("services: {a: &a {command: python node.py $TOKEN}, b: *a, c: *a}")
+    (tmp_path / "more.env").write_text("MODE=fast")
+    service = "{command: python node.py $TOKEN, env_file: more.env}"
+    (tmp_path / "compose.yaml").write_text(f"services: {{a: &a {service}, b: *a, c: *a}}")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert (done.returncode, "Procfile:1" in done.stdout) == (0, True)
     assert "base 10: '${TOKEN}'" in " ".join(done.stdout.split())
+    assert "values from more.env" in " ".join(done.stdout.split())
     assert "hunter2" not in done.stdout + (tmp_path / "raftkit_adapter.py").read_text()
     assert (tmp_path / "Procfile").read_text() == "web: gunicorn node:app"
 

@@ -232,6 +232,14 @@ def test_only_a_reference_that_all_servers_share_fits_any_number(values, env):
     assert (start and eval(start.env, {"self": Mock(dotenv=str.lower)})) == env
 
 
+def test_the_beginning_of_a_long_secret_stays_off_the_screen(read, capsys):
+    token = "".join(map(str, range(200)))
+    _print_findings(
+        TrialOutcome(AdapterDraft(read(SERVERS)), mistake=ContractError(token[:390])), {"KEY": token}
+    )
+    assert capsys.readouterr().out.split() == ["ContractError:", "${KEY}"]
+
+
 def test_a_secret_with_several_lines_stays_off_the_screen(read, capsys):
     key = "first-line\nsecond-line"
     mistake = ContractError(f"invalid literal: {key!r}", found="second-line")
@@ -312,8 +320,9 @@ def test_values_of_dotenv_stay_out_of_the_draft_the_adapter_and_the_screen(tmp_p
 @pytest.mark.parametrize("text", [
     "a0: &a0 {k: v}\n" + "".join(f"a{n + 1}: &a{n + 1} {{<<: [*a{n}, *a{n}]}}\n" for n in range(60)),
     "services: &all {a: *all}",
+    f"a: &a {'x' * 30_000}\nb: [{'*a, ' * 200}]",
     "#" * MOST_CONFIG_BYTES + "\n",
-], ids=["merge keys", "a circle", "bytes"])  # fmt: skip
+], ids=["merge keys", "a circle", "a long string", "bytes"])  # fmt: skip
 def test_a_compose_file_is_limited_in_size(tmp_path, text):
     (tmp_path / "node.py").write_text("server.listen()")
     (tmp_path / "compose.yaml").write_text(text)

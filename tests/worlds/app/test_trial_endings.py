@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 import sys
 from pathlib import Path
 
@@ -12,7 +13,6 @@ from raftkit.cli.commands import run
 from raftkit.commands.new_app_adapter import AdapterTrial, _trial, is_as_written, read_project
 from raftkit.model import Failure
 from raftkit.support.exit_codes import Exit
-from raftkit.worlds.inline.app._blame import is_bug_at_start, points_to_set_up
 
 IMPORTS = "import asyncio, http.server, os, socket, sys, threading, time\n"
 LISTEN = "listener = socket.create_server(('127.0.0.1', int(sys.argv[1])))\n"
@@ -43,6 +43,7 @@ BUGS = {
         "await asyncio.gather(tick(), server.serve_forever(), return_exceptions=True)"
     ),
     "handler": HANDLER,
+    "executor": f"{LISTEN}import concurrent.futures as f; f.ThreadPoolExecutor().submit(fail)\n{SERVE}",
 }
 
 
@@ -70,41 +71,56 @@ def trial(child, tmp_path, monkeypatch, capsys):
 
 
 def blames_procfile(text):
-    return any(advice in text for advice in ("Correct the Procfile", "next, correct", "the ports", "argv()"))
+    return any(advice in text for advice in ("next, correct the draft", "next, correct /", "the ports"))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("place", BUGS)
-def test_an_exception_comes_first_and_the_procfile_is_not_blamed(trial, tmp_path, place):
+def test_an_exception_comes_first_with_its_line(trial, tmp_path, place):
     write_app(tmp_path, BUGS[place])
     text = trial()
     assert "RuntimeError: boom" in text.splitlines()[0]
     assert text.count("node.py:2 in fail") == 1
-    assert not blames_procfile(text)
+    # An exception in a future may have been handled, so it does not rule out the ports.
+    assert blames_procfile(text) == (place == "executor")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("statement", "shown"), [
-    ("sys.argv[2]", "IndexError"),
-    ("socket.create_connection(('localhost', 9999))", "ConnectionRefusedError"),
-    ("None", "not all servers"),
+@pytest.mark.parametrize(("statement", "shown", "names_ports"), [
+    ("sys.argv[2]", "IndexError", False),
+    ("socket.create_connection(('localhost', 9999))", "ConnectionRefusedError", True),
+    ("exec('try: socket.create_connection((\"localhost\", 7101), 0)\\nfinally: loger')", "NameError", False),
+    ("None", "not all servers", True),
 ])  # fmt: skip
-def test_the_procfile_is_still_blamed_if_it_may_be_wrong(trial, tmp_path, statement, shown):
+def test_the_next_step_names_the_procfile_since_it_may_be_wrong(
+    trial, tmp_path, statement, shown, names_ports
+):
     write_app(tmp_path, f"{LISTEN}threading.Timer(0.2, lambda: {statement}).start()\n{SERVE}")
     text = trial()
     assert shown in text.splitlines()[0]
-    assert "Correct the Procfile" in text
+    assert f"{tmp_path / 'Procfile'}, and run again" in " ".join(text.split())
+    assert ("the ports" in text) == names_ports
+
+
+@pytest.mark.slow
+def test_harmless_exceptions_do_not_displace_the_fatal_one(trial, tmp_path):
+    timers = "threading.Timer(0.1, lambda: {}[0]).start()\n" * app_adapter.MOST_TRACEBACKS
+    write_app(tmp_path, f"{LISTEN}{timers}time.sleep(1)\nfail()")
+    assert re.search(r"RuntimeError: boom in its main thread, at \S*node.py:2", " ".join(trial().split()))
 
 
 @pytest.mark.slow
 def test_the_exception_of_a_draft_that_is_passed_over_is_shown(trial, tmp_path):
-    write_app(tmp_path, f"if 'x' not in sys.argv:\n    [].add\n{LISTEN}{SERVE}")
+    write_app(
+        tmp_path,
+        f"port = int(sys.argv[1])\nif 'x' not in sys.argv:\n    threading.Timer(1, fail).start()\n{LISTEN}{SERVE}",
+    )
     (tmp_path / "Procfile").unlink()
     (tmp_path / "README.md").write_text("".join(f"python node.py {port} x\n" for port in (7101, 7102, 7103)))
     text = trial()
     assert '"7101", "x"' in text
     assert text.startswith("with draft ")
-    assert "AttributeError" in text.splitlines()[0]
+    assert "RuntimeError" in text.splitlines()[0]
 
 
 @pytest.mark.slow
@@ -115,23 +131,6 @@ def test_the_command_shows_an_exception_without_the_values_of_dotenv(new_adapter
     assert "KeyError: '${TOKEN}'" in output
     assert "node.py:5" in output
     assert "hunter2" not in output
-
-
-@pytest.mark.parametrize(("code", "is_bug"), [
-    ("undefined", True),
-    ("[].add", True),
-    ("1 / 0", True),
-    ("if not 1 in [1]: port = 1\nport", False),
-    ("{}.get('PEERS').split()", False),
-    ("int('a:1')", False),
-    ("raise Exception('usage')", False),
-    ("open('/no/peers.txt')", False),
-])  # fmt: skip
-def test_at_its_start_an_app_is_blamed_only_for_what_no_argument_explains(code, is_bug):
-    with pytest.raises(Exception) as raised:  # noqa: PT011
-        exec(code, {})
-    error = raised.value
-    assert (not points_to_set_up(error) and is_bug_at_start(error, has_listened=False)) == is_bug
 
 
 @pytest.mark.nightly

@@ -139,18 +139,17 @@ def test_a_mistake_in_the_procfile_says_what_to_change(plug_in, servers, client_
     assert advised in mistake.advice
 
 
-@pytest.mark.parametrize("start", ["time.sleep(0.1)", "pass"], ids=["later", "at its start"])
-def test_an_app_that_loses_a_harmless_thread_gets_its_adapter(plug_in, start):
-    thread = f"def metrics():\n    {start}\n    {{}}['x']\nthreading.Thread(target=metrics).start()\n"
+def test_an_app_that_loses_a_harmless_thread_gets_its_adapter(plug_in):
+    thread = "def metrics():\n    time.sleep(0.1)\n    {}['x']\nthreading.Thread(target=metrics).start()\n"
     outcome = plug_in("with_tcp", {"class Node:": f"{thread}class Node:"}, BY_NUMBER)
     assert (len(outcome.draft.getters), outcome.mistake) == (4, None)
-    assert [bug.place.split()[-1] for bug in outcome.bugs] == ["metrics"]
+    assert [error.place.split()[-1] for error in outcome.errors] == ["metrics"]
 
 
-def test_a_bug_at_the_first_command_is_not_blamed_on_the_clients_line(plug_in):
+def test_an_exception_at_the_first_command_is_shown_beside_the_clients_line(plug_in):
     outcome = plug_in("with_tcp", {'self.log.append({"term"': 'self.log.add({"term"'}, *APPS["with_tcp"])
-    assert (outcome.stage, outcome.mistake, outcome.failure) == (TrialStage.ELECTS, None, None)
-    assert [bug.place.split()[-1] for bug in outcome.bugs] == ["on_put"]
+    assert (outcome.stage, outcome.mistake.where) == (TrialStage.ELECTS, "Procfile:4")
+    assert [error.place.split()[-1] for error in outcome.errors] == ["on_put"]
 
 
 def test_a_trial_that_reaches_its_limit_leaves_an_adapter_and_nothing_else(plug_in, tmp_path, monkeypatch):

@@ -7,30 +7,26 @@ It is not judged. It writes what it sees into the trace, as lines of JSON with t
     ["set", "self.find(\\"Node\\").epoch", ["int", 2]]     a variable has changed; null if it is gone
     ["append", 2, 0]                                      it sends such a request, with a term and a commit index
     ["rests", null, null]                                 some time has passed
-    ["bug", "server 0 raised ...", null]                  an exception and its traceback; also "set-up" or "failed call"
+    ["raised", "server 0 raised ...", null]               an exception; "tolerated" if it may be harmless
 """
 
 import json
 import keyword
-import platform
 import re
 from collections import deque
 from collections.abc import Iterator
 from enum import Enum
 from types import ModuleType
-from typing import Any, NoReturn
+from typing import Any
 
-from raftkit.errors import ContractError
 from raftkit.model import MS, Verdict
 from raftkit.model.log_topics import WATCH_TOPIC
 from raftkit.simulator import Refused, Task
 from raftkit.trace.messages import MessageKind, number
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, presentable
-from raftkit.worlds.inline.app._blame import is_bug_at_start, points_to_set_up
 from raftkit.worlds.inline.app._network import AppNetwork, host_and_port
-from raftkit.worlds.inline.app._process import AppProcess
-from raftkit.worlds.inline.app._server import MAIN_THREAD, AppServer
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app._state import AppState
 from raftkit.worlds.inline.app._variables import DEEPEST, AppVariables
 from raftkit.worlds.inline.app._views import kind_of_request
@@ -115,9 +111,7 @@ class WatchedServer(AppServer):
         self._reader: AppVariables | None = None
         self._roots: dict[str, Any] = {}
         self._values: dict[str, Any] = {}
-        self._has_spoken = self._has_given_up = False
-        self._early_error: tuple[str, BaseException] | None = None
-        """The first exception during the start, with its thread. It is the reason if the server never listens."""
+        self._has_spoken = self._has_given_up = self._watches_futures = False
 
     def method(self, name: str) -> Any:
         """Return a method of the contract."""
@@ -132,6 +126,8 @@ class WatchedServer(AppServer):
     def after_step(self, task: Task) -> None:
         """End the run at its limit of steps."""
         super().after_step(task)
+        if not self._watches_futures:
+            self._watch_futures()
         if self.world.kernel.steps >= MOST_STEPS and not self.cut:
             summary = f"more than {MOST_STEPS:,} thread switches"
             verdict = Verdict.BUSY.value
@@ -149,7 +145,7 @@ class WatchedServer(AppServer):
         if isinstance(error, ModuleNotFoundError | Refused):
             super().on_handler_error(error)
         else:
-            self._note_error("a handler", error, is_bug=not points_to_set_up(error))
+            self._note_error("a handler", error)
 
     def warn(self, text: str) -> None:
         """Write it into the trace, which outlasts a run that ends without a result."""
@@ -200,70 +196,59 @@ class WatchedServer(AppServer):
             self.look("rests")
             # A gather() with return_exceptions, for example, keeps a task's exception for ever.
             for name, error in self.loop.unread_errors() if self.loop else ():
-                self._note_error(f"task {name}", error, is_bug=not points_to_set_up(error))
+                self._note_error(f"task {name}", error)
             self.world.kernel.sleep(LOOK_NS)
 
     # -- exceptions ----------------------------------------------------------------
 
-    @property
-    def _has_listened(self) -> bool:
-        return any(fact[0] == "listens" for fact in self._noted)
-
     def _on_task_error(self, place: str, error: BaseException) -> None:
-        if is_failed_call(error):
-            self._note_error(place, error, is_bug=False)
+        self._note_error(place, error)
         super()._on_task_error(place, error)
 
     def _on_thread_exit(self, name: str, error: SystemExit) -> None:
         if error.code:
-            self._note_error(f"thread {name}", error, is_bug=False)
+            self._note_error(f"thread {name}", error)
         super()._on_thread_exit(name, error)
 
     def _on_crash(self, place: str, error: BaseException) -> None:
         """As in a real process, an exception ends only its thread. The tests will judge it."""
-        is_starting = self.instance is None
-        is_set_up = points_to_set_up(error)
-        if is_starting and is_failed_call(error) and self._has_listened:
-            # While the addresses are unknown, a server that has yet to start refuses calls. A test lets them wait.
-            self._has_given_up = True
-            self._note_error(place, error, is_bug=False)
-        elif isinstance(error, ImportError) or (is_starting and is_set_up):
-            super()._on_crash(place, error)
-        elif is_starting and place == MAIN_THREAD:
-            self._fail_to_start(place, error)
-        else:
-            self._note_error(place, error, is_bug=not is_set_up)
-            if is_starting and self._early_error is None:
-                self._early_error = place, error
-
-    def _on_not_listening(self, process: AppProcess, stack: str) -> NoReturn:
-        if self._early_error is None:
-            super()._on_not_listening(process, stack)
-        self._fail_to_start(*self._early_error)
-        self._stop_thread()
-
-    def _fail_to_start(self, place: str, error: BaseException) -> None:
-        """End the run. Give the advice about arguments only if they may be the cause."""
-        # An app that has caught the ImportError of a refused module often raises a NameError later.
-        is_bug = not self.space.refused_imports and is_bug_at_start(error, has_listened=self._has_listened)
-        self._note_error(place, error, is_bug=is_bug)
-        if not is_bug:
-            super()._on_crash(place, error)
+        self._note_error(place, error)
+        if self.instance is not None and not isinstance(error, ImportError):
             return
-        summary, details, _ = describe_error(error)
-        advice = f"correct that line of the app, which runs on Python {platform.python_version()} here"
-        message = f"the app ends at its first start, with {summary}"
-        self.report(ContractError(message, found=details.rstrip(), advice=advice))
+        # While the addresses are unknown, a server that has yet to start refuses calls. A test lets them wait.
+        if is_failed_call(error) and any(fact[0] == "listens" for fact in self._noted):
+            self._has_given_up = True
+        else:
+            super()._on_crash(place, error)
 
-    def _note_error(self, place: str, error: BaseException, *, is_bug: bool) -> None:
-        summary, details, _ = describe_error(first_in_group(error))
+    def _watch_futures(self) -> None:
+        """An executor keeps an exception in its future, where many apps never look. Each server has its own class."""
+        future_class = getattr(self.space.modules.get("concurrent.futures._base"), "Future", None)
+        if future_class is None:
+            return
+        self._watches_futures = True
+        set_exception = future_class.set_exception
+
+        def note_and_set(future: Any, error: BaseException) -> None:
+            self._note_error("a future", error, may_be_handled=True)
+            set_exception(future, error)
+
+        future_class.set_exception = note_and_set
+
+    def _note_error(self, place: str, error: BaseException, *, may_be_handled: bool = False) -> None:
+        error = first_in_group(error)
+        summary, details, _ = describe_error(error)
         # The trace would cut a long note, and so break its JSON.
         lines = [
             presentable(line, LONGEST_TRACEBACK_LINE) for line in details.splitlines()[-TRACEBACK_LINES:]
         ]
         heading = f"{self.name} raised {summary} in {presentable(place, LONGEST_TRACEBACK_LINE)}"
-        origin = "bug" if is_bug else "set-up"
-        self.note_once("failed call" if is_failed_call(error) else origin, "\n".join([heading, *lines]))
+        # A typo in the `except` block of a call has the failed call as its context.
+        is_only_failed_call = is_failed_call(error) and not isinstance(
+            error, NameError | AttributeError | TypeError
+        )
+        kind = "tolerated" if may_be_handled or is_only_failed_call else "raised"
+        self.note_once(kind, "\n".join([heading, *lines]))
 
 
 def _values_below(roots: dict[str, Any], reader: AppVariables) -> Iterator[tuple[str, list[Any]]]:
