@@ -189,7 +189,7 @@ def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, l
         remedy = f"correct {'the draft in ' if is_drafted else ''}{folder / PROCFILE}"
         if outcome.is_cut_short:
             remedy = "fix that"
-        elif outcome.errors or (outcome.run and outcome.run.errors):
+        elif not lacks_imports and (outcome.errors or (outcome.run and outcome.run.errors)):
             # An exception does not tell whether the code or its arguments are wrong.
             remedy = f"{remedy} or the app" if is_drafted else f"correct the app or {folder / PROCFILE}"
         if lacks_imports:

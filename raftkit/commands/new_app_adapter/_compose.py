@@ -8,7 +8,7 @@ and drafts nothing.
 import os
 import posixpath
 import re
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -211,32 +211,41 @@ def _servers(builders: Mapping[ComposeService, ComposeService], source: str) -> 
     if not is_cluster and len(with_inactive_profile) >= FEWEST_SERVERS:
         raise with_inactive_profile[0].mistake("profiles", "COMPOSE_PROFILES in .env enables none of these")
 
-    # Beside a whole cluster, a service with another program and another image is a dashboard or the like.
+    # A service may be a server if its command is unknown, or if it has the servers' image. Beside a whole cluster it
+    # takes both, since dashboards and test scripts often have one of the two.
     name = posixpath.basename(program)
     origins = {_origin(builders[server]) for server in servers}
     possible_servers = []
     for other in unread:
         may_have_program = other.service.values("extends") or _origin(builders[other.service]) in origins
         names_program = name and name in (other.command or _written_command(other.service))
-        if names_program or (other.command is None and (may_have_program or not is_cluster)):
+        doubts = (other.command is None, bool(may_have_program))
+        if names_program or (all(doubts) if is_cluster else any(doubts)):
             possible_servers.append(other)
     if possible_servers:
         may_be_cluster = len(servers) + len(possible_servers) >= FEWEST_SERVERS
-        raise _error(source, possible_servers[0].mistake, may_be_cluster=may_be_cluster)
+        raise _error(source, _largest_group(possible_servers)[0].mistake, may_be_cluster=may_be_cluster)
 
     if not is_cluster and unread:
-        counts = Counter(other.mistake.args[0] for other in unread)
-        commonest = max(unread, key=lambda other: counts[other.mistake.args[0]])
+        group = _largest_group(unread)
         # Without a Dockerfile, three services of one image are a database rather than this project.
-        builder = builders[commonest.service]
+        builder = builders[group[0].service]
         has_own_image = bool(builder.values("build")) or os.path.isfile(builder.project / "Dockerfile")
-        may_be_cluster = max(counts.values()) >= FEWEST_SERVERS and has_own_image
+        may_be_cluster = len(group) >= FEWEST_SERVERS and has_own_image
         if may_be_cluster or not servers:
-            raise _error(source, commonest.mistake, may_be_cluster=may_be_cluster)
+            raise _error(source, group[0].mistake, may_be_cluster=may_be_cluster)
     if len(servers) > MOST_SERVERS:
         too_many = f"{len(servers)} run {program}, and the tests need at most {MOST_SERVERS}"
         raise _error(source, ServiceMistake("services", too_many), may_be_cluster=False)
     return servers
+
+
+def _largest_group(containers: list[_UnreadContainer]) -> list[_UnreadContainer]:
+    """Return those with the most common mistake. They are the likeliest to be the servers."""
+    by_message = defaultdict[str, list[_UnreadContainer]](list)
+    for container in containers:
+        by_message[container.mistake.args[0]].append(container)
+    return max(by_message.values(), key=len)
 
 
 def _written_command(service: ComposeService) -> str:

@@ -190,6 +190,7 @@ def test_only_servers_that_start_are_drafted(project, others, names):
     ("build: .", {"Dockerfile": "\n" * 30_000 + "WORKDIR abc\n" * 300}, "services.a.build", "a path"),
     ("build: .", {"Dockerfile": f"ENV A={'a' * 15_000}\n" + "ENV B=$A\n" * 99}, "services.a.build", "expand"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: ., environment: [" + "A," * 1_001 + "]}")}, "services.d.environment", "1,000 items"),
+    ("", {"compose.yaml": "services: {a: {build: .}, b: {build: .}, c: {build: ., command: ./lead.sh}}"}, "services.c.command", "lead.sh"),
     ("image: built-by-hand", {}, "services.a.image", "which command"),
     ("build: ., entrypoint: ./start.sh", {}, "services.a.entrypoint", "start.sh"),
     ("command: python node.py > log", {}, "services.a.command", "operator"),
