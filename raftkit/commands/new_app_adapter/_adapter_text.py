@@ -91,9 +91,9 @@ class AdapterDraft:
     def _fixed_start(self) -> StartExpressions:
         argvs, envs = [], []
         for line in self.procfile.servers:
-            argvs.append(f"[{', '.join(with_dotenv(word, line) for word in line.argv)}]")
+            argvs.append(f"[{', '.join(_with_dotenv(word, line) for word in line.argv)}]")
             env = {"PORT": quoted(str(line.port))} if line.port else {}
-            env |= {name: with_dotenv(value, line) for name, value in line.env}
+            env |= {name: _with_dotenv(value, line) for name, value in line.env}
             envs.append(dictionary(env.items()))
         env_by_server = _by_server(envs)
         if any(line.port and line.variables for line in self.procfile.servers):
@@ -111,7 +111,7 @@ def _stamped(text: str) -> str:
     return _STAMP.format(zlib.crc32(text.encode(errors="replace"))) + text
 
 
-def with_dotenv(word: str, line: ProcessLine) -> str:
+def _with_dotenv(word: str, line: ProcessLine) -> str:
     """Return an expression for a word of a line, which reads its variables from ``.env``."""
     parts = split_at_variables(word, line.variables)
     return " + ".join(f"self.dotenv({quoted(part)})" if is_name else quoted(part) for part, is_name in parts)

@@ -3,12 +3,13 @@
 import re
 from collections.abc import Sequence
 
-from raftkit.commands.new_app_adapter._adapter_text import StartExpressions, dictionary, f_string, with_dotenv
+from raftkit.commands.new_app_adapter._adapter_text import StartExpressions, dictionary, f_string
 from raftkit.commands.new_app_adapter._parameters import Meaning, meaning_of
 from raftkit.commands.new_app_adapter._procfile import ProcessLine
 from raftkit.commands.new_app_adapter._shell_words import split_at_variables
 
 _COUNTER = re.compile(r"([0-9]{1,9}|(?<![A-Za-z])[A-Z](?![A-Za-z]))")
+_QUORUM = re.compile("quorum|majority", re.IGNORECASE)
 _SIZE = "len(self.servers)"
 
 
@@ -20,22 +21,14 @@ def for_any_size(lines: Sequence[ProcessLine], addresses: Sequence[str]) -> Star
     """Return None unless all words count up, and some tell the app which or how many servers there are."""
     if len({(len(line.argv), *dict(line.env)) for line in lines}) > 1:
         return None
-    # A reference to .env cannot count up. It fits only if all servers have the same, as from an env_file.
-    shared = {
-        name: with_dotenv(value, lines[0])
-        for name, value in lines[0].env
-        if _has_reference(value, lines[0]) and all((name, value) in line.env for line in lines)
-    }
+    # A value of .env, or a quorum, may fit only this number of servers. More would then fail although the app is right.
     for line in lines:
-        words = [*line.argv, *(value for name, value in line.env if name not in shared)]
-        if any(_has_reference(word, line) for word in words):
+        has_reference = any(is_name for _, is_name in split_at_variables(line.command, line.variables))
+        if has_reference or _QUORUM.search(line.command):
             return None
     try:
         argv = _argv([line.argv for line in lines])
-        env = {
-            name: shared.get(name) or _word([dict(line.env)[name] for line in lines], name)
-            for name, _ in lines[0].env
-        }
+        env = {name: _word([dict(line.env)[name] for line in lines], name) for name, _ in lines[0].env}
         address = _counting(addresses, "i")
     except _IrregularError:
         return None
@@ -45,10 +38,6 @@ def for_any_size(lines: Sequence[ProcessLine], addresses: Sequence[str]) -> Star
             return None
         argv[argv.index(f'"{len(lines)}"')] = _SIZE
     return StartExpressions(f"[{', '.join(argv)}]", dictionary(env.items()), address)
-
-
-def _has_reference(word: str, line: ProcessLine) -> bool:
-    return any(is_name for _, is_name in split_at_variables(word, line.variables))
 
 
 def _argv(rows: Sequence[Sequence[str]]) -> list[str]:

@@ -11,6 +11,7 @@ import re
 from collections import defaultdict
 from collections.abc import Mapping
 from pathlib import Path
+from string import digits
 from typing import Any, NamedTuple
 
 from raftkit.commands.new_app_adapter._compose_line import draft_line, line_in_project
@@ -94,24 +95,36 @@ def compose_draft(project: Path) -> Procfile | None:
 def _check_own_files(
     servers: list[ComposeService], containers: list[Container], lines: list[ProcessLine]
 ) -> None:
-    """Refuse servers that Compose gives different files. With a Procfile, all see the same."""
-    if not servers:
-        return
-    first = servers[0]
-    # A folder of its own mostly holds a server's data. But it must hold its settings if nothing else differs.
+    """Refuse servers that Compose gives other files than the project has. A Procfile cannot say that."""
     have_same_lines = len({(line.argv, line.env) for line in lines}) == 1
-    matters = os.path.exists if have_same_lines else os.path.isfile
-    mounts = [
-        {(target, path) for target, path in container.volumes if matters(first.project / path)}
-        for container in containers
+    folders = [
+        {(target, path) for target, path in container.volumes if os.path.isdir(service.project / path)}
+        for service, container in zip(servers, containers, strict=True)
     ]
-    message = "the servers get different files, and a Procfile cannot say that"
-    for service, own_mounts in zip(servers, mounts, strict=True):
-        if own_mounts != mounts[0]:
-            raise service.mistake("volumes", message)
+    for service, container, own_folders in zip(servers, containers, folders, strict=True):
+        for target, path in container.volumes:
+            if _replaces_a_file(service.project, container, target, path):
+                raise service.mistake("volumes", f"a Procfile cannot put the content of {path} at {target}")
+        # A folder of its own mostly holds a server's data. But it must hold its settings if nothing else differs.
+        if have_same_lines and own_folders != folders[0]:
+            raise service.mistake("volumes", "only their different files tell the servers apart")
         for key in ("configs", "secrets"):
-            if service.values(key) != first.values(key):
-                raise service.mistake(key, message)
+            if service.values(key) != servers[0].values(key):
+                raise service.mistake(key, "a Procfile cannot give the servers different files")
+
+
+def _replaces_a_file(project: Path, container: Container, target: str, path: str) -> bool:
+    """Whether a server would read something else at a volume's target than the container does."""
+    # A server starts in the project's folder, so it would look here.
+    usual = posixpath.relpath(posixpath.join("/", target), posixpath.join("/", container.working_dir))
+    is_in_place = path in (usual, posixpath.normpath(posixpath.join(container.context, usual)))
+    if is_in_place or path.endswith(".py"):
+        return False
+    if os.path.isfile(project / path):
+        return os.path.getsize(project / path) > 0  # an empty one is for output, such as a log
+    if usual.partition("/")[0] in (".", ".."):  # the code itself, or a place outside the project
+        return False
+    return any(os.path.isfile(project / usual / file.name) for file in (project / path).glob("*"))
 
 
 def _has_dotenv_value(service: ComposeService, line: ProcessLine) -> bool:
@@ -211,16 +224,21 @@ def _servers(builders: Mapping[ComposeService, ComposeService], source: str) -> 
     if not is_cluster and len(with_inactive_profile) >= FEWEST_SERVERS:
         raise with_inactive_profile[0].mistake("profiles", "COMPOSE_PROFILES in .env enables none of these")
 
-    # A service may be a server if its command is unknown, or if it has the servers' image. Beside a whole cluster it
-    # takes both, since dashboards and test scripts often have one of the two.
-    name = posixpath.basename(program)
+    # A service may be a server if it names their program, or is numbered like them. An unknown command and their
+    # image are weaker signs. Beside a whole cluster it takes both, since a dashboard or a test often has one.
+    names_program = re.compile(rf"(?<![\w-]){re.escape(posixpath.basename(program))}\b")
     origins = {_origin(builders[server]) for server in servers}
+    stems = {server.name.rstrip(digits) for server in servers}
     possible_servers = []
     for other in unread:
-        may_have_program = other.service.values("extends") or _origin(builders[other.service]) in origins
-        names_program = name and name in (other.command or _written_command(other.service))
-        doubts = (other.command is None, bool(may_have_program))
-        if names_program or (all(doubts) if is_cluster else any(doubts)):
+        command = other.command or _written_command(other.service)
+        is_unknown = other.command is None and ".py" not in command
+        has_their_image = bool(other.service.values("extends")) or _origin(builders[other.service]) in origins
+        doubts = (is_unknown, has_their_image)
+        is_like_them = (program and names_program.search(command)) or other.service.name.rstrip(
+            digits
+        ) in stems
+        if is_like_them or (all(doubts) if is_cluster else any(doubts)):
             possible_servers.append(other)
     if possible_servers:
         may_be_cluster = len(servers) + len(possible_servers) >= FEWEST_SERVERS

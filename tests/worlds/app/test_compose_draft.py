@@ -125,6 +125,12 @@ def test_a_draft_says_whether_it_has_copied_from_dotenv(project, keys, env_files
     assert compose_draft(folder).env_files == env_files
 
 
+@pytest.mark.parametrize("volume", ["./conf/a.json:/app/conf/a.json", "./empty.log:/app/raft.log", "./conf:/app/data", "./src:/app"])  # fmt: skip
+def test_a_volume_that_replaces_no_file_is_ignored(project, volume):
+    folder = project(f"build: ., volumes: ['{volume}']", {"conf/a.json": "1", "empty.log": ""})
+    assert len(compose_draft(folder).servers) == 3
+
+
 def test_a_profile_can_be_enabled(project):
     folder = project("build: ., profiles: [cluster]", {".env": "COMPOSE_PROFILES=ui,cluster"})
     assert len(compose_draft(folder).servers) == 3
@@ -167,6 +173,8 @@ def test_the_dockerfile_completes_a_service(project, keys, dockerfile, start):
     ("web: {build: ., command: npm start}", "abc"),
     ("d: {build: ., profiles: [debug]}, e: {build: ., scale: 0}, client: {build: .}", "abc"),
     ("ui: {build: ../frontend}", "abc"),
+    ("tests: {build: ., command: sh -c 'sleep 5 && pytest test_node.py'}", "abc"),
+    ("cli: {build: ., command: python client.py, environment: [IN_SHELL]}", "abc"),
     ("d: {image: raft}", "abcd"),
     ("d: {build: ., command: python node.py 4, volumes: ['./src:/data']}", "abcd"),
 ])  # fmt: skip
@@ -182,7 +190,10 @@ def test_only_servers_that_start_are_drafted(project, others, names):
     ("", {"compose.yaml": "services: {a: {build: ., deploy: {replicas: 3}}}"}, "services.a.deploy.replicas", "one service for each"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: ., command: sh -c 'sleep 1; python node.py'}")}, "services.d.command", "`;`"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: {context: ./}, env_file: gone}")}, "services.d.env_file", "gone"),
-    ("", {"compose.yaml": cluster("build: .", "d: {build: ., command: python node.py 4, volumes: ['./4.json:/app/id.json']}"), "4.json": ""}, "services.d.volumes", "different files"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: ., command: python node.py 4, volumes: ['./4.json:/app/id.json']}"), "4.json": "4"}, "services.d.volumes", "4.json"),
+    ("build: ., volumes: ['./docker.json:/app/config.json']", {"docker.json": "1"}, "services.a.volumes", "docker.json"),
+    ("build: ., volumes: ['./other:/app/conf']", {"other/a.json": "1", "conf/a.json": "2"}, "services.a.volumes", "other"),
+    ("", {"compose.yaml": cluster("build: .", "c2: {build: ., command: ./join.sh}")}, "services.c2.command", "join.sh"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: ., volumes: ['./src:/settings']}")}, "services.d.volumes", "different files"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: ., configs: [four]}")}, "services.d.configs", "different files"),
     ("build: ., profiles: [cluster]", {}, "services.a.profiles", "COMPOSE_PROFILES"),

@@ -222,14 +222,13 @@ def test_a_mistake_in_dotenv_does_not_discard_the_procfile(tmp_path):
         read_project(tmp_path)
 
 
-@pytest.mark.parametrize(("values", "env"), [("${A} ${A} ${A}", {"X": "a"}), ("${A} ${A} ${B}", None)])
-def test_only_a_reference_that_all_servers_share_fits_any_number(values, env):
+@pytest.mark.parametrize(("variable", "fits"), [(("X", "2"), True), (("X", "${A}"), False), (("WRITE_QUORUM", "2"), False)])  # fmt: skip
+def test_a_value_that_may_depend_on_the_number_of_servers_fixes_it(variable, fits):
     lines = [
-        ProcessLine(f"s{me}", ("x.py", str(me), "h:1,h:2,h:3"), (("X", value),), variables=("A", "B"))
-        for me, value in enumerate(values.split())
+        ProcessLine(f"s{me}", ("x.py", str(me), "h:1,h:2,h:3"), (variable,), variables=("A",))
+        for me in range(3)
     ]
-    start = for_any_size(lines, ("h:1", "h:2", "h:3"))
-    assert (start and eval(start.env, {"self": Mock(dotenv=str.lower)})) == env
+    assert (for_any_size(lines, ("h:1", "h:2", "h:3")) is not None) == fits
 
 
 def test_the_beginning_of_a_long_secret_stays_off_the_screen(read, capsys):

@@ -141,9 +141,11 @@ def test_a_mistake_in_the_procfile_says_what_to_change(plug_in, servers, client_
 
 def test_an_app_that_loses_a_harmless_thread_gets_its_adapter(plug_in):
     thread = "def metrics():\n    time.sleep(0.1)\n    {}['x']\nthreading.Thread(target=metrics).start()\n"
+    thread += "from concurrent.futures import ThreadPoolExecutor as Pool\n"
+    thread += "def typo(): time.sleep(0.2); [].add\nPool().submit(typo); Pool().submit(int, 'handled')\n"
     outcome = plug_in("with_tcp", {"class Node:": f"{thread}class Node:"}, BY_NUMBER)
     assert (len(outcome.draft.getters), outcome.mistake) == (4, None)
-    assert [error.place.split()[-1] for error in outcome.errors] == ["metrics"]
+    assert [error.place.split()[-1] for error in outcome.errors] == ["metrics", "typo"]
 
 
 def test_an_exception_at_the_first_command_is_shown_beside_the_clients_line(plug_in):

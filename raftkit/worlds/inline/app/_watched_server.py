@@ -243,11 +243,9 @@ class WatchedServer(AppServer):
             presentable(line, LONGEST_TRACEBACK_LINE) for line in details.splitlines()[-TRACEBACK_LINES:]
         ]
         heading = f"{self.name} raised {summary} in {presentable(place, LONGEST_TRACEBACK_LINE)}"
-        # A typo in the `except` block of a call has the failed call as its context.
-        is_only_failed_call = is_failed_call(error) and not isinstance(
-            error, NameError | AttributeError | TypeError
-        )
-        kind = "tolerated" if may_be_handled or is_only_failed_call else "raised"
+        # A typo is never meant, also not in the `except` block of a call, where the failed call is its context.
+        is_typo = isinstance(error, NameError | AttributeError | TypeError)
+        kind = "tolerated" if (may_be_handled or is_failed_call(error)) and not is_typo else "raised"
         self.note_once(kind, "\n".join([heading, *lines]))
 
 
