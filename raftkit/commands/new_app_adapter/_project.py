@@ -111,6 +111,9 @@ def read_project(project: Path) -> AppProject | None:
         try:
             compose = compose_draft(project)
         except UnreadCluster:
+            # That error asks for a Procfile. A user who has written one needs to know what is wrong with it.
+            if mistakes:
+                raise mistakes[0] from None
             raise
         except ContractError as mistake:
             mistakes.append(mistake)

@@ -131,6 +131,13 @@ def test_a_volume_that_replaces_no_file_is_ignored(project, volume):
     assert len(compose_draft(folder).servers) == 3
 
 
+def test_a_mistake_in_a_procfile_comes_before_the_request_for_one(project):
+    folder = project("build: ., entrypoint: ./start.sh", {"Procfile": "a: python node.py &"})
+    with pytest.raises(ContractError) as refused:
+        read_project(folder)
+    assert refused.value.where.endswith("Procfile:1")
+
+
 def test_a_profile_can_be_enabled(project):
     folder = project("build: ., profiles: [cluster]", {".env": "COMPOSE_PROFILES=ui,cluster"})
     assert len(compose_draft(folder).servers) == 3
