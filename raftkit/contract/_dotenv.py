@@ -3,6 +3,7 @@
 import codecs
 import io
 import os
+from functools import lru_cache
 from pathlib import Path
 
 from raftkit.errors import ContractError
@@ -44,7 +45,12 @@ def read_dotenv(project: Path) -> dict[str, str]:
     file = project / ".env"
     if not os.path.isfile(file):  # a virtual environment often has this name
         return {}
+    return dict(_parse(read_config_text(file), file))
 
+
+@lru_cache(maxsize=1)
+def _parse(text: str, file: Path) -> dict[str, str]:
+    """Cached, since an adapter asks for each variable separately, at each start of a server."""
     # Imported here, since every command imports this module.
     from dotenv.parser import parse_stream
     from dotenv.variables import parse_variables
@@ -53,7 +59,7 @@ def read_dotenv(project: Path) -> dict[str, str]:
     # isolated app could read that shell's secrets.
     variables: dict[str, str] = {}
     characters = 0
-    for binding in parse_stream(io.StringIO(read_config_text(file))):
+    for binding in parse_stream(io.StringIO(text)):
         if binding.key is None or binding.value is None:  # a comment, an invalid line, or a name without "="
             continue
         parts = [atom.resolve(variables) for atom in parse_variables(binding.value)]

@@ -23,6 +23,14 @@ def test_the_syntax_is_that_of_python_dotenv(tmp_path, text, variables):
     assert read_dotenv(tmp_path) == variables
 
 
+def test_each_call_gives_the_current_file_and_a_dictionary_of_its_own(tmp_path):
+    (tmp_path / ".env").write_text("A=1")
+    read_dotenv(tmp_path).clear()
+    assert read_dotenv(tmp_path) == {"A": "1"}
+    (tmp_path / ".env").write_text("A=2")
+    assert read_dotenv(tmp_path) == {"A": "2"}
+
+
 def test_the_shell_gives_no_value(tmp_path, monkeypatch):
     monkeypatch.setenv("SECRET", "hunter2")
     (tmp_path / ".env").write_text("A=${SECRET}\nSECRET")
