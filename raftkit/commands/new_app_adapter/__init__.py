@@ -8,8 +8,9 @@
               _parameters)                      ▼
                                              _adapter_text, with _submit and _any_size
 
-``_compose`` chooses the servers among the services. ``_compose_service`` says how one of them starts, with the help of
-``_compose_yaml``, ``_compose_variables`` and ``_dockerfile``, and ``_compose_line`` writes that as a line.
+For ``_compose``, ``_compose_service`` says how a service starts, using ``_compose_yaml``, ``_compose_variables``
+and ``_dockerfile``. ``_compose_servers`` chooses the servers, ``_compose_line`` writes their lines, and
+``_compose_mounts`` checks their files.
 """
 
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written

@@ -6,18 +6,17 @@ and drafts nothing.
 """
 
 import os
-import posixpath
 import re
 from collections import defaultdict
 from collections.abc import Mapping
 from pathlib import Path
-from string import digits
-from typing import Any, NamedTuple
+from typing import Any
 
-from raftkit.commands.new_app_adapter._compose_line import draft_line, line_in_project
+from raftkit.commands.new_app_adapter._compose_line import draft_line
+from raftkit.commands.new_app_adapter._compose_mounts import check_mounted_files
+from raftkit.commands.new_app_adapter._compose_servers import NoServers, choose_servers, image_builders
 from raftkit.commands.new_app_adapter._compose_service import (
     ComposeService,
-    Container,
     ServiceMistake,
     reading,
 )
@@ -25,7 +24,6 @@ from raftkit.commands.new_app_adapter._compose_variables import read_env_file
 from raftkit.commands.new_app_adapter._compose_yaml import as_mapping, load_compose_file
 from raftkit.commands.new_app_adapter._procfile import (
     FEWEST_SERVERS,
-    MOST_SERVERS,
     ProcessLine,
     Procfile,
 )
@@ -49,12 +47,6 @@ class UnreadCluster(ContractError):
     """A Compose file may start a cluster, but raftkit cannot tell how. A draft from other files would be a guess."""
 
 
-class _UnreadContainer(NamedTuple):
-    service: ComposeService
-    mistake: ServiceMistake
-    command: str | None  # None if raftkit does not even know that
-
-
 def compose_draft(project: Path) -> Procfile | None:
     """Return the services that run the most common program in Python, or None if no service seems to run Python.
 
@@ -75,13 +67,15 @@ def compose_draft(project: Path) -> Procfile | None:
         raise _error(source, mistake, may_be_cluster=mistake.key == "include") from None
 
     try:
-        builders = _builders(_services(project, layers))
-        servers = _servers(builders, source)
+        builders = image_builders(_services(project, layers))
+        servers = choose_servers(builders)
         lines = [draft_line(service, builders[service]) for service in servers]
         if len({line.name for line in lines}) < len(lines):
             raise ServiceMistake("services", "two names differ only in punctuation")
         containers = [service.container(builders[service]) for service in servers]
-        _check_own_files(servers, containers, lines)
+        check_mounted_files(servers, containers, lines)
+    except NoServers as error:
+        raise _error(source, error.mistake, may_be_cluster=error.may_be_cluster) from None
     except ServiceMistake as mistake:
         raise _error(source, mistake, may_be_cluster=len(layers) >= FEWEST_SERVERS) from None
     if not lines:
@@ -90,41 +84,6 @@ def compose_draft(project: Path) -> Procfile | None:
     if any(map(_has_dotenv_value, servers, lines)):
         env_files.append(".env")
     return Procfile(tuple(lines), source=source, env_files=tuple(dict.fromkeys(env_files)))
-
-
-def _check_own_files(
-    servers: list[ComposeService], containers: list[Container], lines: list[ProcessLine]
-) -> None:
-    """Refuse servers that Compose gives other files than the project has. A Procfile cannot say that."""
-    have_same_lines = len({(line.argv, line.env) for line in lines}) == 1
-    folders = [
-        {(target, path) for target, path in container.volumes if os.path.isdir(service.project / path)}
-        for service, container in zip(servers, containers, strict=True)
-    ]
-    for service, container, own_folders in zip(servers, containers, folders, strict=True):
-        for target, path in container.volumes:
-            if _replaces_a_file(service.project, container, target, path):
-                raise service.mistake("volumes", f"a Procfile cannot put the content of {path} at {target}")
-        # A folder of its own mostly holds a server's data. But it must hold its settings if nothing else differs.
-        if have_same_lines and own_folders != folders[0]:
-            raise service.mistake("volumes", "only their different files tell the servers apart")
-        for key in ("configs", "secrets"):
-            if service.values(key) != servers[0].values(key):
-                raise service.mistake(key, "a Procfile cannot give the servers different files")
-
-
-def _replaces_a_file(project: Path, container: Container, target: str, path: str) -> bool:
-    """Whether a server would read something else at a volume's target than the container does."""
-    # A server starts in the project's folder, so it would look here.
-    usual = posixpath.relpath(posixpath.join("/", target), posixpath.join("/", container.working_dir))
-    is_in_place = path in (usual, posixpath.normpath(posixpath.join(container.context, usual)))
-    if is_in_place or path.endswith(".py"):
-        return False
-    if os.path.isfile(project / path):
-        return os.path.getsize(project / path) > 0  # an empty one is for output, such as a log
-    if usual.partition("/")[0] in (".", ".."):  # the code itself, or a place outside the project
-        return False
-    return any(os.path.isfile(project / usual / file.name) for file in (project / path).glob("*"))
 
 
 def _has_dotenv_value(service: ComposeService, line: ProcessLine) -> bool:
@@ -179,101 +138,3 @@ def _services(project: Path, layers: Mapping[str, list[dict[str, Any]]]) -> list
         ComposeService(project=project, name=name, layers=keys, variables=variables, shell_names=shell_names)
         for name, keys in layers.items()
     ]
-
-
-def _builders(services: list[ComposeService]) -> dict[ComposeService, ComposeService]:
-    """Return the services that may run the project's code, each with the service that builds its image."""
-    builders = {}
-    for service in services:
-        images = service.values("image")[-1:]
-        with_same_image = [other for other in services if images and other.values("image")[-1:] == images]
-        builder = next((other for other in (service, *with_same_image) if other.values("build")), None)
-        command = _written_command(service)
-        may_run_python = re.search(r"python|uvicorn|\.py\b|\$", command) or service.values("extends")
-        # An image that several services share may have been built by hand.
-        if builder or may_run_python or len(with_same_image) >= FEWEST_SERVERS:
-            builders[service] = builder or service
-    return builders
-
-
-def _servers(builders: Mapping[ComposeService, ComposeService], source: str) -> list[ComposeService]:
-    """Return the services that run the most common program, unless another one may be a server, too."""
-    by_program = defaultdict[str, list[ComposeService]](list)
-    unread: list[_UnreadContainer] = []
-    with_inactive_profile = []
-    for service, builder in builders.items():
-        command = None
-        replicas = 1
-        try:
-            replicas = service.replicas()
-            if replicas == 0 and service.values("profiles"):
-                with_inactive_profile.append(service)
-            # In a Procfile, the name "client" is reserved.
-            if replicas == 0 or service.name.lower() == "client":
-                continue
-            container = service.container(builder)
-            command = " ".join(container.words)
-            argv = line_in_project(service, container).argv
-            by_program[argv[1] if argv[0] == "-m" else argv[0]].append(service)
-        except ServiceMistake as mistake:
-            unread += [_UnreadContainer(service, mistake, command)] * min(replicas, FEWEST_SERVERS)
-
-    program = max(by_program, key=lambda program: len(by_program[program]), default="")
-    servers = by_program[program]
-    is_cluster = len(servers) >= FEWEST_SERVERS
-    if not is_cluster and len(with_inactive_profile) >= FEWEST_SERVERS:
-        raise with_inactive_profile[0].mistake("profiles", "COMPOSE_PROFILES in .env enables none of these")
-
-    # A service may be a server if it names their program, or is numbered like them. An unknown command and their
-    # image are weaker signs. Beside a whole cluster it takes both, since a dashboard or a test often has one.
-    names_program = re.compile(rf"(?<![\w-]){re.escape(posixpath.basename(program))}\b")
-    origins = {_origin(builders[server]) for server in servers}
-    stems = {server.name.rstrip(digits) for server in servers}
-    possible_servers = []
-    for other in unread:
-        command = other.command or _written_command(other.service)
-        is_unknown = other.command is None and ".py" not in command
-        has_their_image = bool(other.service.values("extends")) or _origin(builders[other.service]) in origins
-        doubts = (is_unknown, has_their_image)
-        is_like_them = (program and names_program.search(command)) or other.service.name.rstrip(
-            digits
-        ) in stems
-        if is_like_them or (all(doubts) if is_cluster else any(doubts)):
-            possible_servers.append(other)
-    if possible_servers:
-        may_be_cluster = len(servers) + len(possible_servers) >= FEWEST_SERVERS
-        raise _error(source, _largest_group(possible_servers)[0].mistake, may_be_cluster=may_be_cluster)
-
-    if not is_cluster and unread:
-        group = _largest_group(unread)
-        # Without a Dockerfile, three services of one image are a database rather than this project.
-        builder = builders[group[0].service]
-        has_own_image = bool(builder.values("build")) or os.path.isfile(builder.project / "Dockerfile")
-        may_be_cluster = len(group) >= FEWEST_SERVERS and has_own_image
-        if may_be_cluster or not servers:
-            raise _error(source, group[0].mistake, may_be_cluster=may_be_cluster)
-    if len(servers) > MOST_SERVERS:
-        too_many = f"{len(servers)} run {program}, and the tests need at most {MOST_SERVERS}"
-        raise _error(source, ServiceMistake("services", too_many), may_be_cluster=False)
-    return servers
-
-
-def _largest_group(containers: list[_UnreadContainer]) -> list[_UnreadContainer]:
-    """Return those with the most common mistake. They are the likeliest to be the servers."""
-    by_message = defaultdict[str, list[_UnreadContainer]](list)
-    for container in containers:
-        by_message[container.mistake.args[0]].append(container)
-    return max(by_message.values(), key=len)
-
-
-def _written_command(service: ComposeService) -> str:
-    return str([*service.values("entrypoint"), *service.values("command")])
-
-
-def _origin(builder: ComposeService) -> str:
-    """Return its build context, or else its image. This also works for a service that raftkit cannot read."""
-    builds = builder.values("build")
-    if not builds:
-        return str(builder.values("image"))
-    context = builds[0].get("context", ".") if isinstance(builds[0], dict) else builds[0]
-    return posixpath.normpath(str(context))

@@ -29,7 +29,8 @@ def draft_line(service: ComposeService, builder: ComposeService) -> ProcessLine:
     with reading(f"services.{service.name}"):
         line = with_dotenv_references(make_line, service.variables, read_dotenv(service.project))
         # In `A=1 B=${A}`, B would get the new value of A, and not that of .env. So A goes last.
-        env = sorted(line.env, key=lambda pair: pair[0] in line.variables and pair[1] != f"${{{pair[0]}}}")
+        replaced = {name for name, value in line.env if name in line.variables and value != f"${{{name}}}"}
+        env = sorted(line.env, key=lambda assignment: assignment[0] in replaced)
         line = replace(line, env=tuple(env))
         check_draft_line(line)
     return line
