@@ -123,7 +123,7 @@ class MachineFault(RaftkitError):
         return Failure(
             kind=MACHINE_FAULT,
             summary=self.message,
-            observed="this is a fault of the machine, and says nothing about the implementation",
+            observed="this is a problem with the machine, not a result about the implementation",
             advice=self.advice,
         )
 

@@ -70,9 +70,7 @@ def trace_again(
         if not result.trace_file:
             raise NoSuchRun("\n  ".join([f"{first.name} was run again, but has no trace", *result.warnings]))
         if not changes and (result.verdict, result.lab_ns) != (first.verdict, first.lab_ns):
-            note(
-                f"seed {first.seed} has not given the same run again; the suite or a library may have changed"
-            )
+            note(f"seed {first.seed} gave a different run this time; the suite or a library may have changed")
         if log_level is not msgspec.UNSET and log_level < DEFAULT_LEVEL:
             note_if_level_only_hides(stored.implementation.spec, result.trace_file, note)
         trace = shutil.copyfile(result.trace_file, replay_file(run.path, f"{first.name}.jsonl"))
@@ -86,7 +84,7 @@ def _of_test(folder: Path, test: str, seed: str) -> UntracedRuns | None:
         if (folder / UNTRACED_FILE).exists():
             raise NoSuchRun(
                 f"{test} cannot be repeated: {folder / UNTRACED_FILE} is damaged or unreadable",
-                advice="run the test again, and then give this command again",
+                advice="run the test again, and then repeat this command",
             )
         return None
     test = name_among(test, {run.name.rpartition("-")[0] for run in stored.runs})
@@ -129,8 +127,9 @@ def _of_batch(folder: Path, test: str, seed: str, scratch: Path) -> UntracedRuns
 def _refuse_unrepeatable(stored: UntracedRuns, untraced: UntracedRun, run: SavedRun) -> None:
     if not was_made_at(stored.started_in, run.path):
         raise NoSuchRun(
-            f"{untraced.name} has no trace, and is not run again: its folder has been moved, and may name any code",
-            advice="run the test with that seed yourself, and then give this command again",
+            f"{untraced.name} has no trace, and raftkit will not rerun it: its folder was moved, so it "
+            "could point to untrusted code",
+            advice="run the test with that seed yourself, and then repeat this command",
         )
     if stored.mode.clock is Clock.REAL:
         raise NoSuchRun(f"{untraced.name} has no trace. It ran in real time, so no seed repeats it")

@@ -34,7 +34,7 @@ def trace_at_level(source: str, level: int, note: Note) -> RecordedTrace:
     failure = _failure_of(source)
     if failure is None or failure.recipe is None:
         if level < DEFAULT_LEVEL:
-            note("this log is no stored run that raftkit can repeat, so --log-level only hides lines")
+            note("this log is not from a stored run that raftkit can repeat, so --log-level only hides lines")
         return RecordedTrace(source)
 
     recorded_level = failure.recipe.mode.log_level
@@ -110,7 +110,9 @@ def _repeat(trace: Path, failure: SavedFailure, level: int, note: Note) -> str:
     folder = trace.resolve().parent
     # People open logs that others have sent them, and do not expect that to run any code.
     if not was_made_at(failure.started_in, _run_folder(trace)):
-        raise NoSuchRun("this run has been moved, and may name any code, so raftkit does not repeat it")
+        raise NoSuchRun(
+            "this run folder was moved and could point to untrusted code, so raftkit does not repeat the run"
+        )
     plan = plan_replay(SavedRun(folder.parent, folder.name))
     with closing(RunnerClient()) as child:
         child.start()
@@ -124,7 +126,7 @@ def _repeat(trace: Path, failure: SavedFailure, level: int, note: Note) -> str:
 
     difference = first_difference(trace, failure.trace_digest, result)
     if difference is not None and not difference.is_in_logs:
-        raise NoSuchRun(", and ".join([*plan.changes, f"seed {failure.seed} now gives another run"]))
+        raise NoSuchRun(", and ".join([*plan.changes, f"seed {failure.seed} now gives a different run"]))
     for change in plan.changes:
-        note(f"{change}; the run is the same, and the log lines are those of today's code")
+        note(f"{change}; the run is the same, and the log lines come from the current code")
     return request.trace_file

@@ -7,11 +7,11 @@ from raftkit.model._time import seconds
 from raftkit.model.evidence import NO_EVIDENCE, Evidence
 from raftkit.model.slow_places import NeededPause
 
-CHECK_NOT_STARTED = "by an error of raftkit, a checked run could not start"
+CHECK_NOT_STARTED = "an internal error kept a checked run from starting"
 """The beginning of the reason why a run was not checked."""
 SHOWN_UP_TO = "shown up to t="
 """Begins the note of a report whose counts and times cover only the start of its run."""
-NO_STATEMENT = "no source is shown: raftkit could not tie this to one statement"
+NO_STATEMENT = "no source is shown: raftkit could not trace the failure to one statement"
 """The ``watch_note`` if there is no more specific reason."""
 MACHINE_FAULT = "MachineFault"
 WRONG_STEP = "WrongStep"

@@ -20,13 +20,13 @@ class Harshness(StrEnum):
 
     @property
     def words(self) -> str:
-        """How a report names it, as in "with slow places"."""
+        """How a report names it, as in "with injected pauses"."""
         return _WORDS[self]
 
 
 _WORDS = {
-    Harshness.SLOW_PLACES: "slow places",
+    Harshness.SLOW_PLACES: "injected pauses",
     Harshness.CRASHES: "pauses around crashes",
-    Harshness.HELD_CALLS: "held calls",
+    Harshness.HELD_CALLS: "delayed RPCs",
     Harshness.SLOW_MESSAGES: "slower messages",
 }

@@ -38,8 +38,8 @@ REPLICATION = PaperRule(
 )
 FIGURES = PaperRule(
     "Raft Figures 2 and 13",
-    "Raft is safe only if each server keeps each rule of these figures. A broken rule mostly does no harm, until "
-    "messages and crashes come in an unlucky order.",
+    "Raft is safe only if every server follows every rule in these figures. A violation often does no "
+    "harm until messages and crashes occur in an unlucky order.",
 )
 STATE = PaperRule(
     "Raft Figure 2 (State)",
@@ -65,25 +65,25 @@ ORDER = PaperRule(
 )
 PERSISTENCE = PaperRule(
     "Raft §5.1, Figure 2 (persistent state)",
-    "A server saves current_term, voted_for and the log before it sends a reply that depends on them. Other "
+    "A server persists current_term, voted_for and the log before it sends a reply that depends on them. Other "
     "servers have counted that vote or that entry, so a restart must not lose it.",
 )
 SNAPSHOT = PaperRule(
     "Raft §7, Figure 13",
-    "A snapshot replaces the log up to its last included index. A server ignores a snapshot that is older "
-    "than what its service has applied. It saves the snapshot and the shorter log in one step, and never "
-    "changes the snapshot's bytes.",
+    "A snapshot replaces the log up to its last included index. A server ignores a snapshot that is "
+    "older than what its service has applied. It persists the snapshot and the shorter log "
+    "atomically, and never changes the snapshot's bytes.",
 )
 TAIL_OF_SNAPSHOT = PaperRule(
     "Raft Figure 13 (rules 6 and 7)",
-    "A follower keeps the entries behind a leader's snapshot only if it has the snapshot's last entry, with the same "
-    "term. Otherwise they come from another leader. Its log would then seem older than its snapshot, and it could "
-    "vote for a candidate that lacks committed entries.",
+    "A follower keeps the entries that follow a leader's snapshot only if it has the snapshot's last entry, with the "
+    "same term. Otherwise those entries come from another leader. The follower's log would then seem older than its "
+    "snapshot, and it could vote for a candidate that lacks committed entries.",
 )
 SERVICE_SNAPSHOT = PaperRule(
     "Raft §7",
-    "When the saved Raft state nears its limit, the service gives its Raft a snapshot, with the index of the last "
-    "command that it has executed. The snapshot holds the keys, and what is needed to recognise repeated requests.",
+    "When the persisted Raft state nears its limit, the service gives its Raft a snapshot, with the index of the "
+    "last command that it has executed. The snapshot holds the keys, and the data for detecting duplicate requests.",
 )
 LOCKS = PaperRule(
     "the lab's advice on locking",
@@ -135,16 +135,16 @@ OUTSIDE = PaperRule(
 PACE = PaperRule(
     "the lab's page",
     "A leader sends at most ten heartbeats a second. It sends each entry only once to a follower that "
-    "answers. Each loop waits between its rounds.",
+    "answers. Every loop must sleep or wait between iterations.",
 )
 COROUTINES = PaperRule(
     "Python's asyncio",
-    "A coroutine runs only if it is awaited, or made a task. An event loop runs one task at a time, and can go "
-    "on to another only at an await.",
+    "A coroutine runs only if it is awaited or wrapped in a task. An event loop runs one task "
+    "at a time, and switches tasks only at an await.",
 )
 CODE = PaperRule(
     "Python",
-    "An exception that is not caught ends its thread. After that, no other thread does its work.",
+    "An exception that is not caught ends its thread. No other thread takes over that thread's work.",
 )
 
 PROTOCOL = PaperRule(
@@ -182,23 +182,23 @@ COMMIT_BEFORE_CHANGE = PaperRule(
 
 MEMBERS_FROM_LOG = PaperRule(
     "thesis §4.1, §5.1",
-    "A server uses the last configuration in its log, or the last that it has applied if its Raft declares so. If "
-    "that entry is deleted, the server goes back to the one before. A snapshot has the last configuration at or "
-    "before its index.",
+    "A server uses the last configuration in its log. An implementation may declare that it uses the last applied "
+    "configuration instead. If the entry is deleted, the server returns to the previous configuration. A snapshot "
+    "has the last configuration at or before its index.",
 )
 
 MAJORITY_OF_MEMBERS = PaperRule(
     "thesis §4.1, §4.2, §4.3",
-    "Elections and commits need a majority of the voters in the configuration of the candidate or leader. A joint "
-    "configuration needs a majority of the old voters and one of the new. Learners do not count, and a server "
-    "counts itself only if it is a voter.",
+    "Elections and commits need a majority of the voters in the configuration of the candidate or leader. A "
+    "joint configuration needs a majority of the old voters and a majority of the new voters. Learners do not "
+    "count, and a server counts itself only if it is a voter.",
 )
 
 AVAILABLE_MEMBERS = PaperRule(
     "thesis §4.1, §4.2",
-    "A group makes progress while majorities of its old and its new configuration reach each other. For that, a "
-    "server answers requests whatever its own configuration says. A removed server still becomes a candidate until "
-    "it knows that its removal is committed. A server that hears a leader ignores requests for votes.",
+    "A group makes progress while majorities of its old and its new configuration reach each other. So a server "
+    "answers requests regardless of its own configuration. A removed server still becomes a candidate until it knows "
+    "that its removal is committed. A server that hears from a leader ignores requests for votes.",
 )
 
 LOG_MATCHING = PaperRule(
@@ -251,8 +251,8 @@ LINEARIZABILITY = PaperRule(
 )
 SERVICE_DUTIES = PaperRule(
     "Raft §5.3, §7",
-    "Raft keeps its rules only if the service leaves its log and its saved state alone. A command belongs to the "
-    "log once it is started, and a snapshot covers only commands that the service has applied.",
+    "Raft works correctly only if the service does not modify Raft's log or persisted state. A command belongs to "
+    "the log once it is started, and a snapshot covers only commands that the service has applied.",
 )
 ANSWERS = PaperRule(
     "Raft §8, §5.4",
@@ -280,15 +280,14 @@ NEW_VOTE = PaperRule(
 )
 UP_TO_DATE = PaperRule(
     "Raft §5.4.1, Figure 2 (RequestVote, rule 2)",
-    "A server refuses its vote if its own log is more up-to-date than the candidate's. The log whose last "
-    "entry has the later term is more up-to-date. If the terms are equal, the longer log is. Without this "
+    "A server refuses its vote if its own log is more up-to-date than the candidate's. The log whose last entry has "
+    "the later term is more up-to-date. If the terms are equal, the longer log is more up-to-date. Without this "
     "rule, a new leader may lack committed entries, and overwrite them.",
 )
 SAVED_TERM = PaperRule(
     "Raft §5.1, Figure 2 (persistent state)",
-    "current_term never gets smaller, not even after a restart. So a server saves current_term at each "
-    "change, before it answers. A server that forgets a term may follow an old leader, and may vote "
-    "twice in a term.",
+    "current_term never gets smaller, not even after a restart. So a server persists current_term at each change, "
+    "before it answers. A server that forgets a term may follow an old leader, and may vote twice in a term.",
 )
 GROWING_TERM = PaperRule(
     "Raft §5.1, Figure 2 (persistent state, rules for all servers)",
@@ -329,7 +328,7 @@ SHARED_VARIABLES = PaperRule(
     "If two threads use a variable and one of them writes it, both must take the same lock, or something "
     "else must decide which thread comes first. Otherwise the order is random, and one thread may see an "
     "unfinished change of the other one.",
-    "Find the lock that protects this variable in the rest of your code, and take it at both places.",
+    "Find the lock that protects this variable in the rest of your code, and hold it during both accesses.",
 )
 RUNNING_PROCESS = PaperRule(
     "raftkit docs contract",
@@ -344,7 +343,7 @@ PEERS_AND_PERSISTER = PaperRule(
 )
 GO_EXIT = PaperRule(
     "Go",
-    "os.Exit and log.Fatal end the whole process at once. In the lab's own tests, that is the tester, too.",
+    "os.Exit and log.Fatal end the whole process at once. In the lab's own tests, this also ends the tester.",
     "Look at the condition that leads to this call.",
 )
 GO_CODE = PaperRule(

@@ -9,9 +9,9 @@ from raftkit.support.text import sanitize_line
 
 _REASONS = {
     NO_SNAPSHOTS: "the app compacts its log. Add `compacts = True` or `compacts = False` to the adapter",
-    NO_SAVING: "the app loads no state as it starts. Let it load first, or add `saves = False` to the adapter",
+    NO_SAVING: "the app loads no state at startup. Make it load its state first, or add `saves = False` to the adapter",
 }
-_OTHER_DESIGN = "they do not fit the design of this Raft. Run more tests of that part"
+_OTHER_DESIGN = "the tests do not apply to the design of this Raft. Run more tests of that part"
 
 
 class ExcusedParts:
@@ -31,8 +31,8 @@ class ExcusedParts:
     def sentences(self) -> tuple[str, ...]:
         """Say for each such part what was inferred, and what the user can do."""
         return tuple(
-            f"part {sanitize_line(shown_part(part))} has not passed: raftkit has excused all of its tests, "
-            f"since it infers that {_REASONS.get(inference, _OTHER_DESIGN)}"
+            f"part {sanitize_line(shown_part(part))} did not pass: raftkit counted none of its tests, because "
+            f"it inferred that {_REASONS.get(inference, _OTHER_DESIGN)}"
             for part, inference in sorted(self._inferences)
             if part not in self._judged
         )

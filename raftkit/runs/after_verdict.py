@@ -31,4 +31,4 @@ def failed_work(work: str, error: Exception) -> str:
     """Return the warning about such work that has ended with an error."""
     fault = fault_of(error)
     why = fault.message if fault else f"{type(error).__name__}: {error}"
-    return f"{work} failed, which changes no verdict: {shorten(sanitize_line(why), LONGEST_REASON)}"
+    return f"{work} failed (the verdicts are not affected): {shorten(sanitize_line(why), LONGEST_REASON)}"

@@ -35,7 +35,7 @@ def shown_build(root: Path, mode: RunMode) -> Iterator[None]:
     if mode.race:
         require_c_compiler(toolchain.go)
     if not (mark := library_mark(toolchain, mode)).exists():
-        what = "Go's library" + " for the race detector" * mode.race
+        what = "Go's standard library" + " for the race detector" * mode.race
         print_error(f"building {what} first, which can take a minute; later builds are quick")
     with closing(open_screen()) as screen:
         screen.live(lambda: f"building with {toolchain.version}: {time.monotonic() - began:.0f} s")

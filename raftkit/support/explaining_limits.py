@@ -59,7 +59,7 @@ def is_too_long(trace: str | Path) -> bool:
 def too_long_note() -> str:
     """Say what the report of such a trace leaves out."""
     most = size_text(LONGEST_TRACE_BYTES, gap=" ")
-    return f"cause, line and timeline are left out, because the trace has more than {most}; `raftkit logs` reads it"
+    return f"raftkit shows no cause, line or timeline, because the trace has more than {most}; `raftkit logs` reads it"
 
 
 def within_limits(search: Callable[[], _Found], limits: Limits) -> _Found:

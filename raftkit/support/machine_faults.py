@@ -18,7 +18,9 @@ CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.l
 """Of cgroups, version 2 and 1."""
 UNBOUNDED_BYTES = 1 << 60
 
-_OTHER_FOLDERS = "TMPDIR sets the folder for temporary files, and XDG_CACHE_HOME the one for built programs"
+_OTHER_FOLDERS = (
+    "TMPDIR sets the folder for temporary files, and XDG_CACHE_HOME sets the folder for compiled programs"
+)
 FREE_SPACE = f"free some space, or use another disk: {_OTHER_FOLDERS}"
 FREE_MEMORY = "run fewer tests at a time (-j 1), close other programs, or use a machine with more memory"
 RAISE_ADDRESS_LIMIT = "raise the limit on memory, as in: ulimit -v unlimited"
@@ -27,7 +29,7 @@ ADVICE = {
     errno.ENOSPC: FREE_SPACE,
     errno.EDQUOT: FREE_SPACE,
     errno.EFBIG: "raise the limit on the size of files with `ulimit -f`",
-    errno.EROFS: f"use a disk that can be written: {_OTHER_FOLDERS}",
+    errno.EROFS: f"use a writable disk: {_OTHER_FOLDERS}",
     errno.EIO: f"check the disk, or use another one: {_OTHER_FOLDERS}",
     errno.ENOMEM: FREE_MEMORY,
     errno.EMFILE: _FEWER_JOBS.format("ulimit -n"),

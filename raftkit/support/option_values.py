@@ -107,7 +107,7 @@ def parse_seeds(text: str) -> list[int]:
             start = parse_seed(first)
             stop = parse_seed(last) if dots else start
         except ValueError:
-            raise ValueError(f"{text!r} does not name seeds: write 7, 1..50 or 1,2,5") from None
+            raise ValueError(f"{text!r} is not a list of seeds: write 7, 1..50 or 1,2,5") from None
         if stop < start:
             raise ValueError(f"{part.strip()!r} is in the wrong order: write {stop}..{start}")
         if stop - start >= SEEDS_LIMIT or len(seeds) + stop - start >= SEEDS_LIMIT:

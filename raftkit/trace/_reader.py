@@ -179,7 +179,7 @@ def _complaint(line: bytes, kind: Any, error: Exception) -> str:
     if type(kind) is str and kind in _KINDS:
         return f"a damaged {kind} event: {error}"
     if b"\x00" in line or line.startswith(b"\x1f\x8b"):
-        return "this is not a trace, but binary data"
+        return "this is binary data, not a trace"
     if not line.endswith(b"\n") and line.lstrip().startswith(b"{"):
         return "the trace ends in the middle of this line"
     return (

@@ -69,7 +69,7 @@ def test_on_a_disk_that_is_read_only_the_run_goes_on_without_traces(small_disk: 
     output = raftkit("test", "TestInitialElection2A", "--impl", "reference", "--seed", "1")
 
     assert (output.returncode, output.stderr) == (0, "")
-    assert "warning: the folder for this run cannot be made" in output.stdout
+    assert "warning: the run folder cannot be created" in output.stdout
     assert "warning: traces cannot be saved" in output.stdout
 
 

@@ -70,7 +70,7 @@ def test_an_isolated_service_is_blamed_too(tmp_path: Path) -> None:
 def test_commands_for_a_raft_refuse_a_service(tmp_path: Path, words: tuple[str, ...]) -> None:
     done = run_raftkit(*words, cwd=write(tmp_path, kv=SERVICE))
     assert done.returncode == Exit.USAGE
-    assert f"raftkit {words[0]} tests a Raft, and not a key/value service" in done.stderr
+    assert f"raftkit {words[0]} tests a Raft, not a key/value service" in done.stderr
 
 
 @pytest.mark.nightly

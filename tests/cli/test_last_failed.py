@@ -42,7 +42,7 @@ def test_from_red_to_the_whole_run(lab, test):
 
     rest = test("--lf")
     assert (rest.returncode, runs()) == (0, [("TestSecond2A", 8)])
-    assert f"next, the whole run: {WHOLE} -n 2 --preempt\n" in rest.stdout
+    assert f"next, rerun all tests: {WHOLE} -n 2 --preempt\n" in rest.stdout
 
     none = test("--lf")
     assert none.returncode == 5
@@ -115,9 +115,9 @@ def test_failures_with_other_options_are_named_and_come_next(lab, test):
     test("2A.yaml::TestFirst2A", "--impl", "raft.py", "--seed", "1", "--preempt")
     test("2A.yaml::TestThird2A", "--impl", "raft.py", "--seed", "2")
     lab()
-    assert "also open: 1 failure with --preempt" in test("--lf").stdout
+    assert "also unresolved: 1 failure with --preempt" in test("--lf").stdout
     assert runs() == [("TestThird2A", 2)]
-    assert "also open" not in test("--lf").stdout
+    assert "also unresolved" not in test("--lf").stdout
     assert runs() == [("TestFirst2A", 1)]
 
 
@@ -125,7 +125,9 @@ def test_failures_with_other_options_are_named_and_come_next(lab, test):
 def test_a_pass_with_other_options_leaves_the_failure_open(lab, test):
     lab(*fails_if("request.mode.oracles == 'all'"))
     test("2A.yaml", "--impl", "raft.py")
-    assert "next, with the options that have failed" in test("--lf", "--oracles", "lab", "-k", "First").stdout
+    assert (
+        "next, rerun with the options that failed" in test("--lf", "--oracles", "lab", "-k", "First").stdout
+    )
     assert len(runs()) == 1
     assert (test("--lf").returncode, len(runs())) == (1, 3)
 
@@ -185,7 +187,7 @@ def test_gotest_explains_one_bug_once_and_repeats_its_tests(tmp_path, monkeypatc
     file.write_text(sound)
     green = raftkit("gotest", "--lf", "--json", "r.json")
     assert (green.returncode, runs()) == (0, [("TestBasicAgree2B", 4), ("TestRPCBytes2B", 4)])
-    assert f"next, the whole run: raftkit gotest {' '.join(names)}" in green.stdout
+    assert f"next, rerun all tests: raftkit gotest {' '.join(names)}" in green.stdout
 
 
 @pytest.mark.slow

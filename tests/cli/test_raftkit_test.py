@@ -40,21 +40,12 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
     assert outputs[0].stderr == outputs[1].stderr == ""
     assert without_real_seconds(outputs[0].stdout) == without_real_seconds(outputs[1].stdout)
     assert without_real_seconds(outputs[0].stdout) == (
-        "raftkit: raft.py   seed 7   (no --impl given)\n"
-        "Test (2A): testfirst2a ...\n"
-        "  ... Passed --   3.0  3   58   16840    0\n"
-        "Test (2A): testsecond2a ...\n"
-        "  ... FAILED --   3.0  3   58   16840    0  TestSecond2A\n"
-        "Test (2A): testthird2a ...\n"
-        "  ... Passed --   3.0  3   58   16840    0\n"
-        "numbers above: seconds, servers, RPCs, bytes, commands committed (0 if unknown)\n"
-        "\n"
-        "1 defect, 1 failed test\n"
-        "Broken: it broke\n"
-        "  try     mend it\n"
-        "  repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n"
-        "  more    `raftkit why ID`, `raftkit timeline ID`, `raftkit debug ID`\n"
-        "FAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
+        "raftkit: raft.py   seed 7   (no --impl given)\nTest (2A): testfirst2a ...\n  ... Passed --   3.0  3   58   "
+        "16840    0\nTest (2A): testsecond2a ...\n  ... FAILED --   3.0  3   58   16840    0  TestSecond2A\nTest "
+        "(2A): testthird2a ...\n  ... Passed --   3.0  3   58   16840    0\ncolumns above: seconds, servers, RPCs, "
+        "bytes, commands committed (0 if unknown)\n\n1 defect, 1 failed test\nBroken: it broke\n  try     mend it\n  "
+        "repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n  more    `raftkit why ID`, `raftkit "
+        "timeline ID`, `raftkit debug ID`\nFAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
     )
 
 
@@ -193,7 +184,7 @@ def test_where_nothing_can_be_written_the_run_goes_on_with_a_warning(lab, raftki
     output = raftkit("test", "2A.yaml", "--seed", "7")
 
     assert output.returncode == 1
-    assert output.stdout.count("warning: the folder for this run cannot be made") == 1
+    assert output.stdout.count("warning: the run folder cannot be created") == 1
     assert output.stdout.count("warning: traces cannot be saved") == 1
     assert "2 passed, 1 failed" in output.stdout
 

@@ -76,7 +76,7 @@ def test_replay_of_a_fix_fits_on_the_screen(folder: Path) -> None:
 
 @pytest.mark.parametrize(
     ("options", "less"),
-    [([], "FRX -j.6 +/WRONG STEP"), (["--to", "1ms"], "FRX +G"), (["--from", "1s"], "FRX")],
+    [([], "FRX -j.6 +/FIRST VIOLATION"), (["--to", "1ms"], "FRX +G"), (["--from", "1s"], "FRX")],
 )
 def test_logs_opens_at_the_failure_unless_a_beginning_is_given(
     folder: Path, options: list[str], less: str
@@ -86,13 +86,13 @@ def test_logs_opens_at_the_failure_unless_a_beginning_is_given(
 
 def test_logs_marks_the_wrong_step_in_the_order_of_time_but_not_in_a_pipe(folder: Path) -> None:
     lines = screen(folder, "logs", "-c", "0", PAGER="tee")
-    (step,) = (number for number, line in enumerate(lines) if "WRONG STEP" in line)
+    (step,) = (number for number, line in enumerate(lines) if "FIRST VIOLATION" in line)
     times = [float(found[0]) for line in lines if (found := re.match(r" *\d+\.\d{6} ", line))]
     assert "restarted" in lines[step]
     assert times == sorted(times)
     piped = run_raftkit("logs", "last", cwd=folder).stdout
     assert "FAILED" in piped
-    assert "WRONG STEP" not in piped
+    assert "FIRST VIOLATION" not in piped
 
 
 def test_why_names_raftkits_own_suite_without_the_place_of_its_installation(folder: Path) -> None:

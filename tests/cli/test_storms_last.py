@@ -116,6 +116,6 @@ def test_a_storm_that_fails_fails_the_run(lab, raftkit) -> None:
 def test_a_run_knows_which_storms_it_left_out(names: list[str], command: str) -> None:
     """Those that take for granted what has been tested, and no others."""
     options = Options(names=names, implementation=None, seeds=[7], limits=Limits(), jobs=1, mode=USUAL_MODE)
-    storms = f"next, the chaos tests: raftkit test {command} --impl reference --seeds 7..10"
-    stress = f"next, many seeds: raftkit stress {' '.join(names)} --impl reference --for 5m"
+    storms = f"next, run the chaos tests: raftkit test {command} --impl reference --seeds 7..10"
+    stress = f"next, try many seeds: raftkit stress {' '.join(names)} --impl reference --for 5m"
     assert next_step(options, "reference") == (storms if command else stress)

@@ -92,7 +92,7 @@ def test_a_changed_suite_is_noticed():
     Path("own.yaml").write_text(suite)
     passes("test", "own.yaml", "--seed", "7")
     Path("own.yaml").write_text(suite.replace("1s", "3s"))
-    assert "has not given the same run again" in passes("logs", "TestWait").stderr
+    assert "gave a different run this time" in passes("logs", "TestWait").stderr
 
 
 @pytest.mark.nightly

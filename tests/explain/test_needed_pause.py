@@ -37,7 +37,7 @@ def named(
     ("run", "is_named"),
     [
         pytest.param({}, True, id="before the wrong step"),
-        pytest.param({"at_ms": 3000}, False, id="after the wrong step"),
+        pytest.param({"at_ms": 3000}, False, id="after the first violation"),
         pytest.param({"at_ms": 1016}, True, id="overtaken in the middle of its work"),
         pytest.param({"at_ms": 1016, "operation": "receive"}, False, id="idle during the wrong step"),
         pytest.param({"at_ms": 500, "operation": "receive"}, False, id="idle long before it"),

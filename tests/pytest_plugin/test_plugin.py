@@ -50,8 +50,8 @@ def test_passes_and_failures_are_reported_in_pytest_s_way(pytester: pytest.Pytes
             "  where      2A.yaml:4  TestSecond2A, step 1, t=2.314s",
             "  expected   at most one leader in a term (Raft §5.2)",
             "  repeat     raftkit test 2A.yaml::TestSecond2A --impl */raft.py --seed 7",
-            "  smaller    raftkit shrink ?????",
-            "  trace      */TestSecond2A-7/trace.jsonl   picture: report.html in the same folder",
+            "  shrink     raftkit shrink ?????",
+            "  trace      */TestSecond2A-7/trace.jsonl   timeline: report.html in the same folder",
             "2A  *2/3 * FAIL",
             "FAIL  2 passed, 1 failed  */raft.py  seed 7  9.0 s virtual, *",
         ]
@@ -117,7 +117,7 @@ def test_a_wrong_shape_stops_the_run_before_its_first_test(pytester: pytest.Pyte
     ("options", "message"),
     [
         (["--impl", "nowhere.py"], "there is no implementation 'nowhere.py'"),
-        (["--seed", "x"], "--seed: 'x' does not name seeds: write 7, 1..50 or 1,2,5"),
+        (["--seed", "x"], "--seed: 'x' is not a list of seeds: write 7, 1..50 or 1,2,5"),
         (["--seed", "1", "--seeds", "2"], "use only one of --seed and --seeds"),
         (["--test-limit", "soon"], "--test-limit: 'soon' is not a duration: write 120s, 2m, 1.5h or 500ms"),
         (["--result-json", "/nowhere/out.json"], "--result-json: /nowhere/out.json cannot be written"),

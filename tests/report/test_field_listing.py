@@ -109,7 +109,7 @@ def test_fields_over_the_limit_are_counted() -> None:
 
 def test_nothing_is_claimed_about_what_was_not_recorded() -> None:
     text = "\n".join(field_lines(stored(sets(0), is_complete=False), "commitIndex"))
-    assert "as far as the recording goes" in text
+    assert "until the end of the recording" in text
     assert "Later changes are not known" in text
     assert "does not record" in field_lines(stored(sets(None)), "commitIndex")[-1]
 

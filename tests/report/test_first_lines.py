@@ -8,7 +8,7 @@ from raftkit.model.evidence import Evidence, RaisedException
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
 
-STOPPED = " (it stopped here; the bug may be earlier)"
+STOPPED = " (crashed here; the bug may be earlier)"
 STACK = """\
 /elsewhere/raft.py:339 in _send_to
     prev_log_term=self._log.term_at(index),

@@ -47,7 +47,7 @@ def test_a_word_without_slashes_is_cut_only_at_the_terminals_edge() -> None:
 
 @pytest.mark.parametrize("width", [40, 61, 80])
 @pytest.mark.parametrize(
-    "label", ["  repeat  ", "next, many seeds: ", "a sentence that is long and comes first, to be read: "]
+    "label", ["  repeat  ", "next, try many seeds: ", "a sentence that is long and comes first, to be read: "]
 )
 @pytest.mark.parametrize("path", ["impls/my_raft.py", LONG_PATH, LONG_PATH.replace("courses", "my courses")])
 def test_a_shell_reads_a_folded_command_as_before(label: str, path: str, width: int) -> None:

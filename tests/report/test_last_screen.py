@@ -113,7 +113,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "3 defects, 4 failed tests; fix this first: persist saves nothing yet",
         "TermNotSaved: TermNotSaved was seen",
         "  cause   S0 did it",
-        "  code    raft.go:131 in f (a part is not written yet)",
+        "  code    raft.go:131 in f (not fully implemented yet)",
         "  repeat  raftkit test C2C --seed 1",
         "  tests   2: C2C, D2C",
         "  more    `raftkit why c2c`, `raftkit timeline c2c`, `raftkit debug c2c`",
@@ -370,7 +370,7 @@ def test_a_failure_that_was_too_long_to_watch_goes_with_a_watched_one_of_its_che
     watched, long = failed("A2C", "X", code=code(7)), failed("B2C", "X", is_watch_deferred=True)
     assert grouped(watched, long, failed("C2C", "Y", is_watch_deferred=True)) == [["A2C", "B2C"], ["C2C"]]
     assert grouped(watched, failed("B2C", "X")) == [["A2C"], ["B2C"]]
-    assert "  likely  the same reason in 1: B2C" in printed([watched, long])
+    assert "  likely  the same cause in 1 test: B2C" in printed([watched, long])
 
 
 @pytest.mark.slow
@@ -508,7 +508,7 @@ def test_the_line_of_a_panic_is_shown_if_another_is_marked(line: int, rows: list
     record = failed("A2B", "Panic", Verdict.CRASHED, details=stack, code=code(line, CodeBasis.CRASH))
     told = printed([record])
     assert [row for row in told if row.startswith("  stack")] == rows
-    assert f"  code    raft.go:{line} in f (! = it stopped; the bug may be earlier)" in told
+    assert f"  code    raft.go:{line} in f (! marks the crash; the bug may be earlier)" in told
 
 
 @pytest.mark.nightly
@@ -547,9 +547,9 @@ def test_the_top_counts_as_the_last_line_does_if_a_test_fails_with_two_seeds() -
 def test_the_total_limit_is_no_defect_and_comes_last() -> None:
     limit = failed("TestB2B", "TotalLimit", Verdict.TIMED_OUT, explanation=None)
     rows = printed([limit, failed("TestC2C", code=code(9))])
-    assert "1 defect, 2 failed tests; the run reached its total limit" in rows
+    assert "1 defect, 2 failed tests; the total time limit was reached" in rows
     assert "  TotalLimit was seen  TestB2B  raftkit why testb" in rows
-    assert "no defect found; the run reached its total limit" in printed([limit])
+    assert "no defect found; the total time limit was reached" in printed([limit])
 
 
 @pytest.mark.parametrize(

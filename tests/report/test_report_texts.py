@@ -164,12 +164,12 @@ def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
     )
     told = RemarksTold([(first,), (), (later,)])
     assert told.lines() == [
-        "remark: server 0 sends server 1 50 heartbeats a second (in 2 of 3 runs)",
+        "warning: server 0 sends server 1 50 heartbeats a second (in 2 of 3 runs)",
         "  wanted  at most ten a second to each follower while nothing happens (the lab's",
         "          page, 2A)",
         "  seen    100 append_entries without entries from t=0.576505s to t=2.585323s",
         "  try     let the leader's loop wait 100 ms or a little more between heartbeats",
-        "a test with remarks still passes, unless you add --fail-on-remarks",
+        "these warnings fail a test only if you add --fail-on-warnings",
     ]
     assert [(each["kind"], each["runs"]) for each in told.as_json()] == [("TooManyHeartbeats", 2)]
     assert RemarksTold([()]).lines() == []
@@ -180,7 +180,7 @@ def test_quiet_shows_remarks() -> None:
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=True)
     console.summary(CommandEnding.of([result()]), [result(remarks=(remark,))], "seed 7", 1.25)
-    assert (screen.lines[0], screen.lines[-1][:4]) == ("remark: a habit", "PASS")
+    assert (screen.lines[0], screen.lines[-1][:4]) == ("warning: a habit", "PASS")
 
 
 def test_what_a_run_left_out_stands_above_its_last_line() -> None:

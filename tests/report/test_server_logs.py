@@ -33,7 +33,7 @@ STATES = [
 
 def test_it_shows_the_moment_of_the_wrong_step_and_only_fields_that_were_found(tmp_path: Path) -> None:
     assert shown(tmp_path, STATES) == [
-        "  servers    after the wrong step, t=0.001s",
+        "  servers    after the first violation, t=0.001s",
         "        role      term  vote",
         "    S0  leader    3     S0",
         "    S1  follower  3     none",

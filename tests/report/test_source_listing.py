@@ -44,7 +44,7 @@ def test_the_code_follows_the_cause_and_replaces_general_advice() -> None:
     assert lines == [
         "Wrong: x",
         "  cause   S0 set it",
-        "  code    raft.py:212 in on_reply (> = the wrong step)",
+        "  code    raft.py:212 in on_reply (> marks the violation)",
         "            211  if reply.success:                  │ True",
         "          > 212      self.match_index[peer] = last  │ 4 → 7",
         "  repeat  raftkit test --seed 1",

@@ -84,9 +84,9 @@ def test_steps_that_remark_on_different_things_are_all_told(run):
     result = run(let + three + three.replace("three", "some") + three + sleep, HASTY, not_judged_by=OTHERS)
     assert [remark.summary for remark in result.remarks] == ["three are slow", "some are slow"]
     told = RemarksTold([result.remarks, result.remarks]).lines()
-    assert [line for line in told if line.startswith("remark: ")] == [
-        "remark: three are slow (in 2 of 2 runs)",
-        "remark: some are slow (in 2 of 2 runs)",
+    assert [line for line in told if line.startswith("warning: ")] == [
+        "warning: three are slow (in 2 of 2 runs)",
+        "warning: some are slow (in 2 of 2 runs)",
     ]
 
 

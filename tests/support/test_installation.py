@@ -134,7 +134,7 @@ def test_the_commands_of_a_failure_run_without_raftkit_on_path_and_with_spaces_i
     # A crowded screen leaves out the row `look`, and names `why` in a sentence.
     if why := re.search(r"`([^`]*raftkit why[^`]*)`", " ".join(printed.split())):
         rows["more"] = why[1]
-    assert {"repeat", "smaller"} <= rows.keys()
+    assert {"repeat", "shrink"} <= rows.keys()
     assert {"look", "more"} & rows.keys()
     for label, command in rows.items():
         done = paste(command, tmp_path, BROWSER="true")

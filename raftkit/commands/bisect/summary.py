@@ -125,7 +125,7 @@ def _sentence(compared: Compared) -> str:
     rates = f"{rate_text(compared.old)} before, {rate_text(compared.new)} after"
     if not (compared.old.failed or compared.new.failed):
         return f"neither version failed: {rates}"
-    chance = "less than 0.01 %" if compared.chance < 1e-4 else percent(compared.chance)
+    chance = "less than 0.01%" if compared.chance < 1e-4 else percent(compared.chance)
     if compared.change is VersionChange.SAME:
         return f"failure rate {rates}: no clear difference (p-value: {chance}); use more seeds"
     return f"failure rate {rates}: {compared.change} (p-value: {chance})"

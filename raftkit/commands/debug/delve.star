@@ -61,7 +61,7 @@ Without a time, it runs to the next statement of your code, for example after Ct
     ns = parse_time(words[0]) if words else 0
     server = parse_server(words[1]) if len(words) == 2 else -1
     if ns == None or server == None or len(words) > 2:
-        print("Write a time, and perhaps a server: until 2.4s, or until 850ms S1")
+        print("Give a time, and optionally a server: until 2.4s, or until 850ms S1")
         return
     if has_exited() or (words and ns <= now_ns()):
         dlv_command("restart")
@@ -206,7 +206,7 @@ Without a server, it is that of this goroutine. `goroutine 25` switches to one, 
 network and the tester, too."""
     number = parse_server(args.strip()) if args else current_server()
     if args and number == None:
-        print("Write a server: threads S1")
+        print("Name a server: threads S1")
         return
     selected = state().State.SelectedGoroutine
     places = {}

@@ -10,12 +10,12 @@ DELVE_COMMANDS = """\
   print X, locals    show values       servers      the fields of all servers
   next, step         run one line      threads S1   the goroutines of a server
   stack              show the callers  time         the virtual time
-  continue, exit     run on, or leave  until 2.1s   go to a time, also back"""
+  continue, exit     resume, or quit   until 2.1s   jump to any time"""
 PDB_COMMANDS = """\
   p NAME, list       values, source    servers      the state of all servers
   next, step         run one line      threads S1   the threads of a server
   where              show the callers  time         the virtual time
-  continue, exit     run on, or leave  until 2.1s   go to a time, also back"""
+  continue, exit     resume, or quit   until 2.1s   jump to any time"""
 
 
 def show_failure(replay: ReplayPlan) -> None:
@@ -34,5 +34,5 @@ def show_notes(*notes: str) -> None:
 def show_stop(reason: str, commands: str, *, is_reported_run: bool) -> None:
     """List the commands, and say why the run stops where it does."""
     if reason and not is_reported_run:
-        reason = "This may not be the step that the report means. Run the test again for a new report."
+        reason = "This may not be the statement that the report marks. Run the test again for a new report."
     say((line, "") for line in (*commands.splitlines(), reason) if line)

@@ -45,7 +45,7 @@ def debug_go(replay: ReplayPlan, package: Package | None, stored: Path, options:
     show_failure(replay)
     with closing(ScratchFolder()) as scratch:
         with closing(open_screen()) as screen:
-            screen.live(lambda: "building for the debugger, and running the seed to find the stop")
+            screen.live(lambda: "building for the debugger, and running the seed to find where to stop")
             if package:
                 run = dry_run_of_gotest(replay, package, plan, stored, scratch.path.resolve())
             else:
@@ -68,13 +68,13 @@ def debug_go(replay: ReplayPlan, package: Package | None, stored: Path, options:
 def _notes(replay: ReplayPlan, run: DryRun, processes: int) -> list[str]:
     notes = []
     if replay.request.mode.race:
-        notes.append("Go's race detector is off under the debugger, so the run goes on after a race")
+        notes.append("Go's race detector is off under the debugger, so the run continues after a race")
     if run.difference:
         notes.append(f"this run differs from the recorded one: {run.difference}")
     if processes > 1:
         notes.append(
-            "in this test, each server is a process of its own, and Delve sees one from its start to its crash. "
-            "Choose another with --server and --break-at"
+            "in this test, each server is a separate process, and Delve follows one process from its start to "
+            "its crash. Choose another process with --server and --break-at"
         )
     return notes
 
@@ -109,16 +109,16 @@ def _compare(run: DryRun, expected: ProbeProgress) -> Exit:
     progress, difference = debugged_progress(run.program), run.difference
     if progress is None:
         raise RaftkitError(
-            "Delve has ended without running the program\n  try: if it may not trace processes here, start your "
-            "container with --cap-add=SYS_PTRACE"
+            "Delve has ended without running the program\n  try: if Delve is not allowed to trace "
+            "processes here, start your container with --cap-add=SYS_PTRACE"
         )
     has_ended = progress.steps >= expected.steps
     if progress.left_at_ns >= 0:
         difference = (
-            f"the run under the debugger had left the recorded one by t={seconds(progress.left_at_ns)}"
+            f"the run under the debugger diverged from the recorded run by t={seconds(progress.left_at_ns)}"
         )
     elif progress.steps == expected.steps and progress.digest != expected.digest:
-        difference = "the run under the debugger ended with other statements than the recorded one"
+        difference = "the run under the debugger ended with different statements than the recorded run"
     if difference:
         say([(f"NOT REPEATED  {sanitize_line(difference)}", "bold red")])
         return Exit.FAILED

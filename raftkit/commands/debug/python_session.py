@@ -39,10 +39,10 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
     if result is None:
         return Exit.INTERRUPTED
     if not debugger.has_stopped:
-        show_notes("the test has ended without reaching the place to stop at")
+        show_notes("the test ended before it reached the breakpoint")
     if _lacks_last_checks(result, replay):
         show_notes(
-            "the debugger leaves out the checks after a test's end, so this verdict is from a run without it"
+            "the debugger skips the checks at the end of a test, so this verdict is from a run without the debugger"
         )
         result = run_and_explain(request)
     done = compared(replace(replay, request=request), result, stored / TRACE_FILE)
@@ -81,7 +81,8 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch], missed_saves:
     is_same = result is not None and result.trace_digest == replay.kept.trace_digest
     if not is_same:
         show_notes(
-            "this run differs from the recorded one; with `replay` for `debug`, your command shows where"
+            "this run differs from the recorded one; to see where, run the same command with `replay` "
+            "instead of `debug`"
         )
     for search in searches:
         visits = counter.visits if search.file else counter.steps

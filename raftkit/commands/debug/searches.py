@@ -75,7 +75,7 @@ def searches_for(kept: SavedFailure, trace: Path, options: DebugOptions) -> list
     marked = _reported_places(failure, trace) if failure else []
     if marked and options.server is not None:
         marked = _on_server(marked, options.server)
-    why = "The reported step was not found" if marked else "The report marks no line"
+    why = "The reported statement was not found" if marked else "The report marks no line"
     reason = (
         f"{why}, so this is shortly before the failure." if failure else "This is shortly before the end."
     )
@@ -89,7 +89,9 @@ def _on_server(marked: list[StopSearch], server: int) -> list[StopSearch]:
     if marked[0].server in (None, server):
         return [replace(each, server=server) for each in marked]
     return _around(
-        marked[0].at_ns, server, "This is that server's first statement from the reported moment on."
+        marked[0].at_ns,
+        server,
+        "This is the first statement that the server runs at or after the reported time.",
     )
 
 
@@ -126,7 +128,7 @@ def _reported_places(failure: Failure, trace: Path) -> list[StopSearch]:
     if failure.explanation and (call := failure.explanation.call) and call.method:
         return _places_of_call(call, failure.explanation.waits)
     frames = (each for each in stack_frames(failure.details) if each.file.endswith(".go"))
-    reason = "This line is in the report's stack. It runs for the last time before the end."
+    reason = "This line is in the report's stack. This is the last time that it runs."
     return [
         replace(last_run, file=each.file, line=int(each.line), reason=reason) for each in islice(frames, 3)
     ]

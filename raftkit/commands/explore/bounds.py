@@ -14,7 +14,7 @@ if TYPE_CHECKING:  # the command line imports this file, and must start quickly
 KINDS = {
     "lost": "lost messages",
     "late": "late messages",
-    "twice": "repeated messages",
+    "twice": "duplicate messages",
     "crash": "crashes before and after a save",
     "cut": "servers cut off",
 }
@@ -118,7 +118,7 @@ class Bounds:
             if self.later_timeouts == ALL
             else f"at most {self.later_timeouts} changed in each run"
         )
-        return f"; each later timeout shortest, middle and longest, {most}"
+        return f"; later timeouts also take their shortest, middle and longest values, {most}"
 
     def __str__(self) -> str:
         return (
@@ -183,7 +183,7 @@ class TestSteps(Bounds):
 
     @property
     def setting(self) -> tuple[str, ...]:
-        return (f"The steps are those of {self.test}. Its own checks do not count.",)
+        return (f"The steps come from {self.test}, but its checks are ignored.",)
 
     def __str__(self) -> str:
         return (

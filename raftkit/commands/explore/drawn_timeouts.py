@@ -43,7 +43,7 @@ def find_other_timeouts(events: Sequence[Event], story: Story, bounds: Bounds) -
                 at_ns=ends_ns,
                 kind=f"{TIMEOUT} {length}",
                 target=f"S{server} at {drawn_ms}ms",
-                text=f"S{server} draws its {length} timeout",
+                text=f"S{server} picks its {length} timeout",
                 step={"server": str(server), "at": f"{drawn_ms}ms", "length": length},
                 began_ns=drawn_ns,
             )

@@ -101,8 +101,8 @@ def run_explore(options: ExploreOptions) -> int:
 
 def _next_step(options: ExploreOptions, named: str) -> str:
     if not options.wider:
-        return next_line("random faults", ["chaos", "--impl", named, *A_WHILE])
-    return next_line("one more fault, in far more runs", ["explore", *options.wider, "--impl", named])
+        return next_line("try random faults", ["chaos", "--impl", named, *A_WHILE])
+    return next_line("add one more fault (many more runs)", ["explore", *options.wider, "--impl", named])
 
 
 def _interrupted(runs: int, *, can_resume: bool) -> str:
@@ -175,7 +175,7 @@ def _print_pass(screen: Screen, search: Exploration) -> None:
     screen.line(summary, "bold green")
     if search.unjudged:
         why = ": a step of the test failed, or the fault came too late" if search.bounds.only_safety else ""
-        screen.line(f"{pluralize(search.unjudged, 'more run')} could not be judged{why}")
+        screen.line(f"{pluralize(search.unjudged, 'more run')} could not be checked{why}")
 
 
 def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named: str, path: Path) -> None:

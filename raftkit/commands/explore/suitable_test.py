@@ -14,7 +14,7 @@ EXAMPLE = "TestRejoin2B"
 _CLIENTS = "it has clients, which choose at random what they send"
 _CHOICES = "it makes random choices"
 _NETWORK = "its network loses messages at random"
-_FAULTS = "it has faults of its own"
+_FAULTS = "it injects its own faults"
 UNSUITABLE_STEPS = {
     **dict.fromkeys(("start_clients", "start_workload"), _CLIENTS),
     **dict.fromkeys(("pick_server", "chance", "choose"), _CHOICES),

@@ -31,17 +31,17 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
 
     if not (mode.race or mode.harsh):
         # No run of a hunt has the race detector, and one run with it shows what many seeds miss.
-        races = [] if mode.isolate else [again("data races", replace(mode, race=True), 1)]
+        races = [] if mode.isolate else [again("look for data races", replace(mode, race=True), 1)]
         if runs < MANY_RUNS and mode.clock is Clock.VIRTUAL:
-            more_seeds = again("more seeds", mode, MANY_RUNS)
+            more_seeds = again("try more seeds", mode, MANY_RUNS)
             return "\n".join([more_seeds, *races]) if has_further_runs(spec) else more_seeds
         if races:
             return races[0]
     if not mode.harsh:
         harsh = replace(mode, harsh=True, race=False, calm=False, clock=Clock.VIRTUAL, schedule=SCHEDULE)
-        return again("slow places", harsh, MANY_RUNS)
+        return again("inject pauses", harsh, MANY_RUNS)
     # Who has chosen some tests may not have written the other parts yet.
     parts = list(dict.fromkeys(test.part for test in spec.tests)) if chosen else []
     if not is_service(package) and all(map(own_part, parts)):
-        return next_line("more checks and faults", ["test", *parts, *impl, *["--isolate"] * mode.isolate])
-    return again("more seeds", mode, 10 * runs)
+        return next_line("try more checks and faults", ["test", *parts, *impl, *["--isolate"] * mode.isolate])
+    return again("try more seeds", mode, 10 * runs)

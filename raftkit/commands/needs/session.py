@@ -45,7 +45,7 @@ BOUND_VARIABLE, USUAL_EVENTS = "RAFTKIT_NEEDS_EVENTS", 100_000
 """The events of all runs for one defect: some 35 storms."""
 SHARE_OF_WORK = 5
 """The searches of a command take at most one part in so many of its work, unless the user has set the bound."""
-SEARCH = "the search for what a defect needs"
+SEARCH = "the search for a defect's trigger"
 LONGEST_RUN = 6_000
 """Events, unless the failure itself had more than half as many. Most storms are shorter."""
 SECONDS_AN_EVENT = 0.002
@@ -181,7 +181,9 @@ def _search(storm: _Storm, search: _OpenSearch, jobs: int | None, events: int, *
         closing(TreeRunner(min(jobs or cores(), MOST_JOBS), lambda: time.monotonic() > ends_at)) as runner,
         closing(open_screen()) as screen,
     ):
-        screen.live(lambda: f"finding out what a defect needs: {runner.runs} runs so far; Ctrl-C skips this")
+        screen.live(
+            lambda: f"finding out what triggers a defect: {runner.runs} runs so far; Ctrl-C skips this"
+        )
         repeats = Repeats(
             runner,
             ShrinkTarget(request=request, named=storm.plan.named, sound=sound_for(request)),

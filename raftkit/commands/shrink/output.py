@@ -34,17 +34,15 @@ def page(failing: Candidate, target: ShrinkTarget, *, origin: str, sizes: str, p
         *wrap(sanitize_line(what), WIDTH),
         "",
         *wrap(
-            f"{sanitize_line(target.named)} fails this test. "
-            f"It was made from {sanitize_line(origin)}: {sizes}.{sound}",
+            f"{sanitize_line(target.named)} fails this test. The test was shrunk from "
+            f"{sanitize_line(origin)}: {sizes}.{sound}",
             WIDTH,
         ),
         "To repeat the failure:",
         f"  {repeat_line(failing, target, path)}",
     ]
     if rename_tests(result.id) != result.id:
-        lines.append(
-            "The test keeps raftkit's own name below, because its random numbers depend on that name."
-        )
+        lines.append("The test keeps its original name, because its random numbers depend on the name.")
     return "".join(f"# {line}".rstrip() + "\n" for line in lines) + "\n" + suite_text(_titled(failing))
 
 

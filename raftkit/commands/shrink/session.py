@@ -278,7 +278,7 @@ def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, wa
         if shrinking.is_done
         else "interrupted: this is the smallest test so far"
         if was_interrupted
-        else "the time is over; to search longer, add --for 10m"
+        else "out of time; to search longer, add --for 10m"
     )
     screen.line("")
     screen.line(f"{sizes}   ({shrinking.runs:,} runs; {ending})", "bold")

@@ -178,7 +178,7 @@ def tested_chaos(options: ChaosOptions) -> PlannedTest:
         command="",
         suite="",
         part=CHAOS,
-        title="a drawn scenario",
+        title="a random scenario",
         servers=options.servers,
         cost=CHAOS_COST,
         chaos=options,
@@ -209,7 +209,7 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
         print_text(f"not applicable: {' and '.join(sorted(edition.missing))}")
     if SAVING in edition.missing and (named := sorted(NEED_A_PERSISTER.intersection(chaos.nemeses))):
         raise typer.BadParameter(
-            f"this implementation saves nothing, so these faults do not work: {', '.join(named)}",
+            f"this implementation persists nothing, so these faults do not work: {', '.join(named)}",
             param_hint="--nemesis",
         )
     if named := sorted(impossible.intersection(chaos.nemeses)):

@@ -35,16 +35,16 @@ def next_step(spec: BatchSpec, runs: int) -> str:
     if chaos is not None:
         is_restricted = chaos.service or chaos.nemeses or chaos.without
         if Ability.INLINE in can and not is_restricted and not mode.isolate and mode.clock_factor == 1:
-            return next_line("a fault at each message", ["explore", *impl])
-        return next_line("more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
+            return next_line("try a fault at each message", ["explore", *impl])
+        return next_line("try more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
     names = selection_of(spec.tests)
     if any(test.part == DISK for test in spec.tests) and lacks_power_losses(version.spec, mode):
         with_power = run_options(spec.limits, replace(mode, disk=DiskModel.POWER))
-        return next_line("power losses", ["stress", *names, *impl, *with_power, *A_WHILE])
+        return next_line("test power loss", ["stress", *names, *impl, *with_power, *A_WHILE])
     if any(test.part == last_part for test in spec.tests):
         limits = replace(spec.limits, total_ns=Limits().total_ns)  # chaos has no such option
-        return next_line("random faults", ["chaos", *impl, *run_options(limits, mode), *A_WHILE])
+        return next_line("try random faults", ["chaos", *impl, *run_options(limits, mode), *A_WHILE])
     if can_seek_races(location, mode) and not mode.race:
         with_races = run_options(spec.limits, replace(mode, race=True))
-        return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])
-    return next_line("more seeds", ["stress", *names, *same, *more_seeds])
+        return next_line("look for data races", ["stress", *names, *impl, *with_races, *A_WHILE])
+    return next_line("try more seeds", ["stress", *names, *same, *more_seeds])

@@ -45,7 +45,7 @@ def check_passed_runs(
     changed_files = results.records.tested.changed_files
     if changed_files:
         outcome.findings = None
-        warn(f"the checks of the runs that passed are left out, because {changed_files[0]} has changed since")
+        warn(f"the runs that passed were not checked further, because {changed_files[0]} has changed")
         outcome.note_missing_checks()
     else:
         checks.explain(jobs, warn)
@@ -81,7 +81,7 @@ class PassedRunChecks:
             return
 
         def progress() -> str:
-            return f"checking the fields of runs that passed: {self.findings.runs}/{len(chosen)} done"
+            return f"checking state invariants in runs that passed: {self.findings.runs}/{len(chosen)} done"
 
         importlib.import_module("raftkit.runner.side_runs.checked_fields")  # once, and not in each child
         with (

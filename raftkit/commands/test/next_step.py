@@ -27,14 +27,16 @@ def next_step(options: Options, implementation: str, *, has_disk_tests: bool = F
     same = [*options.names, *options.filter_options, "--impl", implementation]
     if has_disk_tests and _lacks_power_losses(options, implementation):
         with_power = run_options(options.limits, replace(options.mode, disk=DiskModel.POWER))
-        return next_line("power losses", ["test", *same, *with_power])
+        return next_line("test power loss", ["test", *same, *with_power])
     if _lacks_races(options, implementation):
         with_races = run_options(options.limits, replace(options.mode, race=True))
-        return next_line("data races", ["test", *same, *with_races])
+        return next_line("look for data races", ["test", *same, *with_races])
     if options.mode.clock is Clock.REAL:  # stress has no real clock
         seeds = ["--seeds", f"1..{10 * len(options.seeds)}"]
-        return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
-    return next_line("many seeds", ["stress", *same, *run_options(options.limits, options.mode), *A_WHILE])
+        return next_line("try more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
+    return next_line(
+        "try many seeds", ["stress", *same, *run_options(options.limits, options.mode), *A_WHILE]
+    )
 
 
 def _lacks_power_losses(options: Options, implementation: str) -> bool:
@@ -69,7 +71,7 @@ def _service_left_out(options: Options) -> str:
     except ContractError:  # there is none, or there are several
         return ""
     command = ["test", KV, "--impl", named, *run_options(options.limits, options.mode)]
-    return next_line("the key/value service", command)
+    return next_line("test the key/value service", command)
 
 
 def _storms_left_out(options: Options, implementation: str) -> str:
@@ -96,7 +98,7 @@ def _storms_left_out(options: Options, implementation: str) -> str:
         *("--impl", implementation, "--seeds", seeds_text(storm_seeds(options.seeds))),
         *run_options(options.limits, options.mode),
     ]
-    return next_line("the chaos tests", command)
+    return next_line("run the chaos tests", command)
 
 
 def _builds_on(test: Test) -> str:

@@ -133,7 +133,7 @@ class Reporter:
     def pytest_internalerror(self, excrepr: object) -> None:
         """Print an error in pytest or in raftkit's plugin."""
         self._screen.close()
-        advice = "raftkit itself has failed: this says nothing about your code. Please report the text above."
+        advice = "raftkit had an internal error. This is not a result about your code. Please report the text above."
         print_error(sanitize_lines(f"{excrepr}\n\n{advice}"))
 
     # --- after pytest ---

@@ -119,7 +119,9 @@ def _search(trace: Path, continuations: Continuations, screen: Screen) -> Decide
     events = list(read_trace(trace))
     if not events:
         raise NoSuchRun(f"{trace} is empty: the test ended before its first event")
-    screen.live(lambda: f"when was it decided? {continuations.runs} runs so far; Ctrl-C stops the search")
+    screen.live(
+        lambda: f"finding the deciding moment: {continuations.runs} runs so far; Ctrl-C stops the search"
+    )
     try:
         before, after = search(len(events), continuations.count_failures)
     finally:

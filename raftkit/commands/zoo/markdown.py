@@ -29,13 +29,13 @@ Ctrl-C, or with more seeds or mutants. `--update` adds a mutant, and keeps the o
 
 Each column of the table is a way to test. All its tests run with seed 1, then with seed 2, and so on. The first test
 that fails ends the search. A correct Raft, the *control*, runs in the same way, and must pass. `– (20)` means that no
-test failed with twenty seeds, and `?` that no test ran. The files' headers say which seed should find the bug. If
-the bug is not found by then, the exit code is 1. `tests/commands/zoo` checks the fastest column of each file.
+test failed with twenty seeds, and `?` that no test ran. Each file's header says which seed should find the bug. If
+the bug is not found by that seed, the exit code is 1. `tests/commands/zoo` checks the fastest column of each file.
 
 ## A mutant of your own
 
 Write a file beside the others. It imports the reference, and changes one thing. If you use a folder of your own, first
-copy `impls/reference/raft.py` to it, as `reference.py`. For a bug in reads or changes of members, import `complete`
+copy `impls/reference/raft.py` to it, as `reference.py`. For a bug in reads or membership changes, import `complete`
 instead, and use `--columns library`; once that column has found the bug, the other columns skip the mutant.
 
 ```text

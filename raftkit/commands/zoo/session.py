@@ -158,7 +158,7 @@ def _finish(options: ZooOptions, matrix: KillMatrix, screen: Screen, code: Exit)
             f"no results for mutants that are new or have changed: {names(matrix.without_results)}", "yellow"
         )
     if code is Exit.INTERRUPTED:
-        screen.line(f"{matrix.not_run} of the searches did not run to their end", "yellow")
+        screen.line(f"{matrix.not_run} of the searches did not finish", "yellow")
         screen.line("interrupted; to continue, use the same command with --resume", "yellow")
     is_written = True
     try:

@@ -79,7 +79,7 @@ def problem_lines(matrix: KillMatrix) -> list[str]:
         lines.append(f"{mutant.path}: expected `{column.name} {promised}`, found: {found}")
     if matrix.errors:
         lines.append(
-            f"{pluralize(matrix.errors, 'run')} could not be judged, because raftkit or the machine failed"
+            f"{pluralize(matrix.errors, 'run')} could not be checked, because raftkit or the machine failed"
         )
     return lines
 

@@ -7,7 +7,7 @@ from raftkit.support.text import format_count, pluralize, sanitize_line
 
 HELP = "see `raftkit docs findings`"
 DETAILS = "see `raftkit runs show`"
-NONE_CHOSEN = "none of the runs that are chosen for checks has passed"
+NONE_CHOSEN = "none of the runs selected for checking passed"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -106,10 +106,10 @@ class CheckExtent:
         return gaps
 
     def _summary(self, *, is_clean: bool) -> str:
-        clauses = ["no finding"] if is_clean and self.with_fields else []
+        clauses = ["no findings"] if is_clean and self.with_fields else []
         earlier = self.runs - self.with_fields - self.only_messages
         if earlier:
-            clauses.append(f"an earlier version has checked {pluralize(earlier, 'run')}")
+            clauses.append(f"an earlier version of raftkit checked {pluralize(earlier, 'run')}")
         if self.with_fields or self.only_messages or not earlier:
             clauses.append(self._rules_text())
         return "; ".join(clauses)
@@ -121,19 +121,19 @@ class CheckExtent:
 
     def _fault_lines(self) -> list[str]:
         runs_by_fault = {
-            "pauses at slow places": self.with_slow_places + self.only_tester,
-            "held calls": self.with_held_calls,
+            "pauses": self.with_slow_places + self.only_tester,
+            "RPC delays": self.with_held_calls,
             "slower messages": self.with_slow_messages,
             "crashes after saves": self.with_crashes,
         }
         counts = {fault: runs for fault, runs in runs_by_fault.items() if runs}
         if len(counts) > 2:  # the whole sentence would not fit one row
-            return [f"harsh runs: {self._short_counts()}"]
+            return [f"runs under stress: {self._short_counts()}"]
         added = [f"{fault} to {pluralize(runs, 'run')}" for fault, runs in counts.items()]
         return [f"added {', and '.join(added)}"] if added else []
 
     def _short_counts(self) -> str:
-        """Return ``slow places 78, held calls 11, slower messages 9, crash tests 1``."""
+        """Return ``injected pauses 78, delayed RPCs 11, slower messages 9, crash tests 1``."""
         runs_by_condition = {
             Harshness.SLOW_PLACES: self.with_slow_places + self.only_tester,
             Harshness.HELD_CALLS: self.with_held_calls,
@@ -149,10 +149,10 @@ class CheckExtent:
     def _rules_text(self) -> str:
         if not self.with_fields:
             messages = f", only the messages of {pluralize(self.only_messages, 'run')}"
-            return f"no rule on fields was checked{messages if self.only_messages else ''}"
+            return f"checked no state invariants{messages if self.only_messages else ''}"
         fewest = f"{self.fewest_rules} to " if self.fewest_rules < self.most_rules else ""
         runs = pluralize(self.with_fields, "run")
         others = (
             f", and the messages of {format_count(self.only_messages)} more" if self.only_messages else ""
         )
-        return f"{fewest}{self.most_rules} of {self.rules} rules were checked in {runs}{others}"
+        return f"checked {fewest}{self.most_rules} of {self.rules} state invariants in {runs}{others}"

@@ -40,7 +40,7 @@ def finding_reason(finding: ReportedFinding) -> str:
     if not (is_broken_rule or finding.is_from_suite) and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
         is_stuck = finding.condition is not None and failure.kind == "TestLimitExceeded"
-        what = "a further run got stuck" if is_stuck else f"a further run failed: {what}"
+        what = "an extra run got stuck" if is_stuck else f"an extra run failed: {what}"
     place = short_place(failure)
     return f"{what} ({place})" if place else what
 
@@ -55,7 +55,7 @@ def finding_sentence(finding: ReportedFinding) -> str:
 
 def finding_rate(count: int, among: int, checked_runs: int) -> str:
     """Return ``in 20 of 45 checked runs``. A run that only the tester has judged is no checked run."""
-    noun = "checked run" if among <= checked_runs else "further run"
+    noun = "checked run" if among <= checked_runs else "extra run"
     return f"in {format_count(count)} of {pluralize(among, noun)}"
 
 
@@ -160,7 +160,7 @@ def failed_run_report(record: ReportedResult, width: int) -> list[str]:
     """Return the report of a finding in a run that has failed."""
     test = sanitize_line(record.result.id)
     sentence = (
-        f"{headline(record)} ({short_place(record.failure)}). {test} is not known to fail because of this."
+        f"{headline(record)} ({short_place(record.failure)}). {test} may have failed for another reason."
     )
     return [
         *wrap_words(sentence, width, initial_indent=LABEL, subsequent_indent="  "),

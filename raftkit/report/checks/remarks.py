@@ -12,8 +12,8 @@ from raftkit.support.text import sanitize_line
 WIDTH = 80
 """Characters of a line."""
 _GAP = " " * 10
-ADVICE = "a test with remarks still passes, unless you add --fail-on-remarks"
-_MORE_ADVICE = {"EarlyElection": "; --fail-on-remarks shows the code"}
+ADVICE = "these warnings fail a test only if you add --fail-on-warnings"
+_MORE_ADVICE = {"EarlyElection": "; --fail-on-warnings shows the code"}
 """By kind, what only the remark says. With that option, its own advice becomes the advice of a failure."""
 
 
@@ -48,7 +48,7 @@ class RemarksTold:
 
     def headlines(self) -> list[str]:
         """Return only the first sentence of each habit."""
-        return [line for remark in self._first.values() for line in _wrapped("remark: ", remark.summary)]
+        return [line for remark in self._first.values() for line in _wrapped("warning: ", remark.summary)]
 
     def as_json(self) -> list[dict[str, Any]]:
         """Return the same for programs."""
@@ -62,7 +62,7 @@ class RemarksTold:
         if remark.habit in self._of_further_runs:
             runs = ""
         return [
-            *_wrapped("remark: ", remark.summary + runs),
+            *_wrapped("warning: ", remark.summary + runs),
             *_wrapped("  wanted  ", remark.expected),
             *_wrapped("  seen    ", remark.observed),
             *_wrapped("  try     ", remark.advice + _MORE_ADVICE.get(remark.kind, "")),

@@ -49,7 +49,7 @@ class _Blind:
         """A line that the author can paste as it is; empty if raftkit has no guess for any name."""
         if not self.own_names:
             return ""
-        return f"if these names are guessed right, {self._declaration(self.own_names)}"
+        return f"if raftkit guessed these names correctly, {self._declaration(self.own_names)}"
 
     @property
     def advice_without_guess(self) -> str:
@@ -123,7 +123,7 @@ class UncheckedSummary:
             whole.language = blind.language
         advice = [whole.type_advice, whole.advice, whole.advice_without_guess, whole.enum_advice]
         if all(blind.methods == (APP_UNDECODED,) for blind in self._known.values()):
-            advice = ["add a method `decode` to the adapter, since these messages have no names yet"]
+            advice = ["add a method `decode` to the adapter, so that raftkit can read these messages"]
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
             f"{pluralize(len(whole.oracles), 'check')} skipped data that raftkit cannot read{runs}",

@@ -78,20 +78,20 @@ def finding(decided: Decided) -> str:
     """Say in a few sentences what was found."""
     before, after = decided.before, decided.after
     if before.is_high and before.failed == before.runs:
-        return f"This failure does not depend on luck: {before} runs with other random numbers fail."
+        return f"This failure does not depend on chance: {before} runs with other random numbers fail."
     if before.is_high:
         return f"The failure was likely from the start: {before} runs with other random numbers fail, too."
     first, last = _time(decided.events[:1]), _time(decided.events[-1:])
     if decided.is_sharp:
         when = f"At {last}" if first == last else f"Between {first} and {last}"
         return (
-            f"{when}. If the random choices change just before this moment, {before} runs fail. If they change "
-            f"just after it, {after} fail."
+            f"{when}. With new random numbers from just before this moment, {before} runs fail. With "
+            f"new random numbers from just after it, {after} fail."
         )
     start = "the start" if before.line == 1 else first
     return (
-        f"No single moment decided it. If the random choices change at {start}, {before} runs fail. If "
-        f"they change at {last}, {after} fail."
+        f"No single moment decided the failure. With new random numbers from {start}, {before} runs "
+        f"fail. With new random numbers from {last}, {after} fail."
     )
 
 

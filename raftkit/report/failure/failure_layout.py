@@ -34,7 +34,7 @@ PROSE_WIDTH = 96
 """Characters of a line of prose, at most; commands and paths stay on one line, to be copied."""
 NARROWEST = 40
 """A terminal with less room than this breaks lines itself."""
-NOT_IN_COURSE = "the course's tests may catch this bug in another way. To find out:"
+NOT_IN_COURSE = "to see whether the course's own tests also catch this bug, run:"
 TIME_WIDTH = 13
 TRACE_FILE = "trace.jsonl"
 """The trace in a failure's own folder."""
@@ -51,8 +51,8 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
           expected   at most one leader in a term (Raft §5.2)
           observed   S0 led from t=2.298s; S2 led from t=2.314s
           repeat     raftkit test TestReElection2A --impl impls/mine --seed 8675309
-          smaller    raftkit shrink k7x2m
-          trace      .raftkit/runs/…/TestReElection2A-8675309/trace.jsonl   picture: report.html in the same folder
+          shrink     raftkit shrink k7x2m
+          trace      .raftkit/runs/…/TestReElection2A-8675309/trace.jsonl   timeline: report.html in the same folder
           try        compare voted_for of S1 before and after its restart at t=2.301s
     """
     room = _room(width)
@@ -63,13 +63,13 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
         ("output", "" if is_in_details else cut_lines("\n".join(failure.last_output))),
         ("note", _prose(with_argument(failure.watch_note, record.argument), room)),
         ("where", _places(where_text(failure.where), width)),
-        ("needs", _prose(record.needs.text_with_evidence if record.needs else "", room)),
+        ("trigger", _prose(record.needs.text_with_evidence if record.needs else "", room)),
         ("setup", _prose(result.drawn, room)),
         *((label, _prose(text, room)) for label, text in evidence_rows(record)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         *faster_rows(record.repeat, failure),
         ("course", record.course_command and f"{NOT_IN_COURSE}\n{record.gotest}"),
-        ("smaller", advised_commands(record).get("shrink", "")),
+        ("shrink", advised_commands(record).get("shrink", "")),
         ("trace", _places(_with_picture(record.trace), width)),
         *record.files,
         ("try", _prose(with_argument(failure.advice, record.argument), room)),
@@ -103,7 +103,7 @@ def cause_rows(record: ReportedResult) -> list[tuple[str, str]]:
         ("blame", blame_text(record)),
         ("seen" if is_bare else cause_label(failure), cause),
         ("hint", added_hint(failure)),
-        ("witness", failure.witness),
+        ("evidence", failure.witness),
         ("crash", failure.crash),
         ("pause", failure.pause.text if failure.pause else ""),
     )
@@ -147,9 +147,9 @@ def _findings(record: ReportedResult, room: int, width: int | None) -> list[str]
     lines, told = [], record.failure.explanation
     for step in told.all_findings if told else ():
         lines += [
-            "  finding: a mistake that is not known to lead to this failure",
-            _row("step", _prose(step.text, room)),
-            *([_row("witness", _prose(step.witness, room))] if step.witness else []),
+            "  finding: another mistake, which may be unrelated to this failure",
+            _row("mistake", _prose(step.text, room)),
+            *([_row("evidence", _prose(step.witness, room))] if step.witness else []),
             *code_lines(step.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width),
             *fact_lines(
                 step.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room, record.implementation
@@ -174,12 +174,12 @@ def noticed_elsewhere(failure: Failure) -> str:
     is_convicted = len(failure.servers) == 1 and has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
     if not (causing and is_convicted) or cause_label(failure) == "hint" or failure.servers[0] in causing:
         return ""
-    return f". That is the wrong step; a check failed later, on S{failure.servers[0]}"
+    return f". That was the first violation; a check failed later, on S{failure.servers[0]}"
 
 
 def deferred_line(record: ReportedResult) -> str:
     """Say how the line is found, if the failure has not been examined to save time."""
-    return with_argument("`raftkit why` runs the test again, and looks for the line", record.argument)
+    return with_argument("`raftkit why` reruns the test to find the faulty line", record.argument)
 
 
 def blame_text(record: ReportedResult) -> str:
@@ -195,15 +195,14 @@ def assumptions(failure: Failure) -> str:
     if not failure.learned:
         return ""
     return (
-        "raftkit has guessed from a trial run what the fields of your RPCs mean. If a guess is wrong, "
-        "this failure may be a false alarm, and you should declare the right meaning (raftkit docs "
-        f"contract). Learned: {'; '.join(failure.learned)}"
+        "raftkit guessed the meaning of your RPC fields from a trial run. If a guess is wrong, this failure may be a "
+        f"false alarm: declare the correct meaning (raftkit docs contract). Guessed: {'; '.join(failure.learned)}"
     )
 
 
 def needs_lines(needs: Needs, width: int | None) -> list[str]:
-    """Return the row ``needs`` alone, for a search that has ended after its report was printed."""
-    return _row("needs", _prose(needs.text_with_evidence, _room(width))).split("\n")
+    """Return the row ``trigger`` alone, for a search that has ended after its report was printed."""
+    return _row("trigger", _prose(needs.text_with_evidence, _room(width))).split("\n")
 
 
 def decided_lines(
@@ -271,7 +270,7 @@ def _moment_lines(moment: ExplanationStep, room: int, width: int | None) -> list
 def _with_picture(trace: str) -> str:
     """A failure's own folder holds the timeline, too."""
     has_picture = trace.endswith(f"/{TRACE_FILE}") and not is_too_long(trace)
-    return f"{trace}   picture: report.html in the same folder" if has_picture else trace
+    return f"{trace}   timeline: report.html in the same folder" if has_picture else trace
 
 
 def where_text(where: FailureLocation | None) -> str:

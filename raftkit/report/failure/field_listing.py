@@ -63,21 +63,21 @@ def notes_on(stored: FieldChanges, histories: Sequence[FieldHistory]) -> list[st
     for each in histories:
         dropped[each.server] += each.dropped
     notes = [
-        f"S{server}: {pluralize(count, 'earlier change')} left out. "
-        f"raftkit stores at most {format_count(MOST_CHANGES)} changes with a failure."
+        f"S{server}: {pluralize(count, 'earlier change')} omitted. raftkit stores at most "
+        f"{format_count(MOST_CHANGES)} changes with a failure."
         for server, count in dropped.items()
         if count
     ]
     if any(each.dropped_idle for each in histories):
-        notes.append("There were more commands that changed nothing. Some are left out, and not counted.")
+        notes.append("Some commands that changed nothing are omitted and not counted.")
     if stored.is_of_service and stored.dropped_names:
         notes.append(
-            f"raftkit stores {format_count(MOST_SERVICE_PATHS)} paths, and has left out the "
-            f"{format_count(stored.dropped_names)} oldest of the largest tables."
+            f"raftkit stores {format_count(MOST_SERVICE_PATHS)} paths. It dropped the "
+            f"{format_count(stored.dropped_names)} oldest keys of the largest tables."
         )
     if stored.cut_ns is not None:
         notes.append(
-            f"The recording ends at t={seconds(stored.cut_ns)}, before the run does. Later changes are not known."
+            f"The recording ends at t={seconds(stored.cut_ns)}, before the end of the run. Later changes are unknown."
         )
     if any(change.new == "none" for each in histories for change in each.changes[-1:]):
         notes.append(_NONE)
@@ -129,7 +129,7 @@ def _name_meant(stored: FieldChanges, asked: str) -> str:
     problem = f"several fields are called {asked!r}" if fitting else f"no field {asked!r} was recorded"
     advice = f"one of {escaped(', '.join(fitting or names))}"
     if stored.dropped_names:
-        advice += f" (raftkit stores {MOST_FIELD_NAMES} fields, and has left out {stored.dropped_names})"
+        advice += f" (raftkit stores {MOST_FIELD_NAMES} fields, and dropped {stored.dropped_names})"
     raise NoSuchRun(problem if fitting else f"{problem}. {_WHAT_IS_RECORDED}", advice=advice)
 
 
@@ -153,4 +153,4 @@ def last_value(history: FieldHistory, cut_ns: int | None) -> str:
     crashed_ns = history.crashed_ns
     if crashed_ns is not None and (cut_ns is None or crashed_ns <= cut_ns):
         return f"{text}, until the server crashed at t={seconds(crashed_ns)}"
-    return text if cut_ns is None else f"{text}, as far as the recording goes"
+    return text if cut_ns is None else f"{text}, until the end of the recording"

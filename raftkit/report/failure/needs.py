@@ -1,4 +1,4 @@
-"""What a defect needs: the result of the search, its file, and the sentences of the row ``needs``."""
+"""What a defect needs: the result of the search, its file, and the sentences of the row ``trigger``."""
 
 import contextlib
 from collections.abc import Sequence
@@ -15,7 +15,7 @@ FEWEST_FAILURES = 5
 FEWEST_WITHOUT = 10
 """Even if every run with an ingredient fails, a few passes without it show only that failures are rarer there."""
 LACKED = "which the course's tests do not have"
-HAVE = "and the course's tests have"
+HAVE = "but the course's tests have"
 
 
 class SeedComparison(msgspec.Struct, frozen=True, kw_only=True):
@@ -72,17 +72,15 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def text(self) -> str:
-        """One sentence. What matters most comes first, since a small screen has room only for its beginning."""
+        """The trigger, and whether the course's tests have it."""
         assert self.is_known
         enough = _enough_text(self.enough)
         if not self.is_like_course:
-            return f"It needs {enough}, besides the test's own calls."
+            return f"{enough}, in addition to the test's own calls."
         if (compared := self.comparison) is None:
-            if self.enough[1:]:
-                return f"It can cost you points: it needs {enough}."
-            return f"It needs {enough}, so it can cost you points."
+            return f"{enough}. This can cost you points in the course's tests."
         lacking = _listed(compared.ingredients, "or")
-        return f"It needs {lacking}, {f'{HAVE} {compared.instead}' if compared.instead else LACKED}."
+        return f"{lacking}, {f'{HAVE} {compared.instead}' if compared.instead else LACKED}."
 
     @property
     def text_with_evidence(self) -> str:
@@ -90,10 +88,10 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
         if (compared := self.comparison) is None:
             return self.text
         counts = (
-            f" With that, {compared.failed} of {compared.runs} other seeds had this failure. Without it, "
-            f"{compared.passed_without} passed."
+            f" With this trigger, {compared.failed} of {compared.runs} other seeds failed in the same "
+            f"way. Without it, {compared.passed_without} seeds passed."
         )
-        return f"{self.text}{counts} It has failed with {_listed(self.enough, 'and')}."
+        return f"{self.text}{counts} One failing run had only {_listed(self.enough, 'and')}."
 
 
 def load_needs(folder: Path) -> Needs | None:
@@ -108,13 +106,11 @@ def load_needs(folder: Path) -> Needs | None:
 
 def needs_row(needs: Needs | None, drawn: str) -> tuple[str, str]:
     """Return the label and the text of the row. If nothing is known, it lists what the seed has ``drawn``."""
-    return ("needs", needs.text) if needs else ("setup", drawn)
+    return ("trigger", needs.text) if needs else ("setup", drawn)
 
 
 def _enough_text(ingredients: Sequence[str]) -> str:
-    if not ingredients:
-        return "no fault"
-    return f"{'no more than' if ingredients[1:] else 'only'} {_listed(ingredients, 'and')}"
+    return _listed(ingredients, "and") if ingredients else "no fault is needed"
 
 
 def _listed(names: Sequence[str], word: str) -> str:

@@ -71,7 +71,11 @@ def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
     if not (fields := _fields(servers)):
         return []
     at_ns = max(earlier[-1].at_ns, events[wrong - 1 if is_known else -1].at_ns if events else 0)
-    step = "at the hint" if failure.explanation and failure.explanation.is_hint else "after the wrong step"
+    step = (
+        "at the time of the hint"
+        if failure.explanation and failure.explanation.is_hint
+        else "after the first violation"
+    )
     when = f"{step if is_known else 'at the end'}, t={seconds(step_ns or at_ns)}"
     room = min(width or PROSE_WIDTH, PROSE_WIDTH) - len(_MARGIN)
     lines = [f"  {'servers':<{LABEL_WIDTH}} {when}", *(_MARGIN + line for line in fields)]

@@ -48,7 +48,7 @@ def service_field_lines(stored: FieldChanges, name: str, server: int | None = No
     paths = set(paths_meant(stored.names, name) or paths_meant(stored.names, _RECEIVER.sub("", name)))
     if not paths:
         problem = (
-            f"no field {name!r} of the service was recorded. Raft's are recorded only if Raft is to blame."
+            f"no field {name!r} of the service was recorded. Raft's fields are recorded only for Raft bugs."
         )
         raise NoSuchRun(
             " ".join([problem, *notes_on(stored, [])]).removesuffix("."),

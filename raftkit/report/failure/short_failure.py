@@ -48,26 +48,26 @@ from raftkit.report.failure.source_listing import BASIS_WORDS, MOST_LINES, aroun
 from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.screen.folding import wrap_words
-from raftkit.support.text import sanitize_line, shorten
+from raftkit.support.text import pluralize, sanitize_line, shorten
 
 LONGEST_HEAD = 2
 """Lines of the sentence that says what broke."""
 LONGEST_TEXT = 5
-"""Lines of a row such as ``pause`` or ``needs``. Few have more than two."""
+"""Lines of a row such as ``pause`` or ``trigger``. Few have more than two."""
 LONGEST_CAUSE = 16
 """Lines of a cause, and of advice. Only a huge name or value from the implementation makes one that long."""
 PLAIN_WIDTH = 100
 """Characters of a line where there is no terminal."""
 NARROWEST = 40
 LABEL_WIDTH = 7
-DEFERRED = "no source yet, to save time: `raftkit why` runs this seed again"
+DEFERRED = "to save time, this run was not analyzed; `raftkit why` analyzes it"
 NO_CAUSE = "no cause found"
-NOT_THE_CAUSE = "not known to be the cause"
+NOT_THE_CAUSE = "possibly unrelated"
 LAST_WORDS = 2
 """Printed lines that are shown beside an excerpt."""
 UNRELATED = "BrokenRule"
 """Stands for the kind of failure in the report of a wrong step that has caused none."""
-ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
+ASSUMES = "that raftkit guessed the meaning of your fields correctly; see `raftkit why`"
 _SENTENCE_END = re.compile(r"\. (?=[A-Z`])")
 
 
@@ -133,7 +133,7 @@ def short_report(
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_tests else []),
         *(
-            _row("likely", f"the same reason in {_tests(likely)}", room, LONGEST_HEAD)
+            _row("likely", f"the same cause in {_tests(likely)}", room, LONGEST_HEAD)
             if likely and detail.has_tests
             else []
         ),
@@ -152,7 +152,7 @@ def _tests(records: Sequence[ReportedResult]) -> str:
         for each in records
     )
     names = [name if times == 1 else f"{name} ({times} seeds)" for name, times in counts.items()]
-    return f"{len(names)}: {', '.join(names)}"
+    return f"{pluralize(len(names), 'test')}: {', '.join(names)}"
 
 
 def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) -> list[str]:
@@ -189,7 +189,7 @@ class _Rows:
     argument: str | None
 
     def label(self, name: str) -> str:
-        return f"{'':{self.margin}}{name:<{self.label_width}}"
+        return f"{'':{self.margin}}{name:<{self.label_width - 1}} "
 
     def text(self, name: str, text: str, most: int = 1) -> list[str]:
         return _cut(self.label(name), sanitize_line(text), _room(self.width), most)
@@ -213,7 +213,7 @@ class _Rows:
             text = ""  # it would repeat what was measured
         yield from self.text(label, text, detail.cause)
         yield from self.text("hint", added_hint(failure), detail.cause)
-        yield from self.text("witness", failure.witness, detail.prose)
+        yield from self.text("evidence", failure.witness, detail.prose)
         yield from self.text("crash", failure.crash, detail.prose)
         yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)
 
@@ -224,7 +224,7 @@ class _Rows:
             if detail.has_advice and limit_rows(failure):  # the row `try` below is about the finding
                 yield from self.text("try", with_argument(failure.advice, self.argument), LONGEST_CAUSE)
             yield from self.text("finding", f"{NOT_THE_CAUSE}: {finding.text}", detail.cause)
-            yield from self.text("witness", finding.witness, detail.prose)
+            yield from self.text("evidence", finding.witness, detail.prose)
         shown = finding or failure
         code = shown.code and around_marked(shown.code, detail.source)
         yield from code_lines(code, self.spec, self.label("code"), self.width)
@@ -358,7 +358,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
     explanation = failure.explanation
     if explanation is not None and (blamed := explanation.broken_by):
         if failure.kind == UNRELATED:
-            return "step", blamed
+            return "mistake", blamed
         if (bare := explanation.bare_cause) is None:
             return cause_label(failure), blamed + noticed_elsewhere(failure)
         if has_trait(failure.kind, Trait.NAMES_STEP):

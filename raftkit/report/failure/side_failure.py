@@ -23,7 +23,7 @@ class ReportedSideFailure:
     def lines(self) -> list[str]:
         """Return the report."""
         rows = {
-            "in": "the run in which raftkit learns the names in your messages",
+            "in": "the trial run in which raftkit learns the field names of your messages",
             "seen": self.failure.observed,
             "repeat": self.repeat,
         }

@@ -28,18 +28,18 @@ NOT_RUN_MARK = "-"
 KEY_LINES = 2
 """The values of so many lines of an excerpt are worth a row of their own."""
 BASIS_WORDS = {
-    CodeBasis.RULE: "the wrong step happened here",
-    CodeBasis.STALE: "the wrong step happened here",
-    CodeBasis.UNWRITTEN: "a part is not written yet",
-    CodeBasis.CRASH: "it stopped here; the bug may be earlier",
-    CodeBasis.WAIT: "it waits here",
+    CodeBasis.RULE: "the violation happened here",
+    CodeBasis.STALE: "the violation happened here",
+    CodeBasis.UNWRITTEN: "not fully implemented yet",
+    CodeBasis.CRASH: "crashed here; the bug may be earlier",
+    CodeBasis.WAIT: "blocked here",
     CodeBasis.PATH: "the exact line is unknown",
 }
-HINT_WORDS = "it was observed here"
+HINT_WORDS = "observed here"
 """In place of the words for a proved step."""
 _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
 """Only the line of a proved step gets ``>``, and that of a hint ``?``. No run can prove where missing code belongs."""
-_MEANINGS = {">": "the wrong step", "?": "only a hint", "!": "it stopped; the bug may be earlier"}
+_MEANINGS = {">": "the violation", "?": "a guess", "!": "the crash; the bug may be earlier"}
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")
@@ -65,7 +65,7 @@ class ListingRow:
 
 
 def code_place(code: Code) -> str:
-    """Return ``raft.py:212 in on_reply (the wrong step happened here)``."""
+    """Return ``raft.py:212 in on_reply (the violation happened here)``."""
     function = f" in {shorten(code.function, LONGEST_TEXT)}" if code.function else ""
     words = HINT_WORDS if _mark(code) == "?" else code.basis and BASIS_WORDS[code.basis]
     if code.is_hint and code.basis is CodeBasis.UNWRITTEN:
@@ -75,13 +75,13 @@ def code_place(code: Code) -> str:
 
 
 def place_with_legend(code: Code) -> str:
-    """Return the row above a listing, which also explains the mark: ``raft.py:212 (> = the wrong step)``."""
+    """Return the row above a listing, which also explains the mark: ``raft.py:212 (> marks the violation)``."""
     mark = next((row.mark for row in listing(code) if row.is_blamed), None)
     if mark is None:
         return code_place(code)
-    meaning = BASIS_WORDS[CodeBasis.WAIT] if code.basis is CodeBasis.WAIT else _MEANINGS[mark]
+    meaning = "where it is blocked" if code.basis is CodeBasis.WAIT else _MEANINGS[mark]
     bare = replace(code, basis=None, is_hint=False)
-    return f"{code_place(bare)} ({mark} = {meaning})"
+    return f"{code_place(bare)} ({mark} marks {meaning})"
 
 
 def _mark(code: Code) -> str:

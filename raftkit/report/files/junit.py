@@ -47,7 +47,7 @@ class JunitCase:
     output: str = ""
 
 
-NOT_RUN = JunitOutcome("skipped", "not run: the command ended before this test")
+NOT_RUN = JunitOutcome("skipped", "not run: the session ended before this test")
 
 
 def junit_outcome(record: ReportedResult) -> JunitOutcome | None:

@@ -35,7 +35,7 @@ def report_json(record: ReportedResult, severity: str) -> dict[str, Any]:
     return {
         "headline": headline(record),
         "cause": "" if label == "seen" else text,
-        "cause_is_proved": label in ("cause", "step") and bool(text),
+        "cause_is_proved": label in ("cause", "mistake") and bool(text),
         "witness": record.failure.witness,
         "seen": text if label == "seen" else "",
         "advice": (shown_finding(record.failure) or record.failure).advice,
@@ -50,7 +50,7 @@ def _named_lines(record: ReportedResult) -> Iterator[_NamedLine]:
     if code := failure.code:  # as in the list of defects, an accessor's caller is the main place
         if code.caller:
             yield _NamedLine("stack", code.caller.file, code.caller.line, "")
-        yield _NamedLine("code", code.file, code.line, f"{test} has crashed here")
+        yield _NamedLine("code", code.file, code.line, f"{test} crashed here")
     for frame in own_frames(failure):
         yield _NamedLine(
             "stack", frame.file, int(frame.line), f"in the stack of the {failure.kind} in {test}"
@@ -60,7 +60,7 @@ def _named_lines(record: ReportedResult) -> Iterator[_NamedLine]:
         for link in thread.chain:
             yield _NamedLine("waits", link.file, link.line, f"{link.function} {link.text} this line")
     if failure.where:
-        yield _NamedLine("test", failure.where.suite, failure.where.line, f"{test} had got this far")
+        yield _NamedLine("test", failure.where.suite, failure.where.line, f"{test} reached this line")
     if finding := shown_finding(failure):
         yield _NamedLine("finding", finding.code.file, finding.code.line, finding.text)
     for fact in telling_facts(failure.fields, None):

@@ -43,7 +43,7 @@ def plain_lines(lines: Iterable[bytes | None], name: str) -> Iterator[Line | Non
             yield None
             continue
         if b"\x00" in data:
-            raise TraceError("this is not a log, but binary data", file=name, line=number)
+            raise TraceError("this is binary data, not a log", file=name, line=number)
         line = plain_line(data.decode("utf-8", "replace").rstrip("\r\n"), at_ns)
         at_ns = line.at_ns
         yield line

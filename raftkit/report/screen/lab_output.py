@@ -10,7 +10,7 @@ from raftkit.course.names import shown_part
 from raftkit.model import Result, Verdict
 from raftkit.support.text import sanitize_line
 
-LEGEND = "numbers above: seconds, servers, RPCs, bytes, commands committed (0 if unknown)"
+LEGEND = "columns above: seconds, servers, RPCs, bytes, commands committed (0 if unknown)"
 WORDS = {
     Verdict.PASSED: "Passed",
     Verdict.FAILED: "FAILED",

@@ -87,7 +87,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
         if not self._searches:
             return
         with closing(open_screen()) as screen:
-            screen.live(lambda: "running the findings again, to find their causes")
+            screen.live(lambda: "rerunning the tests with findings to find the causes")
             for search in self._searches.values():
                 search.result()
         self._explained.clear()  # the chosen runs have had their search, so no other is needed

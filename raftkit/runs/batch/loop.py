@@ -174,7 +174,7 @@ class BatchLoop:
             return
         if changed := ", ".join(name for version in spec.versions for name in version.changed_files):
             self._progress.troubles.append(
-                f"warning: {changed} changed during the run, so the run was stopped"
+                f"warning: {changed} changed during the session, so raftkit stopped"
             )
 
     def _show(self) -> None:

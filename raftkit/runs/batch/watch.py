@@ -61,7 +61,7 @@ class Watch:
                     self._run_all()
                 first = "the failed tests run first" if any(self._repeats()) else "the tests run again"
                 self._screen.line(
-                    f"watching: after a save, {first}, with the same seed. Ctrl-C quits.", "cyan"
+                    f"watching: when you save a file, {first}, with the same seed. Ctrl-C quits.", "cyan"
                 )
             if self._screen.is_broken:
                 return

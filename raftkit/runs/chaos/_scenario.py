@@ -77,7 +77,7 @@ class Scenario:
 
 
 WORKLOADS = {
-    "kv": "clients that read and change keys: get, put, append, compare_and_set",
+    "kv": "clients that read and write keys: get, put, append, compare_and_set",
     "append": "clients that append to lists and read them",
     "plain": "clients that only send commands, as in the lab's churn tests",
 }

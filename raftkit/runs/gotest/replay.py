@@ -141,7 +141,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
         ]
         say(
             [
-                (next_line("other seeds", again), ""),
+                (next_line("try other seeds", again), ""),
                 *passing_lines(kept, is_other_run=plan.is_of_finding),
             ]
         )

@@ -77,7 +77,7 @@ class SuiteRuns:
                 reason = result.failure.summary if result.failure else _cut_short(result)
             elif any(PERSISTER_REPLACED in warning for warning in result.warnings):
                 # The Raft may rely on its own Persister, with which the lab's tests run it.
-                reason = "the lab has changed how its Persister behaves, but these runs use the course's"
+                reason = "the lab has a modified Persister, but these runs use the course's original"
             elif CrashTrials(request, result, self._run).needs_crashes():
                 broke = failure_signature(result, request.implementation)
             else:
@@ -112,7 +112,7 @@ class SuiteRuns:
         if request.mode.fail_on_remarks:
             broke = failure_signature(self._run(request), request.implementation)
             return msgspec.structs.replace(record, broke=broke)
-        observed = f"in one of raftkit's own tests, which {command} repeats"
+        observed = f"in one of raftkit's own tests; repeat it with {command}"
         remark = replace(remark, expected=_TIMER_RULE, observed=observed)
         return msgspec.structs.replace(record, remark=remark)
 

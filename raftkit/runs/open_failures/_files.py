@@ -37,7 +37,7 @@ class DamagedRecord(NothingToRepeat):
 
     def __init__(self, file: Path, why: str) -> None:
         self.problem = sanitize_line(f"the list of failed tests {why}: {relative_path(str(file))}")
-        super().__init__(self.problem, advice="run the tests again; `raftkit runs` lists the earlier runs")
+        super().__init__(self.problem, advice="run the tests again; `raftkit runs` lists earlier sessions")
 
 
 def stored_entries(command: Command) -> list[FailedRuns]:
@@ -65,7 +65,7 @@ def remember(command: Command, outcomes: Outcomes, warn: Callable[[str], None]) 
             try:
                 entries = _read(file)
             except DamagedRecord as error:
-                warn(f"{error.problem}; a new one begins with this run")
+                warn(f"{error.problem}; raftkit starts a new list")
                 file.unlink()
                 entries = []
             if file.parent == RUNS.parent or any(entry.spec == outcomes.command.spec for entry in entries):

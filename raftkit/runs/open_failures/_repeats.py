@@ -44,7 +44,9 @@ def none_has_failed(command: Command) -> NothingToRepeat:
     if not tests:
         return NothingToRepeat("the tests that have failed no longer exist", advice=f"raftkit {command}")
     others = sanitize_line(", ".join(tests[:MOST_NAMED]))
-    return NothingToRepeat("none of these tests has failed", advice=f"name one that has, such as {others}")
+    return NothingToRepeat(
+        "none of these tests has failed", advice=f"name a test that failed, such as {others}"
+    )
 
 
 def with_changes(stored: _Settings, asked: _Settings) -> _Settings:
@@ -61,9 +63,9 @@ def repeat_notes(command: Command, repeat: FailedRuns) -> list[str]:
     """Return the lines that say what else is open, such as ``also open: 1 failure with --race``."""
     others = [each for each in _merged(open_entries(command)) if _settings(each) != _settings(repeat)]
     notes = [f"repeating {_describe(command, repeat, repeat)}"] if repeat.is_finding else []
-    notes += [f"also open: {_describe(command, each, repeat)}" for each in others[:MOST_NAMED]]
+    notes += [f"also unresolved: {_describe(command, each, repeat)}" for each in others[:MOST_NAMED]]
     if more := sum(len(each.runs) for each in others[MOST_NAMED:]):
-        notes.append(f"also open: {more} more with other options")
+        notes.append(f"also unresolved: {more} more with other options")
     return notes
 
 
@@ -71,11 +73,15 @@ def next_after_repeat(command: Command, repeat: FailedRuns) -> str:
     """Return the line that follows when the repeated tests have passed."""
     left = open_entries(command)
     if not left:
-        return sanitize_line(f"next, the whole run: {repeat.whole_from_here}")
+        return sanitize_line(f"next, rerun all tests: {repeat.whole_from_here}")
     if any(_settings(each) == _settings(repeat) and each.runs & repeat.runs for each in left):
-        what = "with the options that have failed"  # the user has changed an option
+        what = "rerun with the options that failed"  # the user has changed an option
     else:
-        what = "the open findings" if all(each.is_finding for each in left) else "the other failed tests"
+        what = (
+            "recheck the remaining findings"
+            if all(each.is_finding for each in left)
+            else "rerun the other failed tests"
+        )
     return f"next, {what}: raftkit {command} --last-failed"
 
 

@@ -236,13 +236,14 @@ class SavedRun:
         if self.is_gotest(case):
             folder = run_argument(self.path, case)
             advice = (
-                f"`raftkit why {folder}` shows the failure, and names its output and the tester's history"
+                f"`raftkit why {folder}` shows the failure, with the paths of the test's output and of the "
+                "tester's history"
             )
             why = [f"  {text}" for text in result.warnings] if result else []
             raise NoSuchRun(
                 "\n".join([f"{case}, a run of the lab's own tests, has no trace", *why]), advice=advice
             )
-        raise NoSuchRun(f"there is no trace of {case} in run {self.id}")
+        raise NoSuchRun(f"there is no trace of {case} in session {self.id}")
 
     def is_gotest(self, case: str) -> bool:
         """Whether a test of this run is a Go package's own."""
@@ -268,8 +269,8 @@ class SavedRun:
         verdict = self.report.verdict if self.report else ""
         why = f"it {verdict}" if verdict == "passed" else "no trace of its tests was saved"
         raise NoSuchRun(
-            f"run {self.id} has no failure to show: {why}",
-            advice="`raftkit runs` lists other runs; `raftkit logs TEST` shows a test that has passed",
+            f"session {self.id} has no failure to show: {why}",
+            advice="`raftkit runs` lists other sessions; `raftkit logs TEST` shows a test that has passed",
         )
 
 

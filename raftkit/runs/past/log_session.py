@@ -37,7 +37,7 @@ PIPE_WIDTH = 160
 """Cells of a row where there is no terminal that says how many it has."""
 PEEKED_LINES = 2000
 """Lines of a file that are looked at to see how many servers there are."""
-WRONG_STEP = "WRONG STEP"
+WRONG_STEP = "FIRST VIOLATION"
 _ASCII = str.maketrans(
     {"→": "->", "✓": "+", "✗": "!", "…": "...", "│": "|", "┊": ":", "─": "-", "╌": "~", "◆": "*", "◇": "*"}
 )
@@ -224,8 +224,8 @@ def _columns(options: LogsOptions, servers: int, width: int | None) -> tuple[int
     needed, room = least_width(len(there)), width or _terminal_width()
     if needed > room:
         print_error(
-            f"raftkit logs: {len(there)} columns need {needed} characters, but a line has only {room}. So raftkit "
-            "shows a list instead. To get columns, choose fewer servers, such as --server 0-2",
+            f"raftkit logs: {len(there)} columns need {needed} characters, but a line has only {room}, so this is "
+            "a list. For columns, choose fewer servers, such as --server 0-2",
         )
         return ()
     return there

@@ -166,4 +166,4 @@ def _say_what_we_wait_for() -> None:
     except (OSError, ValueError):
         return
     if not is_there:
-        print_error("raftkit logs: reading standard input; `raftkit logs last` shows the last run")
+        print_error("raftkit logs: reading standard input; `raftkit logs last` shows the last session")

@@ -47,10 +47,10 @@ def split_name(name: str) -> tuple[SavedRun, str]:
     if path.suffix and path.is_file():  # no run's name has a dot
         advice = f"use its folder: {path.parent}"
         if path.suffix in (".yaml", ".yml"):
-            advice = f"`raftkit test {shlex.quote(name)}` makes a run"
+            advice = f"`raftkit test {shlex.quote(name)}` runs it"
         elif is_code(name):
             advice = advice_on_code(name)
-        raise NoSuchRun(f"{name} is a file, not a run", advice=advice)
+        raise NoSuchRun(f"{name} is a file, not a run folder", advice=advice)
     if (path.parent / RUN_FILE).is_file() and path.name.startswith("Test"):  # by the name in another edition
         return SavedRun(path.resolve().parent), path.name
     if FAILURE_ID.fullmatch(name):
@@ -104,8 +104,8 @@ def _find_by_id(name: str) -> SavedRun:
     ]
     if not fitting:
         raise NoSuchRun(
-            f"no run in this folder or above it has a failure {name}; it may have been removed",
-            advice="`raftkit runs` lists the runs",
+            f"no session in this folder or its parents has a failure {name}; it may have been removed",
+            advice="`raftkit runs` lists the sessions",
         )
     if len(fitting) > 1:
         some = ", ".join(str(run.path / run.case) for run in fitting[:3])
@@ -116,17 +116,20 @@ def _find_by_id(name: str) -> SavedRun:
 def _find(name: str) -> SavedRun:
     found = all_runs()
     if not found:
-        raise NoSuchRun(f"there are no runs in {RUNS}", advice="raftkit test")
+        raise NoSuchRun(f"there are no sessions in {RUNS}", advice="raftkit test")
     if name == LAST:
         target = found[0].path.with_name(LAST)
         return SavedRun((target if target.is_dir() else found[0].path).resolve())
     fitting = [run for run in found if run.id == name] or [run for run in found if run.id.startswith(name)]
     if not fitting or not name:
-        raise NoSuchRun(f"there is no run and no file {name!r}", advice="`raftkit runs` lists the runs")
+        raise NoSuchRun(
+            f"there is no session or file named {name!r}", advice="`raftkit runs` lists the sessions"
+        )
     if len(fitting) > 1:
         some = ", ".join(run.id for run in fitting[:3]) + (", ..." if len(fitting) > 3 else "")
         raise NoSuchRun(
-            f"{len(fitting)} runs begin with {name!r}: {some}", advice="write more characters of the run's id"
+            f"{len(fitting)} sessions begin with {name!r}: {some}",
+            advice="type more characters of the session's id",
         )
     return SavedRun(fitting[0].path.resolve())
 
@@ -148,8 +151,8 @@ def _find_case(run: SavedRun, name: str) -> str:
         raise NoSuchRun(f"{name} has traces of several seeds; choose one: {', '.join(fitting[:5])}")
     left = f"it has traces of {', '.join(cases[:5])}" if cases else "it has no traces"
     raise NoSuchRun(
-        f"run {run.id} has no trace of {name}: {left}",
-        advice=f"for another run, write RUN/{name}; `raftkit runs` lists the runs",
+        f"session {run.id} has no trace of {name}: {left}",
+        advice=f"for another session, write RUN/{name}; `raftkit runs` lists the sessions",
     )
 
 

@@ -76,7 +76,7 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
     if kept.recipe is not None and not kept.recipe.suite:
         raise NoSuchRun(
             f"{kept.id} is one of the lab's own tests, and raftkit cannot change or stop their steps",
-            advice=f"`raftkit replay {shlex.quote(relative_path(str(folder)))}` runs it again as it is",
+            advice=f"`raftkit replay {shlex.quote(relative_path(str(folder)))}` reruns it unchanged",
         )
     recipe = replayable_recipe(kept, folder)
     if spec:
@@ -113,7 +113,7 @@ def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
         )
     if kept.failure is not None and kept.failure.get("kind") == TOTAL_LIMIT:
         raise NoSuchRun(
-            f"{kept.id} itself did not fail: the run reached its total limit",
+            f"{kept.id} itself did not fail: the total time limit was reached",
             advice=kept.repeat,
         )
     if kept.recipe.mode.clock is Clock.REAL:

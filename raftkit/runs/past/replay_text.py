@@ -44,8 +44,8 @@ def passing_lines(kept: SavedFailure, *, is_other_run: bool) -> list[_Line]:
     if not is_other_run:
         return [(f"PASSES NOW  {passes}", "bold green")]
     return [
-        (f"ANOTHER RUN  {passes}", "bold yellow"),
-        ("That shows no fix yet: the changed run may just have missed the wrong step.", "yellow"),
+        (f"DIFFERENT RUN  {passes}", "bold yellow"),
+        ("This does not prove a fix: the new run may simply have missed the bug.", "yellow"),
     ]
 
 
@@ -72,7 +72,7 @@ def _repeated(done: Replay) -> list[_Line]:
 
     result = done.result
     what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
-    smaller = f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}"
+    smaller = f"to shrink it: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}"
     return [
         (f"    {_headline(result)}", ""),
         *_code_lines(done),
@@ -105,8 +105,8 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
     ]
     if done.is_judged_earlier:
         lines += [
-            "the new run fails because this version of raftkit has new checks. Before this failure, both runs are "
-            "the same"
+            "the new run fails because this version of raftkit has new checks. Up to this failure, "
+            "both runs are identical"
         ]
     elif not (done.changes or done.request.suite):
         lines += [f"{unchanged_text(done.kept)}: does the lab read files, or print addresses?"]
@@ -125,9 +125,11 @@ def _next_step(done: Replay) -> str:
     request = done.request
     if not request.suite:
         options = gotest_options(one_test_limits(request.limits), request.mode)
-        return next_line("other seeds", ["gotest", request.test, "--impl", done.named, *options, "-n", "100"])
+        return next_line(
+            "try other seeds", ["gotest", request.test, "--impl", done.named, *options, "-n", "100"]
+        )
     name = test_name(request.suite, request.test)
-    return next_line("other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
+    return next_line("try other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
 
 
 def difference_lines(told: DifferenceText) -> list[str]:

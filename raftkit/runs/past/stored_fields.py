@@ -14,13 +14,13 @@ def load_changes(run: SavedRun) -> FieldChanges:
         NoSuchRun: It has none.
     """
     trace = run.path / run.selected_test / TRACE_FILE
-    problem = f"{run.selected_test} has no changes of fields"
+    problem = f"{run.selected_test} has no recorded field changes"
     if not states_file(trace).exists():
         raise NoSuchRun(
-            f"{problem}, because it had no instrumented run. To record fields, raftkit runs a failed seed "
-            "again with instrumented code. That works for a Raft, or a service on one, in Python or Go, "
-            "in virtual time, if the second run repeats the first. For a stored failure, the code must be "
-            "unchanged, and the run's folder must not have been moved",
+            f"{problem}, because it had no instrumented run. To record fields, raftkit reruns a failed seed with "
+            "instrumented code. This works for a Raft or a service in Python or Go, in virtual time. The second "
+            "run must repeat the first exactly. For a stored failure, the code must be unchanged, and the run's "
+            "folder must not have been moved",
             advice="run the test again; `raftkit docs results#instrumented-runs` says which failures get an "
             "instrumented run",
         )
@@ -32,5 +32,5 @@ def load_changes(run: SavedRun) -> FieldChanges:
             advice="run the test again with the same seed",
         )
     if not stored.histories:
-        raise NoSuchRun(f"{problem}: its second run has recorded no field of any server")
+        raise NoSuchRun(f"{problem}: its instrumented run recorded no fields")
     return stored

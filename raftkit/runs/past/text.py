@@ -135,9 +135,10 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     report = run.report
     if report is None:
         raise NoSuchRun(
-            f"run {run.id}: its run.json is missing or damaged", advice=f"ls {relative_path(str(run.path))}"
+            f"session {run.id}: its run.json is missing or damaged",
+            advice=f"ls {relative_path(str(run.path))}",
         )
-    yield f"run      {sanitize_line(run.id)}" + (
+    yield f"session  {sanitize_line(run.id)}" + (
         f"  ({start_time(run)})" if RUN_NAME.fullmatch(run.id) else ""
     )
     yield f"impl     {sanitize_line(report.implementation)}"
@@ -152,12 +153,12 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
         is_clean = not (report.findings or report.failed)
         yield from (f"checked  {line}" for line in report.checked.lines(is_clean=is_clean))
     elif report.checked_runs:
-        found = pluralize(len(report.findings), "finding") if report.findings else "no finding"
-        yield f"checked  {found} in {pluralize(report.checked_runs, 'further run')}"
+        found = pluralize(len(report.findings), "finding") if report.findings else "no findings"
+        yield f"checked  {found} in {pluralize(report.checked_runs, 'extra run')}"
     yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
     yield f"folder   {relative_path(str(run.path))}"
     if report.count > len(report.tests):
-        yield f"listed   {len(report.tests)} of these runs: those whose files were kept"
+        yield f"listed   {len(report.tests)} of these runs (only those whose files were kept)"
     yield ""
     yield from report.side_failure.lines() if report.side_failure else ()
     yield from map(sanitize_line, report.excused_parts)
@@ -197,7 +198,7 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
     """
     test = run.load_test(TestReport(folder=run.case))
     if not test.has_failed or test.id == "?":
-        raise NoSuchRun(f"{run.case} of run {run.id} has no failure to show", advice="raftkit runs show")
+        raise NoSuchRun(f"{run.case} of session {run.id} has no failure to show", advice="raftkit runs show")
     yield f"{sanitize_line(test.id)}  seed {test.seed}  {sanitize_line(test.title)}"
     record = _record(run, test)
     yield from failure_text(record, width, shows_function=True).split("\n")
@@ -289,7 +290,7 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
     else:
         trace = relative_path(str(path))
         if not path.with_name("report.html").exists():
-            trace += f"   picture: raftkit timeline {run_argument(run.path, test.name)}"
+            trace += f"   to view: raftkit timeline {run_argument(run.path, test.name)}"
     recipe = _recipe(test)
     result = _result(test)
     return ReportedResult(

@@ -41,7 +41,7 @@ class ResultFiles:
             RunWriter(folder).open()
         except OSError as error:
             self.warnings.append(
-                f"the folder for this run cannot be made: {relative_path(str(folder))}: {error.strerror}"
+                f"the run folder cannot be created: {relative_path(str(folder))}: {error.strerror}"
             )
         else:
             self._draft_files.append(AtomicFile(folder / RUN_FILE))

@@ -20,7 +20,7 @@ from raftkit.runs.test_session.settings import Settings
 if TYPE_CHECKING:
     from raftkit.runs.batch.tally.findings import Findings
 
-_NEEDS_ALL_CHECKS = "--fail-on-remarks needs all checks, so the run has not passed"
+_NEEDS_ALL_CHECKS = "--fail-on-warnings requires all checks to run, so the session did not pass"
 
 
 @dataclass(kw_only=True)

@@ -103,7 +103,7 @@ class SessionResults:
         changed_files = self.records.tested.changed_files
         if changed_files:
             self.outcome.troubles.append(
-                f"{changed_files[0]} changed during the run, so the results may be about two versions"
+                f"{changed_files[0]} changed during the session, so the results may mix two versions"
             )
 
     def _publish(self, changes: LedgerChanges) -> None:

@@ -92,9 +92,8 @@ def limit_failure(
         return RunFailed.of(
             "MemoryLimitExceeded",
             f"used more than {limit} of memory (--memory-limit changes the limit)",
-            expected=f"during a test, the use of memory grows by at most {limit}",
-            observed=f"the use of memory grew by {grown_bytes / 2**20:.0f} MiB{during}; the stack below shows what "
-            "ran then",
+            expected=f"during a test, memory use grows by at most {limit}",
+            observed=f"memory use grew by {grown_bytes / 2**20:.0f} MiB{during}; the stack below shows what ran then",
             advice="find what grows without end: the log, threads that never end, or messages in a queue",
         )
     if strike == "idle":

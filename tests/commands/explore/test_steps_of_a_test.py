@@ -85,8 +85,8 @@ def test_a_correct_raft_passes_though_steps_fail(capsys: pytest.CaptureFixture[s
     told = capsys.readouterr().out
     assert re.search(
         r"none of these \d+ runs failed: TestMine, 2 servers, S0 times out first and any other server second, "
-        r"at most 1 fault in each run \(lost messages, repeated messages\)\n"
-        r"[1-9]\d* more runs? could not be judged: a step of the test failed, or the fault came too late",
+        r"at most 1 fault in each run \(lost messages, duplicate messages\)\n"
+        r"[1-9]\d* more runs? could not be checked: a step of the test failed, or the fault came too late",
         told,
     )
     (journal,) = Path(".raftkit/explore").glob("*.jsonl")
@@ -155,7 +155,7 @@ def test_messages_over_a_cut_link_do_not_count() -> None:
         (["TestFigure82C"], "it makes random choices"),
         (["TestSnapshotBasic2D"], "it makes random choices"),
         (["TestManyElections2A"], "it has 7 servers, and the limit is 5"),
-        (["TestSplitVotesChaos"], "it has faults of its own"),
+        (["TestSplitVotesChaos"], "it injects its own faults"),
         (["chaos"], "name only one"),
         (["TestRejoin2B", "--servers", "3"], "a test has its own servers and commands"),
         (["TestRejoin2B", "--commands", "1"], "a test has its own servers and commands"),
@@ -174,7 +174,7 @@ def test_background_faults_are_refused(capsys: pytest.CaptureFixture[str]) -> No
     """They come beside the steps."""
     write("", fields="background: [{delay: {by: 1ms}}]")
     assert run(["explore", "mine.yaml"]) == Exit.USAGE
-    assert "it has faults of its own" in capsys.readouterr().err
+    assert "it injects its own faults" in capsys.readouterr().err
 
 
 def test_every_fault_of_a_test_is_known() -> None:

@@ -47,7 +47,7 @@ def test_servers_are_built_anew_and_run_in_real_time(tmp_path: Path) -> None:
         (source / name).write_text(text)
     done = gotest(tmp_path, "2A")
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "in real time: they start their servers as processes" in done.stdout
+    assert "in real time; the tests start each server as a process" in done.stdout
     assert sorted(file.name for file in (source / "main").iterdir()) == ["other.go", "raft1d", "raft1d.go"]
 
 

@@ -37,9 +37,9 @@ def in_go(test):
 @pytest.mark.parametrize(
     ("kind", "summary", "reason"),
     [
-        ("TestLimitExceeded", "the test took longer than 120 s", "a further run got stuck"),
+        ("TestLimitExceeded", "the test took longer than 120 s", "an extra run got stuck"),
         (WRONG_STEP, "server 1 forgot its vote", "S1 forgot its vote"),
-        ("TestFailed", "term 3 has two leaders", "a further run failed: term 3 has two leaders"),
+        ("TestFailed", "term 3 has two leaders", "an extra run failed: term 3 has two leaders"),
     ],
 )
 def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
@@ -114,7 +114,7 @@ def test_a_finding_has_its_line_and_fails_nothing(hunt):
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
     line, runs = finding["failure"]["code"]["line"], finding["among"]
     assert (
-        f"(replication.go:{line}). This happened in {finding['count']} of {runs} further runs." in last_screen
+        f"(replication.go:{line}). This happened in {finding['count']} of {runs} extra runs." in last_screen
     )
 
 
@@ -141,7 +141,7 @@ def test_runs_shows_a_finding(lab, hunt):
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
     assert (
-        f"seed {FIRST_CHECKED} with slow places  in {finding['count']} of {finding['among']} further runs"
+        f"seed {FIRST_CHECKED} with injected pauses  in {finding['count']} of {finding['among']} extra runs"
         in shown
     )
     assert finding["repeat"] in shown
@@ -194,7 +194,10 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     assert (report["findings"], checked["in_part"]) == ([], 0)
     assert checked["runs"] > checked["with_slow_places"] >= 5
     rules = checked["rules"]
-    assert f"no finding; {rules} of {rules} rules were checked in {checked['with_fields']} run" in done.stdout
+    assert (
+        f"no findings; checked {rules} of {rules} state invariants in {checked['with_fields']} run"
+        in done.stdout
+    )
     shown = run_raftkit("runs", "show", cwd=tmp_path).stdout
     assert f"and the messages of {checked['runs'] - checked['with_fields']} more" in shown
 
@@ -202,7 +205,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
 @in_go
 def test_a_single_checked_run_says_so_too(tmp_path):
     done, report = gotest(tmp_path, HUNT[0], "--oracles", "all", "--impl", str(LAB))
-    assert (report["checked"]["with_fields"], "rules were checked in 1 run" in done.stdout) == (1, True)
+    assert (report["checked"]["with_fields"], "state invariants in 1 run" in done.stdout) == (1, True)
 
 
 def test_rules_cannot_be_checked_in_real_time(tmp_path):

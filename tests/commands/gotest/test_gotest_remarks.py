@@ -52,7 +52,7 @@ def test_only_a_students_loop_that_polls_for_long_gets_a_remark(lab):
 
 def test_each_loop_is_named_and_fails_only_on_request(lab):
     done = gotest(lab, *ONE_SEED, "-n", "2")
-    assert (done.returncode, done.stdout.count("remark: the loop at raft/loops.go")) == (0, 2)
+    assert (done.returncode, done.stdout.count("warning: the loop at raft/loops.go")) == (0, 2)
     found = results(lab, *ONE_SEED, "--fail-on-remarks")
     assert (found["TestPolls"]["failure"]["kind"], found["TestOnce"]["verdict"]) == ("PollingLoop", "passed")
 

@@ -167,7 +167,7 @@ def test_a_near_miss_shows_where_the_time_went_and_stays_a_pass(lab, tmp_path):
     )
     assert (done.returncode, report["findings"]) == (0, [])
     assert "rf.lastApplied++" in done.stdout
-    assert "wrong step" not in done.stdout
+    assert "violation" not in done.stdout
 
 
 @pytest.mark.nightly

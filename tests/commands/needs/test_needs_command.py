@@ -34,7 +34,7 @@ tests:
     background: [{{duplicate: {{chance: 10%, after: 1ms..20ms}}}}]
     steps: [{{sleep: 1200ms}}]
 """
-EVEN = "It needs an even number of servers, and the course's tests have 3, 5 or 7."
+EVEN = "an even number of servers, but the course's tests have 3, 5 or 7."
 LAST = Path(".raftkit/runs/last")
 
 
@@ -99,7 +99,7 @@ def test_ctrl_c_ends_only_the_search(monkeypatch):
         "raftkit.commands.needs.repeats.Repeats._outcome", lambda *_: os.kill(os.getpid(), signal.SIGINT)
     )
     find_needs(LAST, defects, 1, warnings.append, runs=1, events=0)
-    assert warnings == ["the search for what a defect needs was interrupted; the verdicts are complete"]
+    assert warnings == ["the search for a defect's trigger was interrupted; the verdicts are complete"]
     assert stored() == []
 
 

@@ -111,14 +111,14 @@ def needing(*needed, rate=1.0, salt=0):
 @pytest.mark.parametrize(
     ("needed", "servers", "text", "can_cost_points"),
     [
-        ([EVEN], 4, f"It needs {EVEN}, and the course's tests have 3, 5 or 7.", False),
-        ([TWICE, "crashes"], 4, "It needs duplicate messages, which the course's tests do not have.", False),
-        ([SLOW], 4, "It needs only a slow goroutine, so it can cost you points.", True),
-        ([], 3, "It needs no fault, so it can cost you points.", True),
+        ([EVEN], 4, f"{EVEN}, but the course's tests have 3, 5 or 7.", False),
+        ([TWICE, "crashes"], 4, "duplicate messages, which the course's tests do not have.", False),
+        ([SLOW], 4, "a slow goroutine. This can cost you points in the course's tests.", True),
+        ([], 3, "no fault is needed. This can cost you points in the course's tests.", True),
         (
             ["crashes", "{servers} servers"],
             7,
-            "It can cost you points: it needs no more than crashes and 7 servers.",
+            "crashes and 7 servers. This can cost you points in the course's tests.",
             True,
         ),
     ],

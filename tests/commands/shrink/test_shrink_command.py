@@ -40,7 +40,7 @@ def raftkit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Raftkit:
 def test_a_failure_becomes_a_small_suite_that_fails_in_the_same_way(raftkit: Raftkit) -> None:
     """Found by its run's name, written here, repeated by the command that the file names, passed by who is sound."""
     assert raftkit("test", "TestPersist12C", "--impl", "mine.py", "--seed", "1", "-j", "1").returncode == 1
-    command = re.search(r"smaller +raftkit (.*)", raftkit("why").stdout)
+    command = re.search(r"shrink +raftkit (.*)", raftkit("why").stdout)
     assert command is not None
     done = raftkit(*command[1].split(), "-j", "1", "--for", "10m")
 
@@ -130,7 +130,7 @@ def test_what_is_known_when_time_is_up_or_somebody_wants_an_end_is_written(
     arguments = ["--test", "TestPersist12C", "--impl", "mine.py", "--seed", "1", "-j", "1"]
     done = raftkit("shrink", *arguments, "--for", "1ms", "-o", "late.yaml")
     assert done.returncode == 0
-    assert "the time is over; to search longer, add --for 10m)" in done.stdout
+    assert "out of time; to search longer, add --for 10m)" in done.stdout
     assert raftkit("test", "late.yaml", "--impl", "mine.py", "--seed", "1").returncode == 1
 
     command = [sys.executable, "-P", "-m", "raftkit", "shrink", *arguments, "-o", "cut.yaml"]
@@ -152,7 +152,7 @@ def test_what_is_known_when_time_is_up_or_somebody_wants_an_end_is_written(
         (("--test", "TestPersist12C", "--impl", "mine.py"), "--test and --seed work only together"),
         (("last", "--test", "TestPersist12C", "--seed", "1"), "use only one of RUN and --test"),
         (("--test", "TestPersist12C", "--seed", "1", "-o", "nowhere/x.yaml"), "cannot be written"),
-        ((), "there are no runs in"),
+        ((), "there are no sessions in"),
     ],
 )
 def test_what_cannot_be_shrunk_is_refused(raftkit: Raftkit, arguments: tuple[str, ...], says: str) -> None:

@@ -173,8 +173,8 @@ def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(progress):
     text = "\n".join(line for line, _ in summary_lines(progress))
     assert "\n1 defect\nBroken: it broke at 103\n" in text
     assert "repeat   raftkit test Test0 --impl v0.py --seed 103" in text
-    assert "the failure rate is 10 %, between 0.25 % and 45 % at 95 % confidence" in text
-    assert (text.count("1 failed"), text.count("10 %"), text.count("45 %")) == (1, 1, 1)
+    assert "the failure rate is 10% (95% confidence interval: 0.25% to 45%)" in text
+    assert (text.count("1 failed"), text.count("10%"), text.count("45%")) == (1, 1, 1)
     assert "30 runs left; to continue: raftkit stress --resume" in text
 
 
@@ -212,7 +212,7 @@ def test_a_narrow_screen_gets_no_broken_rows(progress):
     )
     assert "mean virtual s" in wide
     assert "mean virtual s" not in narrow
-    assert "10 %  (0.25 % to 45 %)" in narrow
+    assert "10%  (0.25% to 45%)" in narrow
     before_the_end = narrow.partition("29 runs left")[0].split("\n")
     assert [line for line in before_the_end if len(line) > 60 and "raftkit " not in line] == []
 
@@ -248,8 +248,8 @@ def test_each_test_has_its_own_rate(progress):
     put(progress, *(entry(seed, Verdict.FAILED, "Test1") for seed in range(100, 108)))
     rates = [line.split() for line, _ in summary_lines(progress) if "%" in line]
     assert [" ".join([*row[:3], *row[-3:]]) for row in rates] == [
-        "Test0 8 0 below 31 %",
-        "Test1 8 8 above 69 %",
+        "Test0 8 0 below 31%",
+        "Test1 8 8 above 69%",
     ]
 
 

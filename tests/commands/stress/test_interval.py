@@ -50,17 +50,17 @@ def test_many_runs_cost_no_time_and_no_accuracy():
 
 def test_a_rate_has_two_digits_that_count():
     assert [percent(rate) for rate in (0.0, 1e-9, 0.00299, 0.0123, 0.1234, 0.9999, 1.0)] == [
-        "0 %", "0.0001 %", "0.3 %", "1.2 %", "12 %", "99.99 %", "100 %",
+        "0%", "0.0001%", "0.3%", "1.2%", "12%", "99.99%", "100%",
     ]  # fmt: skip
 
 
 def test_the_number_at_the_end():
-    assert sentence(binomial_interval(0, 1000)) == ("the failure rate is below 0.3 % at 95 % confidence")
+    assert sentence(binomial_interval(0, 1000)) == ("the failure rate is below 0.3%, with 95% confidence")
     assert sentence(binomial_interval(10, 100)) == (
-        "the failure rate is 10 %, between 4.9 % and 18 % at 95 % confidence"
+        "the failure rate is 10% (95% confidence interval: 4.9% to 18%)"
     )
-    assert sentence(binomial_interval(20, 20)) == "the failure rate is above 86 % at 95 % confidence"
-    assert sentence(binomial_interval(0, 0)) == "no run could be judged, so the failure rate is unknown"
+    assert sentence(binomial_interval(20, 20)) == "the failure rate is above 86%, with 95% confidence"
+    assert sentence(binomial_interval(0, 0)) == "no run passed or failed, so the failure rate is unknown"
 
 
 def test_a_test_that_ran_once_has_no_rate() -> None:

@@ -20,7 +20,7 @@ def test_a_clean_run_ends_with_a_bound_on_the_rate(lab, raftkit):
     lab()
     done = raftkit("stress", "2A.yaml", "-n", "20", "-j", "2", "-o", "out", "--json", "o.json")
     assert (done.returncode, done.stderr) == (0, "")
-    assert "\nfor each test, the failure rate is below 14 % at 95 % confidence" in done.stdout
+    assert "\nfor each test, the failure rate is below 14%, with 95% confidence" in done.stdout
     assert "PASS  40 runs  raft.py" in done.stdout
     assert len(lines(Path("out"))) == 40
     report = json.loads(Path("o.json").read_text())
@@ -42,7 +42,7 @@ def test_failures_are_grouped_and_kept_and_repeatable(lab, raftkit):
     )
     done = raftkit("stress", "2A.yaml", "--seeds", "1..10", "-j", "2", "-o", "out", "--json", "o.json")
     assert done.returncode == 1
-    for rate in ("20 runs, 7 failed", "TestFirst2A +10 +6 .* 60 %", "TestSecond2A +10 +1 .* 10 %"):
+    for rate in ("20 runs, 7 failed", "TestFirst2A +10 +6 .* 60%", "TestSecond2A +10 +1 .* 10%"):
         assert re.search(rate, done.stdout)
     report = json.loads(Path("o.json").read_text())
     assert report["not_judged"] == []
@@ -61,7 +61,7 @@ def test_what_is_inconclusive_is_counted_apart(lab, raftkit):
     lab("return {'verdict': Verdict.VACUOUS} if request.seed % 2 else None")
     done = raftkit("stress", "2A.yaml", "-n", "2", "-j", "1", "-o", "out")
     assert done.returncode == 3
-    assert "vacuous: no check failed, but the situation that the test is about never happened" in done.stdout
+    assert "vacuous: no check failed, but the situation under test never occurred" in done.stdout
     assert "INCONCLUSIVE" in done.stdout
 
 

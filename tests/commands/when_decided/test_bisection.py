@@ -69,7 +69,7 @@ def decided(first: int, few: int, last: int, many: int, text: str = "S1 saves") 
 @pytest.mark.parametrize(
     ("result", "begin"),
     [
-        (decided(1, 20, 1, 20), "This failure does not depend on luck: 20 of 20 runs"),
+        (decided(1, 20, 1, 20), "This failure does not depend on chance: 20 of 20 runs"),
         (decided(1, 17, 1, 17), "The failure was likely from the start: 17 of 20 runs"),
         (
             decided(50, 1, 51, 19),

@@ -46,7 +46,7 @@ def _junit_outcome(element: Element) -> Outcome:
     message = element.get("message", "")
     if element.tag != "skipped" or message.startswith("not run"):
         return JUNIT_TAGS[element.tag]
-    return Outcome.EXCUSED if message.startswith("slow places") else Outcome.NOT_APPLICABLE
+    return Outcome.EXCUSED if message.startswith("injected pauses") else Outcome.NOT_APPLICABLE
 
 
 def json_runs(report: dict[str, Any]) -> Outcomes:

@@ -214,7 +214,7 @@ def test_logs_shows_the_stored_trace_if_it_cannot_repeat_the_run(tmp_path: Path)
     write_lab(tmp_path, THREE_LINES, RAFT.replace("        votes = 1\n", "        votes = 0\n"))
     texts, notes = show_logs(tmp_path, "last", "--log-level", "info")
     assert texts == ["warning"]
-    assert "now gives another run" in notes
+    assert "now gives a different run" in notes
 
 
 @pytest.mark.slow

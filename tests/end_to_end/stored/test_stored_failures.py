@@ -127,4 +127,4 @@ def test_the_script_beside_a_failure_runs_its_command_where_it_ran(lab: Path) ->
 def test_the_moment_of_an_old_failure_is_searched(said: Command) -> None:
     """By the schedule of that time."""
     told = said("replay", "last/TestCalm-13", "--when-decided", "-j", "1")
-    assert "This failure does not depend on luck: 20 of 20 runs" in told
+    assert "This failure does not depend on chance: 20 of 20 runs" in told

@@ -53,7 +53,7 @@ def test_a_delay_is_a_hint_with_an_excerpt_but_no_headline_and_no_wrong_step(tmp
         False,
         "",
     )
-    assert "wrong step" not in failure_text(record)
+    assert "violation" not in failure_text(record)
 
 
 @pytest.mark.parametrize(("test", "is_shown"), [("2B::TestBasicAgree2B", True), ("TestAgree", False)])

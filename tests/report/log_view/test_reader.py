@@ -55,8 +55,8 @@ def test_unknown_fields_and_unknown_events_are_tolerated() -> None:
         pytest.param(BEGAN + b"hello\n", "t.jsonl:2: this is not an event", id="not-json"),
         pytest.param(b'{"tests": []}\n', "t.jsonl:1: this is not an event", id="other-json"),
         pytest.param(b"[1]\n", "t.jsonl:1: this is not an event", id="no-object"),
-        pytest.param(b"\x1f\x8b\x08\x00\x00\n", "t.jsonl:1: this is not a trace, but binary data", id="gzip"),
-        pytest.param(b"\x7fELF\x00\x01" * 50, "t.jsonl:1: this is not a trace, but binary data", id="binary"),
+        pytest.param(b"\x1f\x8b\x08\x00\x00\n", "t.jsonl:1: this is binary data, not a trace", id="gzip"),
+        pytest.param(b"\x7fELF\x00\x01" * 50, "t.jsonl:1: this is binary data, not a trace", id="binary"),
         pytest.param(b"[" * 200_000 + b"\n", "t.jsonl:1: this is not an event", id="deep"),
         pytest.param(
             b'{"event":"logged","at_ns":1,"server":0,"topic":"A","text":"","fields":' + b'{"a":' * 90_000 + b"\n",

@@ -81,8 +81,8 @@ def test_a_run_goes_by_many_names(name: str, run: str, case: str) -> None:
     ("name", "says"),
     [
         ("2026", "3 runs begin with '2026'"),
-        ("nope", "there is no run and no file 'nope'"),
-        ("", "there is no run and no file ''"),
+        ("nope", "there is no session or file named 'nope'"),
+        ("", "there is no session or file named ''"),
         (f"{NEW}/TestZ", "has no trace of TestZ: it has traces of TestA2A-7"),
         ("last", "has no failure to show: it passed"),
         ("nope.jsonl", "there is no such file"),
@@ -106,7 +106,7 @@ def test_after_a_pass_the_advice_is_to_name_a_test() -> None:
 def test_a_file_is_no_run_and_nobody_says_that_it_is_not_there(file: str, advice: str) -> None:
     """Somebody wants to shrink a suite, or to replay the trace that a failure names."""
     Path(file).touch()
-    with pytest.raises(RaftkitError, match=f"{file} is a file, not a run") as caught:
+    with pytest.raises(RaftkitError, match=f"{file} is a file, not a run folder") as caught:
         find_run(file)
     assert re.search(advice, str(caught.value))
 
@@ -167,7 +167,7 @@ def test_a_stress_run_counts_what_it_does_not_list(raftkit, runs: Path) -> None:
     assert line.split()[3:5] == ["FAIL", "48/60"]
     assert line.endswith("TestA2A-7: term 2 has 2 leaders (and 11 more)")
     assert said[2] == "verdict  FAIL  48 of 60 passed"
-    assert "listed   2 of these runs: those whose files were kept" in said
+    assert "listed   2 of these runs (only those whose files were kept)" in said
     assert (
         "      repeat     raftkit test TestB2A --seed 7"
         in raftkit("runs", "show", f"{folder.name}/TestB2A").out
@@ -185,7 +185,7 @@ def make_hunt(tests: list[dict[str, Any]], verdict: str, *reasons: str) -> str:
 @pytest.mark.parametrize(
     ("verdict", "reasons", "first", "checked"),
     [
-        ("passed", (), "1/1 3.5 1", "no finding"),
+        ("passed", (), "1/1 3.5 1", "no findings"),
         ("passed", ("too few votes (raft.go:8)",), "finding: too few votes (raft.go:8)", "1 finding"),
         ("passed", ("too few votes", "a\x1b[2J"), "finding: too few votes (and 1 more)", "2 findings"),
         ("failed", ("too few votes",), "TestA2A-7: term 2 has 2 leaders; 1 finding", "1 finding"),
@@ -197,8 +197,8 @@ def test_a_hunt_is_shown_with_its_findings(raftkit, verdict, reasons, first, che
     shown = raftkit("runs", "show", name).out.splitlines()
 
     assert (row[3], " ".join(row).endswith(first)) == (verdict[:4].upper(), True)
-    assert f"checked  {checked} in 8 further runs" in shown
-    head = "FINDING     TestD2A  seed 7 with slow places  in 7 of 8 checked runs"
+    assert f"checked  {checked} in 8 extra runs" in shown
+    head = "FINDING     TestD2A  seed 7 with injected pauses  in 7 of 8 checked runs"
     assert shown.count(head) == shown.count("      repeat     raftkit test TestD2A --seed 7") == len(reasons)
     assert all(line.isprintable() for line in shown)
 
@@ -322,12 +322,12 @@ def test_a_run_is_shown_with_its_failures(raftkit) -> None:
         "FAILED      TestA2A  seed 7  0.0 s virtual",
         "    failed: term 2 has 2 leaders",
         "      repeat     raftkit test TestA2A --seed 7",
-        "      smaller    raftkit shrink r2bhp",
-        f"      trace      .raftkit/runs/{NEW}/TestA2A-7/trace.jsonl   picture: raftkit timeline r2bhp",
+        "      shrink     raftkit shrink r2bhp",
+        f"      trace      .raftkit/runs/{NEW}/TestA2A-7/trace.jsonl   to view: raftkit timeline r2bhp",
     ]
     (Path(".raftkit/runs") / NEW / "TestA2A-7/report.html").touch()
     assert raftkit("runs", "show", NEW).out.endswith(
-        "trace.jsonl   picture: report.html in the same folder\n"
+        "trace.jsonl   timeline: report.html in the same folder\n"
     )
     assert "TestC2A" in raftkit("runs", "show").out, "the last one"
 

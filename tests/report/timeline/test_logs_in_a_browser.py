@@ -52,7 +52,7 @@ def test_it_opens_with_the_source_and_the_logs_at_the_wrong_step(open_page, tmp_
         "[]",
         "</script><img",
     ]
-    assert "after the wrong step" in page.inner_text("#logs-time")
+    assert "after the first violation" in page.inner_text("#logs-time")
     assert row(page, 0) == "term match index 1 2 3"
     assert row(page, 1) == "S0 leader 1 1 1 2"
     assert row(page, 2) == "S1 follower 0 → 1 2 1 1"
@@ -66,14 +66,14 @@ def test_the_reader_picks_the_moment(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES))
     page.keyboard.press("[")
     assert row(page, 2).endswith(" 0 2 1 1")
-    assert "after the wrong step" not in page.inner_text("#logs-time")
+    assert "after the first violation" not in page.inner_text("#logs-time")
     page.click("#zoom-all")
     page.click("#plot", position={"x": page.evaluate("timeline.scene().layout.x(520e6)"), "y": 10})
     assert row(page, 2) == "S1 crashed 2"
     page.click("#logs-next")
     assert row(page, 2) == "S1 follower 1 2"
     page.click("#logs-cause")
-    assert "after the wrong step" in page.inner_text("#logs-time")
+    assert "after the first violation" in page.inner_text("#logs-time")
 
 
 @pytest.mark.nightly
@@ -86,7 +86,7 @@ def test_a_hint_is_not_called_a_wrong_step(open_page, tmp_path):
     )
     page = open_page(tmp_path / "page.html")
     assert page.inner_text("#logs-cause") == "Hint"
-    assert "wrong step" not in page.inner_text("body").lower()
+    assert "violation" not in page.inner_text("body").lower()
 
 
 @pytest.mark.nightly
@@ -156,7 +156,7 @@ def test_a_step_with_too_early_a_line_stands_at_its_time(open_page, tmp_path):
         True,
         False,
     ]
-    assert "after the wrong step" in page.inner_text("#logs-time")
+    assert "after the first violation" in page.inner_text("#logs-time")
     assert row(page, 2).startswith("S1 follower 1 ")
     assert "servers: 4" in page.inner_text("#answer")
     assert page.evaluate("timeline.model.sentence(0)").startswith("TestX3C begins")

@@ -295,7 +295,7 @@ def test_what_cannot_be_continued_is_refused_with_the_command_that_can(batch):
     text = batch.source.read_text()
     batch.source.write_text(f"{text}\n")
     try:
-        assert f"{batch.source.name} changed since that run began" in batch.resume("out", 4)
+        assert f"{batch.source.name} changed since that session began" in batch.resume("out", 4)
     finally:
         batch.source.write_text(text)
 

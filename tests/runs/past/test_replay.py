@@ -80,7 +80,7 @@ def test_a_mended_implementation_is_told_by_what_it_does_now(raftkit: Raftkit) -
     assert (output.returncode, output.stderr) == (1, "")
     assert output.stdout.startswith("PASSES NOW  TestReElection2A passes with seed 1\n")
     assert output.stdout.endswith(
-        "next, other seeds: raftkit stress TestReElection2A --impl two_leaders.py\n"
+        "next, try other seeds: raftkit stress TestReElection2A --impl two_leaders.py\n"
     )
     assert "note: two_leaders.py has changed since the failure\n" in output.stdout
     assert "    now: passed\n" in output.stdout
@@ -257,8 +257,8 @@ def test_a_failure_that_was_sent_says_how_to_repeat_it(raftkit: Raftkit, tmp_pat
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        (["replay"], "there are no runs in"),
-        (["replay", "nosuch"], "there are no runs in"),
+        (["replay"], "there are no sessions in"),
+        (["replay", "nosuch"], "there are no sessions in"),
         (["diff", "nosuch.jsonl", "nosuch.jsonl"], "nosuch.jsonl: there is no such file"),
     ],
 )

@@ -49,11 +49,11 @@ function reason({ result }) {
     ...part("what was seen", answer?.seen && el("p", {}, visible(answer.seen))),
     ...part(answer?.label === "seen" ? "what was seen" : answer?.label === "hint" ? "hint" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
     ...part("hint", answer?.hint && el("p", {}, visible(answer.hint))),
-    ...part("witness", failure?.witness && el("p", {}, visible(failure.witness))),
+    ...part("evidence", failure?.witness && el("p", {}, visible(failure.witness))),
     ...source(result),
     ...part("where threads wait", result.service?.waits.length ? el("pre", { class: "code" }, result.service.waits.map((line) => visible(line)).join("\n")) : undefined),
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
-    ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
+    ...part("when the failure became likely", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
     ...part("crash", failure?.crash && el("p", {}, visible(failure.crash))),
     ...part("pause", failure?.pause && el("p", {}, visible(failure.pause.text))),
@@ -78,7 +78,7 @@ function source(result) {
 
 /** Another mistake of the run. @param {import("./load.js").Finding} found */
 function finding(found) {
-  return part("finding, not known to lead to this failure", el("div", {},
+  return part("finding, possibly unrelated to this failure", el("div", {},
     el("p", {}, visible(found.text)), el("p", { class: "code" }, visible(found.code)), sourceTable(found.source),
     found.advice ? el("p", {}, visible(`Try: ${found.advice}`)) : null));
 }
@@ -169,7 +169,7 @@ function innerStep(app, servers) {
   return [el("li", {}, el("button", { type: "button", class: "row wrong", onclick: () => app.showCause() },
     drawn,
     el("span", { class: "time" }, micros(at)),
-    el("span", { class: "text" }, `a step inside ${nameOf(server)} `, wrongHere())))];
+    el("span", { class: "text" }, `code running on ${nameOf(server)} `, wrongHere())))];
 }
 
 /** What a copy of a server answered after the run: the timeline does not have it. @param {App} app @param {number[]} servers */
@@ -186,7 +186,7 @@ function copyStep({ result }, servers) {
 }
 
 function wrongHere() {
-  return el("strong", {}, "← it went wrong here");
+  return el("strong", {}, "← first violation");
 }
 
 /** Goes to an event in the logs and the timeline. @param {App} app @param {number} event @param {Arrow | undefined} arrow */

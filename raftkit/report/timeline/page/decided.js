@@ -18,7 +18,7 @@ export function decidedSection(app) {
     return el("li", {}, el("button", { type: "button", onclick: () => app.select(event) }, time, el("span", {}, visible(text))));
   });
   return el("section", { id: "decided" },
-    el("h3", {}, "when it was decided"),
+    el("h3", {}, "when the failure became likely"),
     el("ol", { class: "around" }, ...items),
     el("p", {}, visible(decided.note)));
 }

@@ -24,7 +24,7 @@ export function drawPauses(scene) {
       ink.globalAlpha = 1;
       if (span.event + 1 !== pause?.trace_line) continue;
       drawBracket(scene, left, width, top);
-      drawLabel(scene, pause.lines.length ? `held at ${pause.lines[0]}` : "held", server, left, top);
+      drawLabel(scene, pause.lines.length ? `paused at ${pause.lines[0]}` : "paused", server, left, top);
     }
   }
 }

@@ -15,7 +15,7 @@ const KEYS = [
   { keys: ["n", "j"], label: "n", help: "next event", act: (app) => app.step(1) },
   { keys: ["p", "k"], label: "p", help: "previous event", act: (app) => app.step(-1) },
   { keys: ["m"], label: "m", help: "follow the message: sent, delivered, replied, answered", act: (app) => app.follow() },
-  { keys: ["]", "."], label: "]", help: "next change of a server’s log or fields, if the run was examined", act: (app) => app.logs?.step(1) },
+  { keys: ["]", "."], label: "]", help: "next change of a server’s log or fields, if the run was instrumented", act: (app) => app.logs?.step(1) },
   { keys: ["[", ","], label: "[", help: "previous change", act: (app) => app.logs?.step(-1) },
   { keys: ["f"], label: "f", help: "jump to the failure", act: (app) => byId("to-failure").click() },
   { keys: ["c"], label: "c", help: "show only events that could have influenced the failure, or all events again", act: (app) => app.showPastOnly(!app.past.isOn) },
@@ -28,7 +28,7 @@ const KEYS = [
   { keys: ["0"], label: "0", help: "the whole run", act: showAll },
   { keys: ["Home"], label: "Home", help: "the beginning", act: (app) => toEnd(app, -1) },
   { keys: ["End"], label: "End", help: "the end", act: (app) => toEnd(app, 1) },
-  { keys: ["/"], label: "/", help: "search; Enter: next hit, Shift+Enter: previous hit", act: () => byId("search").focus() },
+  { keys: ["/"], label: "/", help: "search; Enter: next match, Shift+Enter: previous match", act: () => byId("search").focus() },
   { keys: ["?"], label: "?", help: "this help", act: () => byId("help-button").click() },
 ];
 

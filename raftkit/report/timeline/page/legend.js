@@ -17,7 +17,7 @@ export function setUpLegend(app) {
   const faults = [
     spans.cut.some((list) => list.length) ? "disconnected" : "",
     spans.down.some((list) => list.length > 1) ? "crashed" : "",
-    spans.held.some((list) => list.length) ? "held" : "",
+    spans.held.some((list) => list.length) ? "paused" : "",
   ].filter(Boolean);
   const swatches = [...ROLES, ...faults].map((name) => item(el("i", { class: `swatch ${name}` }), name));
   const lines = methods.list.slice(0, MOST_METHODS).map((name, number) => {

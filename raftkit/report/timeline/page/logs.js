@@ -107,7 +107,7 @@ export class Logs {
     const at = stepAt ?? Math.max(selected < 0 ? model.end : model.at[selected], this.times[this.count - 1] ?? 0);
     byId("logs-time").replaceChildren(
       el("b", {}, moment(at)),
-      isWrongStep ? el("strong", {}, this.app.result.answer?.label === "hint" ? "at the hint" : "after the wrong step") : "",
+      isWrongStep ? el("strong", {}, this.app.result.answer?.label === "hint" ? "at the time of the hint" : "after the first violation") : "",
       selected < 0 ? "at the end of the run" : change ? `S${change.server} changes; the last event: ${model.sentence(selected)}` : `${stepAt === null ? "" : "the last event before it: "}${model.sentence(selected)}`);
     this.slider.value = String(this.count);
     this.slider.setAttribute("aria-valuetext", moment(at));

@@ -14,7 +14,7 @@ import { duration, micros, moment, visible, visibleLines } from "./text.js";
 const AROUND = 5;
 const HINT = "You see the whole run. Click an event, or press n for the first one. The wheel zooms, / searches, ? shows all keys.";
 const STAGES = /** @type {Record<string, string>} */ ({
-  rpc_sent: "sent", rpc_delivered: "arrives", rpc_replied: "reply leaves", rpc_delayed: "held back", rpc_duplicated: "duplicated",
+  rpc_sent: "sent", rpc_delivered: "arrives", rpc_replied: "reply leaves", rpc_delayed: "delayed", rpc_duplicated: "duplicated",
   rpc_dropped: "lost", rpc_answered: "answered", rpc_failed: "failed",
 });
 
@@ -80,7 +80,7 @@ function servers({ model, states, selected }) {
     el("thead", {}, el("tr", {}, ...heads.map((head) => el("th", { scope: "col" }, head)))),
     el("tbody", {}, ...rows));
   const log = states[own]?.tail.length
-    ? el("p", { class: "tail" }, el("b", {}, `the last entries that S${own} has shown: `), logText(states[own]))
+    ? el("p", { class: "tail" }, el("b", {}, `the last known entries of S${own}: `), logText(states[own]))
     : null;
   const uses = [...new Set(states.map((state) => state.members).filter(Boolean))].map((members) => {
     const users = states.flatMap((state, server) => (state.members === members ? [`S${server}`] : []));

@@ -46,7 +46,7 @@ function row(label, text) {
 
 /** What was tried after the run. @param {import("./load.js").CopyReply} reply */
 export function copyText({ server, text }) {
-  return `tried with a copy of S${server}: ${visible(text)}`;
+  return `tested on a clone of S${server}: ${visible(text)}`;
 }
 
 /** Dims the rest. @param {App} app */

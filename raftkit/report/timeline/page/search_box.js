@@ -27,8 +27,8 @@ export function setUpSearch(app) {
     const position = lowerBound(hits, app.selected);
     const isHit = hits[position] === app.selected;
     if (!query) output.textContent = "";
-    else if (!hits.length) output.textContent = "no hits";
-    else output.textContent = isHit ? `${position + 1} of ${hits.length.toLocaleString("en")}` : plural(hits.length, "hit");
+    else if (!hits.length) output.textContent = "no results";
+    else output.textContent = isHit ? `${position + 1} of ${hits.length.toLocaleString("en")}` : plural(hits.length, "result");
   };
   const go = (/** @type {1 | -1} */ direction) => {
     find();

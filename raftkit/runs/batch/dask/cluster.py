@@ -153,9 +153,7 @@ class DaskCluster:
             error = future.exception()
             if isinstance(error, KilledWorker):
                 return None
-            raise ClusterError(
-                f"a worker of {self.address} could not do its work: {type(error).__name__}: {error}"
-            )
+            raise ClusterError(f"a worker of {self.address} failed: {type(error).__name__}: {error}")
         raise self._lost_scheduler()
 
     # --- the scheduler and its workers ---

@@ -88,7 +88,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
         raise ClusterError(f"a worker reported {len(chunk.outcomes)} runs instead of {len(tasks)}")
     for task, encoded in zip(tasks, chunk.outcomes, strict=True):
         if (encoded.result is None) != (task.test is None or bool(encoded.refused)):
-            raise ClusterError(f"a worker's answer about {task.implementation} does not fit the request")
+            raise ClusterError(f"a worker's answer about {task.implementation} does not match the request")
         yield TaskOutcome(
             task=task,
             result=None if encoded.result is None else _receive_run(task, encoded.result, encoded.files),
@@ -104,7 +104,7 @@ def _receive_run(task: RunTask, encoded: bytes, packed: dict[str, bytes]) -> Res
     if result.seed != task.seed:
         raise ClusterError(f"a worker reported seed {result.seed} instead of seed {task.seed}")
     if not all(map(_RUN_FILE.fullmatch, packed)):
-        raise ClusterError("a worker sent a file that is no part of a run")
+        raise ClusterError("a worker sent a file that does not belong to a run")
     files = {name: _unpacked(data) for name, data in packed.items()}
     if TRACE_FILE in files and result.trace_digest not in ("", hashlib.sha256(files[TRACE_FILE]).hexdigest()):
         raise ClusterError(

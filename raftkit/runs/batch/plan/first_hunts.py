@@ -77,11 +77,11 @@ class FirstHuntFollowUps:
         if not (is_due and schedules.CRASHES_AFTER_SAVES.is_in(self.mode.schedule)):
             return
         if not first.has_passed:
-            yield NoCrashRun("the seed that they follow has not passed")
+            yield NoCrashRun("these runs need a seed that passed first")
             return
         if "Snapshot" in self.test and not first.has_snapshots:
             # Until 2020, each lab had its own name for that method.
-            yield NoCrashRun(f"{self.test} has called no method Snapshot of Raft")
+            yield NoCrashRun(f"{self.test} never called Raft's Snapshot method")
         # All tests lead to the same run there, so each draws another seed for it.
         seed = Random(f"{self.seed}/{self.test}/crashes").randrange(DRAWN_BOUND)
         yield CrashRun(seed, takes_snapshots=first.has_snapshots)

@@ -179,6 +179,6 @@ class HuntFollowUps:
     def _crash_runs(self) -> Iterator[CrashRun | NoCrashRun]:
         if "Snapshot" in self.test and not self.earlier.has_snapshots:
             # Until 2020, each lab had its own name for that method.
-            yield NoCrashRun(f"{self.test} has called no method Snapshot of Raft")
+            yield NoCrashRun(f"{self.test} never called Raft's Snapshot method")
         seed = Random(f"{self.seed}/crashes").randrange(DRAWN_BOUND)
         yield CrashRun(seed, takes_snapshots=self.earlier.has_snapshots)

@@ -43,8 +43,8 @@ def reopen(command: str, options: BatchOptions, stack: ExitStack) -> tuple[Path,
     allowed = {*FOLLOWED.split(), *_unchanged_options(options, spec)}
     if refused := [*tests, *(option for option in options.given if option not in allowed)]:
         raise typer.BadParameter(
-            "a continued run keeps its tests, seeds and options, so that all its results mean the same. Leave out "
-            f"{' and '.join(refused)}, or begin a new run. To continue, run: {resume_command(folder, spec)}",
+            "a resumed session keeps its tests, seeds and options, so that its results stay comparable. Leave out "
+            f"{' and '.join(refused)}, or start a new session. To continue, run: {resume_command(folder, spec)}",
             param_hint="--resume",
         )
     seeds = spec.seeds
@@ -52,11 +52,11 @@ def reopen(command: str, options: BatchOptions, stack: ExitStack) -> tuple[Path,
         if seeds.listed:
             option = "-n" if options.runs else "--loop"
             raise typer.BadParameter(
-                f"that run has a list of seeds, so {option} has no effect", param_hint=option
+                f"that session has a list of seeds, so {option} has no effect", param_hint=option
             )
         seeds = Seeds(first=seeds.first, count=options.runs)
     for note in use_recorded_go(spec.versions[0]):
-        raise BatchError(f"{note}\n  try: install that version, or begin a new run, without --resume")
+        raise BatchError(f"{note}\n  try: install that version, or start a new session, without --resume")
     _refuse_changed_code(spec)
     return folder, msgspec.structs.replace(
         spec, seeds=_with_recorded(seeds, folder), keep=options.keep or spec.keep
@@ -71,7 +71,7 @@ def _with_recorded(seeds: Seeds, folder: Path) -> Seeds:
     begun = max((entry.seed - seeds.first + 1 for entry in entries), default=0)
     if begun <= seeds.count:
         return seeds
-    say([(f"note: this run has results of {begun:,} seeds already, and keeps all of them", "yellow")])
+    say([(f"note: this session has results for {begun:,} seeds already, and keeps all of them", "yellow")])
     return Seeds(first=seeds.first, count=begun)
 
 
@@ -118,8 +118,8 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
 def _refuse_changed_code(spec: BatchSpec) -> None:
     if changed := spec.versions[0].changed_files:
         raise BatchError(
-            f"{', '.join(changed)} changed since that run began, so the earlier results are about different code\n"
-            "  try: begin a new run, without --resume"
+            f"{', '.join(changed)} changed since that session began, so the earlier results are about "
+            "different code\n  try: start a new session, without --resume"
         )
 
 
@@ -133,10 +133,10 @@ def _find_batch(name: str, command: str) -> Path:
     folder = _find_run("" if name == LAST else name, is_gotest)
     spec = load_spec(folder)
     if len(spec.versions) > 1:
-        raise BatchError(f"{folder} has a comparison of two versions, which cannot be continued")
+        raise BatchError(f"{folder} holds a comparison of two versions, which cannot be resumed")
     if spec.command != command and not (spec.is_chaos and command == "stress"):
         raise BatchError(
-            f"{folder.name} is a run of raftkit {spec.command}\n  try: {resume_command(folder, spec)}"
+            f"{folder.name} is a session of raftkit {spec.command}\n  try: {resume_command(folder, spec)}"
         )
     return folder
 
@@ -148,17 +148,17 @@ def _find_run(name: str, is_gotest: bool) -> Path:
     own = [run for run in known if _is_gotest(run.path) == is_gotest]
     fitting = [run for run in known if run.id.startswith(name)] if name else own
     if name and len(fitting) > 1:
-        raise BatchError(f"several runs begin with {name!r}: {', '.join(run.id for run in fitting[:5])}")
+        raise BatchError(f"several sessions begin with {name!r}: {', '.join(run.id for run in fitting[:5])}")
     if not fitting:
         advice = (
-            f"to continue the last run: {resume_command(known[0].path.resolve(), load_spec(known[0].path))}"
+            f"to resume the last session: {resume_command(known[0].path.resolve(), load_spec(known[0].path))}"
             if known
-            else "`raftkit gotest` begins one"
+            else "`raftkit gotest` starts one"
             if is_gotest
-            else "`raftkit stress` or `raftkit chaos` begins one"
+            else "`raftkit stress` or `raftkit chaos` starts one"
         )
         kind = "gotest" if is_gotest else "stress"
-        raise BatchError(f"there is no {kind} run {name!r}".replace(" ''", "") + f"\n  try: {advice}")
+        raise BatchError(f"there is no {kind} session {name!r}".replace(" ''", "") + f"\n  try: {advice}")
     return fitting[0].path.resolve()
 
 

@@ -72,7 +72,7 @@ def name_of_raft(named: str | None, command: str) -> str:
 def only_for_rafts(command: str) -> RaftkitError:
     """Refuse a key/value service."""
     return RaftkitError(
-        f"raftkit {command} tests a Raft, and not a key/value service. For a service, use `raftkit stress kv`."
+        f"raftkit {command} tests a Raft, not a key/value service. For a service, use `raftkit stress kv`."
     )
 
 

@@ -20,9 +20,7 @@ class UnwritableFolder(BatchError):
 
     def __init__(self, folder: Path, error: OSError) -> None:
         self.reason = f"{relative_path(str(folder))} cannot be written: {error.strerror}"
-        super().__init__(
-            f"{self.reason}\n  try: add -o DIR with a folder for the results, in which raftkit can write"
-        )
+        super().__init__(f"{self.reason}\n  try: add -o DIR with a writable folder for the results")
 
 
 def run_folder(output: Path | None, seeds: Seeds) -> Path:

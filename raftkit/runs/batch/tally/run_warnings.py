@@ -7,7 +7,7 @@ from raftkit.runs.batch.record.journal import Entry
 
 MOST_WARNINGS = 20
 """A text may have the implementation's own words in it, so each of a million runs could have another."""
-TOO_MANY = f"there are more than {MOST_WARNINGS} different warnings, so the others are left out"
+TOO_MANY = f"there are more than {MOST_WARNINGS} different warnings, so the rest are omitted"
 _NUMBER = re.compile(r"(?<![\w:])\d+")
 """A server, a term or a time, but not the digits in ``TestBackup2B`` or in ``raft.py:88``."""
 

@@ -87,28 +87,28 @@ def _crossing(rising: Callable[[float], float], level: float) -> float:
 
 
 def percent(rate: float) -> str:
-    """A rate as people read it: two digits that count, ``0.3 %``, ``12 %``."""
+    """A rate as people read it: two digits that count, ``0.3%``, ``12%``."""
     value = 100.0 * rate
     if value >= 99.5:
-        return f"{value:.4g} %"
+        return f"{value:.4g}%"
     if value >= 10:
-        return f"{value:.0f} %"
+        return f"{value:.0f}%"
     if value >= 1:
-        return f"{value:.1f} %"
-    return f"{value:.2g} %" if value >= 0.0001 else "0 %" if value == 0 else "0.0001 %"
+        return f"{value:.1f}%"
+    return f"{value:.2g}%" if value >= 0.0001 else "0%" if value == 0 else "0.0001%"
 
 
 def sentence(found: Interval) -> str:
     """The rate that a batch ends with. Its last line has the counts.
 
-    ``the failure rate is below 0.3 % at 95 % confidence``
+    ``the failure rate is below 0.3%, with 95% confidence``
     """
     if not found.of:
-        return "no run could be judged, so the failure rate is unknown"
-    sure = f"at {100 * CONFIDENCE:.0f} % confidence"
+        return "no run passed or failed, so the failure rate is unknown"
+    sure = f"{100 * CONFIDENCE:.0f}% confidence"
     if found.failed == 0:
-        return f"the failure rate is below {percent(found.high)} {sure}"
+        return f"the failure rate is below {percent(found.high)}, with {sure}"
     if found.failed == found.of:
-        return f"the failure rate is above {percent(found.low)} {sure}"
-    interval = f"between {percent(found.low)} and {percent(found.high)}"
-    return f"the failure rate is {percent(found.rate)}, {interval} {sure}"
+        return f"the failure rate is above {percent(found.low)}, with {sure}"
+    interval = f"{percent(found.low)} to {percent(found.high)}"
+    return f"the failure rate is {percent(found.rate)} ({sure} interval: {interval})"

@@ -163,6 +163,6 @@ class JunitFile(ResultFile):
             return None  # most runs pass, and need no look at their folder
         record = self._progress.reported(entry)
         if record.trace:  # only some timelines are drawn in advance
-            picture = f"picture: raftkit timeline {record.argument}"
+            picture = f"to view: raftkit timeline {record.argument}"
             record = replace(record, trace=f"{record.trace}   {picture}")
         return junit_outcome(record)

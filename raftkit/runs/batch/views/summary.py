@@ -183,8 +183,8 @@ def _without_causes(defects: list[Defect]) -> list[str]:
         return []
     why = advised_commands(without_line[0]).get("why")
     return [
-        "these may all be one bug: raftkit was stopped before it found their lines",
-        *([f"to find a line: {why}"] if why else []),
+        "these failures may all be one bug: raftkit was interrupted before it found the faulty lines",
+        *([f"to find the faulty line: {why}"] if why else []),
     ]
 
 
@@ -327,7 +327,7 @@ def _defect_lines(
     rows = [("in", tests_of(group))] if detail.has_tests and has_other_tests else []
     rows += _also_rows(other_symptoms, width, detail)
     likely = dict.fromkeys(each.result.id for each in defect.likely)
-    rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_tests else []
+    rows += [("likely", f"the same cause in {', '.join(likely)}")] if likely and detail.has_tests else []
     drawn = drawn_in(progress.folder / first.folder) if kept is first else ""
     label, needs = needs_row(defect.shown.needs, drawn)
     lines = wrap(sanitize_line(needs), max(width - ROW_START, 20), max_lines=detail.prose, placeholder=" …")
@@ -372,20 +372,20 @@ def _inconclusive(progress: RunProgress) -> Iterator[str]:
         return
     if count.vacuous:
         runs = pluralize(count.vacuous, "run")
-        yield f"{runs} vacuous: no check failed, but the situation that the test is about never happened"
+        yield f"{runs} vacuous: no check failed, but the situation under test never occurred"
     if count.not_applicable:
         runs = pluralize(count.not_applicable, "run")
-        yield f"{runs} not applicable: the implementation's design avoids the situation that the test is about"
+        yield f"{runs} not applicable: the implementation's design avoids the situation under test"
     if count.errors:
         runs = pluralize(count.errors, "run")
-        yield f"{runs} ended with an error of raftkit or of the machine; such runs are not counted above"
+        yield f"{runs} ended with an error in raftkit or the machine (not counted above)"
 
 
 def _excused(progress: RunProgress) -> Iterator[str]:
     seeds = {name: each.excused_seeds for name, each in progress.tally.tests.items() if each.excused_seeds}
     if seeds:
         condition = progress.spec.mode.named_condition or Harshness.SLOW_PLACES
-        yield f"inconclusive, because {condition.words} can fail a correct lab in the same way:"
+        yield f"inconclusive, because a correct lab can also fail like this with {condition.words}:"
     for test, own in seeds.items():
         more = f" and {format_count(len(own) - LISTED_SEEDS)} more" if own[LISTED_SEEDS:] else ""
         listed = ", ".join(map(str, sorted(own)[:LISTED_SEEDS]))

@@ -51,8 +51,10 @@ def task(tmp_path: Path) -> RunTask:
         pytest.param(chunk_of(told(RESULT, b"junk")), "cannot be unpacked", id="junk"),
         pytest.param(chunk_of(told(RESULT, b"x", name="repeat.sh")), "no part of a run", id="another-file"),
         pytest.param(chunk_of(told(RESULT, zlib.compress(b"{}"))), "does not have the checksum", id="trace"),
-        pytest.param(chunk_of(EncodedOutcome()), "does not fit the request", id="no-run"),
-        pytest.param(chunk_of(told(RESULT, refused="no")), "does not fit the request", id="run-and-refused"),
+        pytest.param(chunk_of(EncodedOutcome()), "does not match the request", id="no-run"),
+        pytest.param(
+            chunk_of(told(RESULT, refused="no")), "does not match the request", id="run-and-refused"
+        ),
         pytest.param(chunk_of(trouble="no room"), "no room", id="trouble"),
     ],
 )

@@ -18,7 +18,7 @@ MOST_KINDS_AT_ONCE = 6
 """The same for the failures that are explained while a batch goes on. The others wait for its end."""
 LONGEST_SECONDS = 2 * LONG_EXAMINING_SECONDS
 """For what says little without its second run: a finding, a hang, or a tester's complaint about a service."""
-EXAMINING = "running failed tests again, to find their causes"
+EXAMINING = "rerunning failed tests to find the causes"
 """The live line meanwhile."""
 
 Run = TypeVar("Run")
