@@ -17,16 +17,13 @@ class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
 
 
 class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
-    """The first event, with the settings of the run. ``schedule`` is the version of raftkit's scheduler; a trace
-    without this field used version 1. The following fields appear only in some tests. ``deviations`` limits how many
-    times the seed may choose which thread runs next. ``clerks`` is the number of clients of a key/value service; their
-    machines are numbered after the servers. ``data_model`` says whether that service has an Append (``append``) or keys
-    with versions (``versions``). ``max_raft_state`` is the size of the Raft state at which the service should take a
-    snapshot. ``voters`` is the initial configuration in a test of membership changes. ``drawn`` lists the settings that
-    the seed has chosen for a test with ``draw``. ``groups`` has the name and size of each Raft group in a sharded lab,
-    in the order in which their servers are numbered. ``is_app`` says that an ``AppAdapter`` runs the servers: raftkit
-    then reads their state and applies their committed entries itself.
-    """
+    """The first event, with the run's settings. ``schedule`` is the simulator version (1 if absent). Only some tests
+    have the remaining fields. ``deviations`` limits how often the seed may choose the next thread. ``clerks`` counts
+    the clients of a key/value service; they are numbered after the servers. ``data_model`` is ``append`` or
+    ``versions`` (versioned keys). ``max_raft_state`` is the state size at which the service should take a snapshot.
+    ``voters`` is the initial configuration. ``drawn`` lists the random settings of a test with ``draw``. ``groups`` has
+    the name and size of each Raft group of a sharded lab, in server order. ``is_app`` means that an ``AppAdapter`` runs
+    the servers, so raftkit itself reads their state and applies their entries."""
 
     __test__ = False
     schema_version: int
@@ -48,7 +45,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):
-    """A step of the test begins. ``text`` says what it does."""
+    """A test step begins. ``text`` describes the step."""
 
     step: str
     line: int
@@ -56,17 +53,15 @@ class StepBegan(Event, frozen=True, tag="step_began"):
 
 
 class Warned(Event, frozen=True, tag="warned"):
-    """A warning, which does not change the verdict."""
+    """A warning. It does not change the verdict."""
 
     text: str
 
 
 class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True):
-    """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes of the
-    data that the server had saved before. The event has the field ``first_index`` only if the implementation declares
-    where its log begins. If ``has_files`` is true, the server keeps files of its own, and ``state_bytes`` includes
-    their size.
-    """
+    """A server's constructor returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes of its persisted data.
+    ``first_index`` appears only if the implementation declares where its log begins. With ``has_files``, the server
+    keeps its own files, and ``state_bytes`` includes them."""
 
     server: int
     incarnation: int
@@ -77,16 +72,14 @@ class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True
 
 
 class PartsDeclared(Event, frozen=True, tag="parts_declared"):
-    """Lists the optional features that the Raft supports, such as membership changes.
-
-    This event appears before the first step of a test that has the field `needs`.
-    """
+    """The optional features that the Raft supports, such as membership changes. Appears only in tests with ``needs``,
+    before the first step."""
 
     parts: OptionalParts
 
 
 class ServerCrashed(Event, frozen=True, tag="server_crashed", omit_defaults=True):
-    """A server crashed. It lost everything that it had not saved. With ``is_wiped``, it also lost its disk."""
+    """A server crashed and lost its unpersisted state. With ``is_wiped``, it also lost its disk."""
 
     server: int
     incarnation: int
@@ -100,21 +93,20 @@ class Connected(Event, frozen=True, tag="connected"):
 
 
 class Disconnected(Event, frozen=True, tag="disconnected"):
-    """A server was disconnected from the network. It continues to run."""
+    """A server was disconnected, but keeps running."""
 
     server: int
 
 
 class NetworkChanged(Event, frozen=True, tag="network_changed"):
-    """The settings of the network changed. The step ``network`` explains them."""
+    """The step ``network`` changed these settings."""
 
     unreliable: bool
     long_reordering: bool
 
 
 class FaultBegan(Event, frozen=True, tag="fault_began", omit_defaults=True):
-    """A fault begins. ``fault`` is its number, and ``line`` is its line in the suite. ``servers`` lists the servers
-    that the fault affects. ``links`` lists the links that it cuts. Each link goes from one server to another."""
+    """Fault number ``fault`` begins. It affects ``servers`` and cuts ``links``. Each link has one direction."""
 
     fault: int
     kind: str
@@ -125,23 +117,23 @@ class FaultBegan(Event, frozen=True, tag="fault_began", omit_defaults=True):
 
 
 class FaultBit(Event, frozen=True, tag="fault_bit"):
-    """A fault has its first effect, which ``text`` describes."""
+    """A fault takes effect for the first time. ``text`` says how."""
 
     fault: int
     text: str
 
 
 class FaultEnded(Event, frozen=True, tag="fault_ended"):
-    """A fault has ended. ``bites`` says how many times it had an effect."""
+    """A fault ended. ``bites`` counts how often it took effect."""
 
     fault: int
     bites: int
 
 
 class Held(Event, frozen=True, tag="held"):
-    """A thread of a server is held at a slow place until ``until_ns``. ``place`` numbers the places in the order in
-    which the server's process first came to them. ``operation`` says what the thread does there, such as ``lock``.
-    ``is_in_gap`` is true if it has just released a lock, or is about to start."""
+    """An injected pause stops a thread until ``until_ns``. ``place`` numbers the pause points in the order in which the
+    process first reached them. ``operation`` is what the thread does there, such as ``lock``. With ``is_in_gap``, the
+    thread has just released a lock or is about to start."""
 
     server: int
     place: int
@@ -151,7 +143,7 @@ class Held(Event, frozen=True, tag="held"):
 
 
 class RpcSent(Event, frozen=True, tag="rpc_sent"):
-    """A server sends a request to another server. ``method`` is the name of the handler that the request calls."""
+    """A server sends a request. ``method`` names the handler."""
 
     call: int
     source: int
@@ -162,8 +154,8 @@ class RpcSent(Event, frozen=True, tag="rpc_sent"):
 
 
 class RpcDelivered(Event, frozen=True, tag="rpc_delivered", omit_defaults=True):
-    """The request has arrived, and the handler starts. ``copy`` is true if the network has duplicated a request and
-    this is the copy, or if the caller was told that the call has failed."""
+    """The request arrives and the handler starts. ``copy`` is true for a duplicate, or if the caller was already told
+    that the call failed."""
 
     call: int
     source: int
@@ -173,7 +165,7 @@ class RpcDelivered(Event, frozen=True, tag="rpc_delivered", omit_defaults=True):
 
 
 class RpcReplied(Event, frozen=True, tag="rpc_replied", omit_defaults=True):
-    """The handler has returned. Its reply is sent, unless ``copy`` is true."""
+    """The handler returned. The reply is sent, unless ``copy`` is true."""
 
     call: int
     source: int
@@ -185,8 +177,8 @@ class RpcReplied(Event, frozen=True, tag="rpc_replied", omit_defaults=True):
 
 
 class RpcDelayed(Event, frozen=True, tag="rpc_delayed", omit_defaults=True):
-    """A message is late, and arrives at ``until_ns``. Later messages can arrive first. If a request is late,
-    ``held`` is ``request``. If a reply is late, there is no field ``held``. ``why`` is the reason for the delay."""
+    """A message is delayed until ``until_ns``, so later messages can overtake it. ``held`` is ``request`` for a
+    request, and absent for a reply."""
 
     call: int
     until_ns: int
@@ -195,7 +187,7 @@ class RpcDelayed(Event, frozen=True, tag="rpc_delayed", omit_defaults=True):
 
 
 class RpcDuplicated(Event, frozen=True, tag="rpc_duplicated"):
-    """A copy of the request will arrive at ``until_ns``. The handler runs again, but its second reply is not sent."""
+    """A duplicate request will arrive at ``until_ns``. The handler runs again, but its second reply is not sent."""
 
     call: int
     source: int
@@ -205,8 +197,7 @@ class RpcDuplicated(Event, frozen=True, tag="rpc_duplicated"):
 
 
 class RpcDropped(Event, frozen=True, tag="rpc_dropped"):
-    """The network lost a message. The field ``lost`` says which message: ``request`` or ``reply``. The field
-    ``why`` gives the reason."""
+    """The network lost a message. ``lost`` is ``request`` or ``reply``."""
 
     call: int
     source: int
@@ -226,7 +217,7 @@ class RpcAnswered(Event, frozen=True, tag="rpc_answered"):
 
 
 class RpcFailed(Event, frozen=True, tag="rpc_failed"):
-    """The caller learned that the call failed. The field ``why`` gives the reason."""
+    """The caller learned that the call failed."""
 
     call: int
     source: int
@@ -236,11 +227,9 @@ class RpcFailed(Event, frozen=True, tag="rpc_failed"):
 
 
 class Persisted(Event, frozen=True, tag="persisted", omit_defaults=True):
-    """A server saved its Raft state. If ``snapshot_bytes`` is null, the saved snapshot did not change. If the event has
-    an ``operation``, the server changed one of its own files instead, which ``file`` names. A write puts ``bytes``
-    bytes at ``offset``. A truncation sets the file's size to ``offset``. A rename has the previous name in
-    ``old_file``.
-    """
+    """A server persisted its Raft state. ``snapshot_bytes`` is null if the snapshot did not change. With ``operation``,
+    the server changed its own ``file`` instead: a write puts ``bytes`` bytes at ``offset``, a truncation sets the size
+    to ``offset``, and a rename has the previous name in ``old_file``."""
 
     server: int
     state_bytes: int
@@ -260,10 +249,8 @@ class FileSynced(Event, frozen=True, tag="file_synced"):
 
 
 class PowerLost(Event, frozen=True, tag="power_lost"):
-    """A server lost power before it had synced its ``files``.
-
-    ``lost`` counts the changes that were lost, and ``torn`` those that reached the disk only in part.
-    """
+    """A server lost power before it synced its ``files``. ``lost`` counts lost changes, and ``torn`` counts partly
+    written changes."""
 
     server: int
     lost: int
@@ -272,23 +259,20 @@ class PowerLost(Event, frozen=True, tag="power_lost"):
 
 
 class SaveFailed(Event, frozen=True, tag="save_failed"):
-    """A server tried to save, but got an error. The data on its disk did not change."""
+    """A server got an error when it tried to persist. Its disk is unchanged."""
 
     server: int
 
 
 class TimeoutDrawn(Event, frozen=True, tag="timeout_drawn"):
-    """A server asked for a random number, usually for its election timeout.
-
-    This event appears only in tests that have the field `timeouts`.
-    """
+    """A server asked for a random number, usually for its election timeout. Appears only in tests with ``timeouts``."""
 
     server: int
 
 
 class Started(Event, frozen=True, tag="started", omit_defaults=True):
-    """The test or a client gave a command to a server. ``accepted`` is true if the server is the leader and
-    accepted the command. In a lab's own test, ``operation`` is the clerk's call that the server was handling."""
+    """The test or a client gave a server a command. ``accepted`` is true if the server accepted it as leader. In a
+    lab's own test, ``operation`` is the clerk's call."""
 
     server: int
     command: Any
@@ -299,8 +283,7 @@ class Started(Event, frozen=True, tag="started", omit_defaults=True):
 
 
 class StateRead(Event, frozen=True, tag="state_read"):
-    """The test asked a server for its state. ``term`` is the server's term. ``leader`` is true if the server said
-    that it leads."""
+    """The test asked a server for its ``term`` and whether it is ``leader``."""
 
     server: int
     term: int
@@ -308,10 +291,7 @@ class StateRead(Event, frozen=True, tag="state_read"):
 
 
 class ChangeAsked(Event, frozen=True, tag="change_asked"):
-    """The test asks a server to change the membership to ``members``.
-
-    The server has just said that it is in ``term``.
-    """
+    """The test asks a server to change the membership to ``members``. The server has just reported ``term``."""
 
     server: int
     term: int
@@ -319,10 +299,7 @@ class ChangeAsked(Event, frozen=True, tag="change_asked"):
 
 
 class ChangeAnswered(Event, frozen=True, tag="change_answered"):
-    """A server has answered a request for a membership change.
-
-    ``accepted`` is true if the server has begun the change.
-    """
+    """A server answered a membership request. With ``accepted``, it began the change."""
 
     server: int
     members: Configuration
@@ -330,8 +307,8 @@ class ChangeAnswered(Event, frozen=True, tag="change_answered"):
 
 
 class MembersRead(Event, frozen=True, tag="members_read"):
-    """A server said which ``members`` it uses: ``voters``, ``learners``, and ``old_voters`` during a joint change.
-    The test asked at ``asked_ns``. ``is_new`` is true if the server used other members before."""
+    """A server reported its ``members``: ``voters``, ``learners`` and, during a joint change, ``old_voters``. The test
+    asked at ``asked_ns``. With ``is_new``, the members have changed."""
 
     server: int
     members: Configuration
@@ -340,16 +317,15 @@ class MembersRead(Event, frozen=True, tag="members_read"):
 
 
 class ReadBegan(Event, frozen=True, tag="read_began"):
-    """The test or a client calls ``read_index()`` of a server. ``read`` is the number of this read."""
+    """The test or a client calls ``read_index()``. ``read`` numbers the reads."""
 
     server: int
     read: int
 
 
 class ReadEnded(Event, frozen=True, tag="read_ended", omit_defaults=True):
-    """``read_index()`` has returned an ``index``, or null for a refusal. ``is_excused`` is true if the Raft has a
-    lease, and a clock has drifted by more than the lease allows, so that a stale read is not the Raft's fault.
-    """
+    """``read_index()`` returned an ``index``, or null for a refusal. With ``is_excused``, a clock drifted more than the
+    Raft's lease allows, so a stale read is not a violation."""
 
     server: int
     read: int
@@ -358,14 +334,14 @@ class ReadEnded(Event, frozen=True, tag="read_ended", omit_defaults=True):
 
 
 class TransferAsked(Event, frozen=True, tag="transfer_asked"):
-    """The test asks a server to transfer its leadership ``to`` another server."""
+    """The test asks a server to transfer leadership ``to`` another server."""
 
     server: int
     to: int
 
 
 class Applied(Event, frozen=True, tag="applied"):
-    """A server applied a ``command``: it gave the command to its service."""
+    """A server gave a ``command`` to its service."""
 
     server: int
     incarnation: int
@@ -374,8 +350,8 @@ class Applied(Event, frozen=True, tag="applied"):
 
 
 class SnapshotApplied(Event, frozen=True, tag="snapshot_applied"):
-    """A server's service got a snapshot from its Raft. The snapshot replaces the state of the service.
-    ``term`` or ``bytes`` is null if a Go lab's ApplyMsg has no field for it."""
+    """Raft gave its service a snapshot, which replaces the service's state. ``term`` or ``bytes`` is null if a Go lab's
+    ApplyMsg lacks that field."""
 
     server: int
     incarnation: int
@@ -385,8 +361,8 @@ class SnapshotApplied(Event, frozen=True, tag="snapshot_applied"):
 
 
 class AppliedAfterKill(Event, frozen=True, tag="applied_after_kill"):
-    """In a lab's own test, a killed Raft has still applied a command or a snapshot. ``is_replaced`` is true if its
-    server had started again by then."""
+    """In a lab's own test, a killed Raft applied a command or a snapshot. With ``is_replaced``, its server had already
+    restarted."""
 
     server: int
     incarnation: int
@@ -396,7 +372,7 @@ class AppliedAfterKill(Event, frozen=True, tag="applied_after_kill"):
 
 
 class SnapshotTaken(Event, frozen=True, tag="snapshot_taken"):
-    """A server's service made a snapshot and gave it to its Raft."""
+    """A service gave its Raft a new snapshot."""
 
     server: int
     index: int
@@ -404,7 +380,7 @@ class SnapshotTaken(Event, frozen=True, tag="snapshot_taken"):
 
 
 class Restored(Event, frozen=True, tag="restored"):
-    """After a restart, a server's service loaded the saved snapshot."""
+    """After a restart, a service loaded the persisted snapshot."""
 
     server: int
     incarnation: int
@@ -412,9 +388,8 @@ class Restored(Event, frozen=True, tag="restored"):
 
 
 class OperationCalled(Event, frozen=True, tag="operation_called"):
-    """A client of ``start_workload``, or a clerk, sends a request. ``kind`` is the operation, such as ``get``. For
-    ``compare_and_set``, the field ``expected`` is the value that the key must have before the operation.
-    If keys have versions, it is the version that a ``put`` names."""
+    """A client or clerk sends a request. ``kind`` is the operation, such as ``get``. ``expected`` is the value that
+    ``compare_and_set`` requires, or the version that a versioned ``put`` requires."""
 
     client: int
     operation: int
@@ -425,9 +400,8 @@ class OperationCalled(Event, frozen=True, tag="operation_called"):
 
 
 class OperationReturned(Event, frozen=True, tag="operation_returned"):
-    """A request has ended. If the client got an answer, ``outcome`` is ``ok``. If no server accepted the request,
-    ``outcome`` is ``fail``. If the client does not know what happened, ``outcome`` is ``info``.
-    If keys have versions, ``result`` is the error of a ``put``, or the value, version and error of a ``get``."""
+    """A request ended. ``outcome`` is ``ok`` (answered), ``fail`` (no server accepted it) or ``info`` (unknown). With
+    versioned keys, ``result`` is the error of a ``put``, or the value, version and error of a ``get``."""
 
     client: int
     operation: int
@@ -436,9 +410,9 @@ class OperationReturned(Event, frozen=True, tag="operation_returned"):
 
 
 class Logged(Event, frozen=True, tag="logged", omit_defaults=True):
-    """The implementation logged or printed a line. ``shown`` appears only if JSON changes how some of the ``fields``
-    read, as for a set or a dict whose keys are numbers. It has their texts. A record's level is usually
-    ``level`` in its ``fields``. If the implementation has a field of that name, too, then ``own_level`` has it."""
+    """The implementation logged or printed a line. ``shown`` has the original text of any ``fields`` that JSON alters,
+    such as sets. The log level is ``level`` in ``fields``, or ``own_level`` if the implementation uses that field name
+    itself."""
 
     server: int
     topic: str
@@ -449,9 +423,8 @@ class Logged(Event, frozen=True, tag="logged", omit_defaults=True):
 
 
 class LockOverCall(Event, frozen=True, tag="lock_over_call"):
-    """A thread held a lock while it waited for something, such as a reply. ``holder`` names this thread, and the
-    field ``over`` says what it waited for. Meanwhile, a second thread waited for the lock. ``waiter`` names the
-    second thread, and ``waited_ns`` says how many nanoseconds it waited."""
+    """Thread ``holder`` held a lock while it waited for ``over``, such as a reply. Thread ``waiter`` waited
+    ``waited_ns`` for that lock."""
 
     server: int
     lock: str
@@ -464,7 +437,7 @@ class LockOverCall(Event, frozen=True, tag="lock_over_call"):
 
 
 class Raised(Event, frozen=True, tag="raised"):
-    """The code of a server raised an exception. ``kind`` is the type of the exception."""
+    """A server raised an exception of type ``kind``."""
 
     server: int
     kind: str
@@ -472,8 +445,7 @@ class Raised(Event, frozen=True, tag="raised"):
 
 
 class RanOn(Event, frozen=True, tag="ran_on"):
-    """A thread still runs, although ``kill()`` was called on its server. raftkit looks for such threads only after
-    a test has passed."""
+    """A thread is still running after ``kill()``. raftkit checks this only after a test passes."""
 
     server: int
     thread: str
@@ -482,7 +454,7 @@ class RanOn(Event, frozen=True, tag="ran_on"):
 
 
 class TestEnded(Event, frozen=True, tag="test_ended"):
-    """The last event, with the verdict and its reason. The reason is ``Kind: summary``, or empty after a pass."""
+    """The last event. ``reason`` is ``Kind: summary``, or empty after a pass."""
 
     __test__ = False
     verdict: str

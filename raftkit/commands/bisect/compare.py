@@ -35,7 +35,7 @@ class NeighbourVerdict(StrEnum):
 
     FIXED = "fixed"
     RARER = "rarer, not fixed"
-    MOVED = "not fixed: other seeds fail now"
+    MOVED = "not fixed, only moved"
     OPEN = "none failed, but there were too few runs to prove anything"
 
 

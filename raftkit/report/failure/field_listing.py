@@ -73,7 +73,7 @@ def notes_on(stored: FieldChanges, histories: Sequence[FieldHistory]) -> list[st
     if stored.is_of_service and stored.dropped_names:
         notes.append(
             f"raftkit stores {format_count(MOST_SERVICE_PATHS)} paths. It dropped the "
-            f"{format_count(stored.dropped_names)} oldest keys of the largest tables."
+            f"{format_count(stored.dropped_names)} oldest paths in the largest tables."
         )
     if stored.cut_ns is not None:
         notes.append(

@@ -95,7 +95,7 @@ def test_a_pass_says_that_order_was_assumed_but_never_fails_for_it(
     told = capfd.readouterr().out
     assert "late and duplicate messages were not tested" in told
     assert "transport_keeps_order = False" in told
-    assert "unless you add --fail-on-remarks" not in told
+    assert "only if you add --fail-on-warnings" not in told
 
 
 @pytest.mark.slow
