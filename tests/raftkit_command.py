@@ -88,7 +88,7 @@ _forks: dict[tuple[Path, bool], _Forks] = {}
 
 def without_first_build(stderr: str) -> str:
     """Leave out the notice of Go's first build, which whichever test comes first on a machine gets."""
-    return re.sub(r"\Abuilding Go's library .*\n", "", stderr)
+    return re.sub(r"\Abuilding Go's standard library .*\n", "", stderr)
 
 
 def run_raftkit(

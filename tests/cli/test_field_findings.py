@@ -174,7 +174,9 @@ def test_a_sound_raft_has_no_finding(tmp_path):
         pytest.param(WRONG, "REPEATED", id="same"),
         pytest.param(WRONG.replace("None  # too early", "self.voted_for"), "PASSES NOW", id="mended"),
         pytest.param(WRONG.replace("(0.5, 0.8)", "(0.5, 0.81)"), "NOT REPEATED", id="only-another-timeout"),
-        pytest.param(SOUND.replace("(0.5, 0.8)", "(0.5, 0.81)"), "ANOTHER RUN", id="differs-before-the-step"),
+        pytest.param(
+            SOUND.replace("(0.5, 0.8)", "(0.5, 0.81)"), "DIFFERENT RUN", id="differs-before-the-step"
+        ),
     ],
 )
 def test_replay_suggests_a_fix_only_if_the_run_came_to_the_step(lab, stress, tmp_path, source, verdict):

@@ -40,12 +40,21 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
     assert outputs[0].stderr == outputs[1].stderr == ""
     assert without_real_seconds(outputs[0].stdout) == without_real_seconds(outputs[1].stdout)
     assert without_real_seconds(outputs[0].stdout) == (
-        "raftkit: raft.py   seed 7   (no --impl given)\nTest (2A): testfirst2a ...\n  ... Passed --   3.0  3   58   "
-        "16840    0\nTest (2A): testsecond2a ...\n  ... FAILED --   3.0  3   58   16840    0  TestSecond2A\nTest "
-        "(2A): testthird2a ...\n  ... Passed --   3.0  3   58   16840    0\ncolumns above: seconds, servers, RPCs, "
-        "bytes, commands committed (0 if unknown)\n\n1 defect, 1 failed test\nBroken: it broke\n  try     mend it\n  "
-        "repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n  more    `raftkit why ID`, `raftkit "
-        "timeline ID`, `raftkit debug ID`\nFAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
+        "raftkit: raft.py   seed 7   (no --impl given)\n"
+        "Test (2A): testfirst2a ...\n"
+        "  ... Passed --   3.0  3   58   16840    0\n"
+        "Test (2A): testsecond2a ...\n"
+        "  ... FAILED --   3.0  3   58   16840    0  TestSecond2A\n"
+        "Test (2A): testthird2a ...\n"
+        "  ... Passed --   3.0  3   58   16840    0\n"
+        "columns above: seconds, servers, RPCs, bytes, commands committed (0 if unknown)\n"
+        "\n"
+        "1 defect, 1 failed test\n"
+        "Broken: it broke\n"
+        "  try     mend it\n"
+        "  repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n"
+        "  more    `raftkit why ID`, `raftkit timeline ID`, `raftkit debug ID`\n"
+        "FAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
     )
 
 
@@ -53,15 +62,17 @@ def test_a_run_during_which_the_raft_was_saved_has_not_passed(lab, raftkit) -> N
     lab("if 'First' in request.test: open('raft.py', 'a').write('# saved')")
     done = raftkit("test", "2A.yaml", "-j", "1")
     assert (done.returncode, done.stdout.splitlines()[-1].split()[0]) == (3, "INCONCLUSIVE")
-    assert "warning: raft.py changed during the run" in done.stdout
+    assert "warning: raft.py changed during the session" in done.stdout
 
 
 def test_a_save_of_the_service_counts_if_some_test_runs_it(lab, raftkit) -> None:
     lab("if 'First' in request.test: open('kv.py', 'a').write('# saved')")
     Path("kv.py").write_text((impls_dir() / "skeleton_kv/kv.py").read_text())
-    assert "changed during the run" not in raftkit("test", "2A.yaml", "--impl", "raft.py", "-j", "1").stdout
+    assert (
+        "changed during the session" not in raftkit("test", "2A.yaml", "--impl", "raft.py", "-j", "1").stdout
+    )
     done = raftkit("test", "2A.yaml", "TestBasic3A", "--impl", "raft.py", "-j", "1")
-    assert "warning: kv.py changed during the run" in done.stdout
+    assert "warning: kv.py changed during the session" in done.stdout
 
 
 def test_the_command_that_a_failure_prints_repeats_it(lab, raftkit) -> None:
@@ -114,7 +125,7 @@ def test_failures_of_one_cause_are_one_paragraph_with_a_list_of_tests(lab, raftk
     output = raftkit("test", "2A.yaml", "--seed", "7").stdout
 
     assert output.count("Broken: it broke") == 1
-    assert "  tests   3: TestFirst2A, TestSecond2A, TestThird2A\n" in output
+    assert "  tests   3 tests: TestFirst2A, TestSecond2A, TestThird2A\n" in output
 
 
 def test_the_screen_json_and_why_begin_with_the_same_defect(lab, raftkit) -> None:

@@ -97,20 +97,20 @@ def test_a_busy_field_loses_its_earliest_changes_and_says_so(monkeypatch: pytest
     changes = stored(sets(0), sets(1), *(sets(count, "ticks") for count in range(30)))
     rare, busy = changes.histories
     assert (len(rare.changes), len(busy.changes), busy.changes[0].old) == (2, 8, "21")
-    assert "22 earlier changes left out" in field_lines(changes, "ticks")[-1]
+    assert "22 earlier changes omitted" in field_lines(changes, "ticks")[-1]
     assert "left out" not in "".join(field_lines(changes, "commitIndex"))
 
 
 def test_fields_over_the_limit_are_counted() -> None:
     changes = stored(*(sets(0, f"f{number}") for number in range(MOST_FIELD_NAMES + 2)))
-    with pytest.raises(NoSuchRun, match="has left out 2"):
+    with pytest.raises(NoSuchRun, match="and dropped 2"):
         field_lines(changes, f"f{MOST_FIELD_NAMES}")
 
 
 def test_nothing_is_claimed_about_what_was_not_recorded() -> None:
     text = "\n".join(field_lines(stored(sets(0), is_complete=False), "commitIndex"))
     assert "until the end of the recording" in text
-    assert "Later changes are not known" in text
+    assert "Later changes are unknown" in text
     assert "does not record" in field_lines(stored(sets(None)), "commitIndex")[-1]
 
 
@@ -153,7 +153,7 @@ def test_the_file_keeps_states_and_changes(trace: Path, changes: FieldChanges | 
         (None, "it had no instrumented run"),
         ('{"server":0,"line":1,"at_ns":0}\n', "saved by an earlier raftkit"),
         ('{"histories":[{"na', "is damaged"),
-        ('{"histories":[]}\n', "has recorded no field"),
+        ('{"histories":[]}\n', "recorded no fields"),
     ],
 )
 def test_a_failure_without_changes_says_why(trace: Path, content: str | None, reason: str) -> None:

@@ -115,7 +115,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "  cause   S0 did it",
         "  code    raft.go:131 in f (not fully implemented yet)",
         "  repeat  raftkit test C2C --seed 1",
-        "  tests   2: C2C, D2C",
+        "  tests   2 tests: C2C, D2C",
         "  more    `raftkit why c2c`, `raftkit timeline c2c`, `raftkit debug c2c`",
         "FAIL  0 passed, 4 failed  src/raft1  seed 1",
     ]
@@ -241,7 +241,7 @@ def test_a_rule_that_is_broken_on_the_side_is_a_finding_unless_it_fails_a_test()
     step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=cut)
     record = caused("A2D", "wrong_apply", code(20), unrelated=step, also_seen=(step.text, "S0 did it"))
     above, below = beside_defects(CheckSummary(), find_defects([record]), 80, is_verbose=True)
-    assert "  step    S1 cut its log" in above
+    assert "  mistake S1 cut its log" in above
     assert "  try     keep it" in above
     assert below == ["finding: S1 deleted an entry (raft.go:50)  raftkit why a2d"]
     assert beside_defects(CheckSummary(), find_defects([record]), 80) == ([], below)
@@ -575,7 +575,7 @@ def test_the_command_for_the_courses_test_fits_the_screen_with_a_long_report() -
     rows = printed([record])[-22:]
     assert rows[[row[:9] for row in rows].index("  course ") + 1].strip() == command
     # The tester lacks this check, but a Raft that saves nothing still fails its tests.
-    assert "the course's tests may catch this bug" in " ".join(rows)
+    assert "the course's own tests also catch this bug" in " ".join(rows)
     assert any(row.startswith("1 defect") for row in rows)
     assert max(map(len, rows)) <= 80
     assert not any(row.startswith("  course") for row in printed([replace(record, gotest="")]))
@@ -585,7 +585,9 @@ def test_without_a_cause_the_best_finding_gets_the_excerpt() -> None:
     step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=code(50))
     rows = printed([failed("A2B", explanation=UNKNOWN.with_findings([step]))])
     assert "  cause   no cause found" in rows
-    assert [sum(text in row for row in rows) for text in ("be the cause: S1 cut", "> 50", "keep it")] == [
+    assert [
+        sum(text in row for row in rows) for text in ("possibly unrelated: S1 cut", "> 50", "keep it")
+    ] == [
         1,
         1,
         1,

@@ -146,7 +146,7 @@ def test_the_row_above_an_excerpt_explains_its_mark(basis: CodeBasis | None, is_
     for lines in (short_report(found, 80), failure_text(found).splitlines()):
         place = next(text for text in lines if text.startswith("  code"))
         mark = next(text for text in lines if " 212  " in text).partition("212")[0].strip()
-        assert (f"({mark} = " in place) if mark else (" = " not in place)
+        assert (f"({mark} marks " in place) if mark else (" marks " not in place)
 
 
 @pytest.mark.parametrize(("texts", "marks"), [(["x", "y"], 2), (["x" * 60, "y"], 2), (["x" * 60], 0)])

@@ -79,7 +79,7 @@ def test_a_trace_that_is_too_long_is_neither_explained_nor_drawn(tmp_path, monke
     (tmp_path / "result.json").write_text("{}")
     draw_beside(tmp_path / "trace.jsonl", tmp_path / "result.json")
     assert (result.verdict, result.failure.kind) == (Verdict.FAILED, "NoLeader")
-    assert ("cause, line and timeline are left out" in result.failure.watch_note) == is_too_long
+    assert ("raftkit shows no cause, line or timeline" in result.failure.watch_note) == is_too_long
     assert (result.failure.explanation is None) == is_too_long
     assert can_be_examined(request_for(tmp_path), result) != is_too_long
     assert (tmp_path / "report.html").exists() != is_too_long

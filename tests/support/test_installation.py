@@ -130,7 +130,7 @@ def test_the_commands_of_a_failure_run_without_raftkit_on_path_and_with_spaces_i
     options = ("--impl", "my lab", "--seeds", "1", "-j", "1", "-o", "my results")
     printed = run_raftkit("stress", "TestInitialElection2A", *options, cwd=tmp_path).stdout
     printed += run_raftkit("why", "my results", cwd=tmp_path).stdout
-    rows = dict(re.findall(r"  (repeat|look|smaller|picture):? +(.*raftkit.*)", printed))
+    rows = dict(re.findall(r"  (repeat|look|shrink|to view):? +(.*raftkit.*)", printed))
     # A crowded screen leaves out the row `look`, and names `why` in a sentence.
     if why := re.search(r"`([^`]*raftkit why[^`]*)`", " ".join(printed.split())):
         rows["more"] = why[1]

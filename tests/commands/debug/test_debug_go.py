@@ -166,7 +166,7 @@ def test_other_code_is_announced(own_failure):
 def test_of_servers_in_processes_of_their_own_one_is_debugged(lab):
     failure = fail(lab, "test", "TestRejoin2B", "--apart")
     first, me, _, last = session(failure, "p rf.me; continue")
-    assert "a process of its own" in first
+    assert "a separate process" in first
     assert int(me) == reported_code(failure)["moment"]["server"]
     assert "\nREPEATED" in last
 

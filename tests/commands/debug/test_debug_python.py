@@ -54,7 +54,7 @@ def test_the_end_of_the_input_ends_the_session(failure):
 
 @pytest.mark.nightly
 def test_a_stop_after_the_end_is_reported(failure):
-    assert "without reaching the place" in session(failure, "", "--break-at", "99s")[0]
+    assert "before it reached the breakpoint" in session(failure, "", "--break-at", "99s")[0]
 
 
 @pytest.mark.parametrize(

@@ -66,7 +66,7 @@ def test_a_bug_that_needs_one_more_fault_is_found(capsys: pytest.CaptureFixture[
         command = ["explore", test, "--only", "twice", "--impl", mutant, "-j", jobs]
         assert run(command) == Exit.FAILED
         told = capsys.readouterr().out
-        assert f"The steps are those of {test}. Its own checks do not count." in told
+        assert f"The steps come from {test}, but its checks are ignored." in told
         assert "S0's heartbeat to S2 arrives again 1.1 s later." in told
         assert "AcknowledgedEntryLost: S2 has lost index 4" in told
         assert f"raftkit test explored.yaml --impl {mutant} --seed 1" in told

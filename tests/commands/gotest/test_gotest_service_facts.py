@@ -76,5 +76,5 @@ def test_an_early_hang_is_cheap_to_explain_and_a_slow_test_is_repeated_whole():
 
 
 def test_the_summary_of_many_seeds_says_that_why_runs_a_long_failure_again():
-    assert "`raftkit why` runs" in cause_and_code(replace(HANG, is_watch_deferred=True), "", 2, 100)[0]
+    assert "`raftkit why` reruns" in cause_and_code(replace(HANG, is_watch_deferred=True), "", 2, 100)[0]
     assert cause_and_code(HANG, "", 2, 100) == []

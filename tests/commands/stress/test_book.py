@@ -267,7 +267,9 @@ def test_failures_whose_lines_were_not_looked_for_are_not_called_several_defects
     progress.lacks_causes = lacks_causes
     lines = [line for line, _ in summary_lines(progress)]
     assert head in [line.partition(";")[0] for line in lines]
-    assert any(line.startswith("to find a line: raftkit why ") for line in lines) == ("symptom" in head)
+    assert any(line.startswith("to find the faulty line: raftkit why ") for line in lines) == (
+        "symptom" in head
+    )
 
 
 @pytest.mark.parametrize("width", [60, 80, 160])

@@ -73,17 +73,17 @@ def decided(first: int, few: int, last: int, many: int, text: str = "S1 saves") 
         (decided(1, 17, 1, 17), "The failure was likely from the start: 17 of 20 runs"),
         (
             decided(50, 1, 51, 19),
-            "Between t=0.050s and t=0.051s. If the random choices change just before this moment, 1 of",
+            "Between t=0.050s and t=0.051s. With new random numbers from just before this moment, 1 of",
         ),
         (
             decided(50, 1, 90, 19),
-            "No single moment decided it. If the random choices change at t=0.050s, 1 of 20",
+            "No single moment decided the failure. With new random numbers from t=0.050s, 1 of 20",
         ),
         (
             decided(1, 11, 2, 19),
-            "No single moment decided it. If the random choices change at the start, 11 of 20",
+            "No single moment decided the failure. With new random numbers from the start, 11 of 20",
         ),
-        (decided(50, 1, 51, 9), "No single moment decided it."),
+        (decided(50, 1, 51, 9), "No single moment decided the failure."),
     ],
 )
 def test_each_kind_of_result_has_its_sentence(result: Decided, begin: str) -> None:

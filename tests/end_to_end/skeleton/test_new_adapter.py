@@ -93,7 +93,7 @@ def test_a_pass_says_that_order_was_assumed_but_never_fails_for_it(
     monkeypatch.chdir(tmp_path)
     assert run(["test", "TestBasicAgree2B", "--impl", str(file), "-j", "1", "-q", "--fail-on-remarks"]) == 0
     told = capfd.readouterr().out
-    assert "late and duplicate messages were not tested" in told
+    assert "late and repeated messages were not tested" in told
     assert "transport_keeps_order = False" in told
     assert "only if you add --fail-on-warnings" not in told
 

@@ -80,7 +80,7 @@ def test_a_run_goes_by_many_names(name: str, run: str, case: str) -> None:
 @pytest.mark.parametrize(
     ("name", "says"),
     [
-        ("2026", "3 runs begin with '2026'"),
+        ("2026", "3 sessions begin with '2026'"),
         ("nope", "there is no session or file named 'nope'"),
         ("", "there is no session or file named ''"),
         (f"{NEW}/TestZ", "has no trace of TestZ: it has traces of TestA2A-7"),
@@ -312,7 +312,7 @@ def test_a_run_is_shown_with_its_failures(raftkit) -> None:
     said = raftkit("runs", "show", NEW)
 
     assert said.out.splitlines() == [
-        "run      20260302T101500Z-8-2  (2026-03-02 10:15:00)",
+        "session  20260302T101500Z-8-2  (2026-03-02 10:15:00)",
         "impl     my_raft.py",
         "verdict  FAIL  1 of 2 passed",
         "time     3.5 s virtual, 0.2 s real",

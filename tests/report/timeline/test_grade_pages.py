@@ -169,7 +169,7 @@ def test_what_could_not_be_judged_is_not_charged(tmp_path):
     """The student hears so, and the sum says how much is sure."""
     text = page_of(unjudged(), tmp_path).text
     assert "20 of 50 points so far" in text  # the hidden part is not counted
-    assert "1 of your tests could not be checked" in text
+    assert "1 of your tests could not be judged" in text
     assert "you have not lost any" in text
     assert "TestPersist12C, seed 1: the disk is full" in text
     text = page_of(unreadable(), tmp_path).text
@@ -214,7 +214,7 @@ def test_the_grader_sees_first_what_needs_a_look(tmp_path):
     """Who could not be judged and why, then what could not be run."""
     write_class_page(whole_class(tmp_path), tmp_path)
     text = read(tmp_path / "index.html").text
-    assert "Cleo : 1 test could not be checked" in text
+    assert "Cleo : 1 test could not be judged" in text
     assert "TestPersist12C: 1 run of 1, the disk is full" in text
     assert "Eve : eve.zip: permission denied" in text
     assert "Dan : the submission has no implementation" in text

@@ -63,7 +63,7 @@ def screen_of(progress):
         ((MESSAGES,), 1, "checked no state invariants, only the messages of 1 run"),
         ((NOTHING,), 0, "checked no state invariants: no Make\n"),
         ((NOTHING, TESTER), 0, "checked no state invariants: no Make\n"),
-        ((), 0, "checked no state invariants; see `raftkit runs show`\n"),
+        ((), 0, "checked no state invariants: none of the runs selected for checking passed\n"),
         ((OF_RELEASE_1_4,), 1, "an earlier version of raftkit checked 1 run\n"),
     ],
 )
@@ -147,4 +147,4 @@ def test_a_check_that_cannot_start_is_an_error_if_the_user_has_asked_for_it(tmp_
     check = CheckedRun(rules=0, blind_spot=answer.blind_spot, could_not_start=answer.could_not_start)
     progress.add(Entry(test="T", seed=0, verdict=Verdict.PASSED, checks=(check,)))
     assert progress.ending.has_passed is not is_asked_for
-    assert "error of raftkit" in progress.findings.extent.reason
+    assert "internal error" in progress.findings.extent.reason

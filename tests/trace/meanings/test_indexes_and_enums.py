@@ -162,7 +162,7 @@ def test_a_failure_names_the_learned_meanings(tmp_path: Path) -> None:
     record = ReportedResult(result=result, repeat="raftkit test")
     assert "tell is AppendEntries" in json_test(record)["failure"]["learned"]
     assert "fine is success" in " ".join(failure_text(record).split())
-    assert "raftkit guessed right what your fields mean" in "\n".join(short_report(record, None))
+    assert "raftkit guessed the meaning of your fields correctly" in "\n".join(short_report(record, None))
 
 
 def test_a_failure_with_the_papers_names_assumes_nothing() -> None:

@@ -108,7 +108,7 @@ def test_the_results_are_those_of_one_machine_though_a_worker_dies(cluster: Loca
     assert evidence("far") == evidence("near")
     assert len(evidence("far")) == 48 * 4 + 2  # and a picture of the first, and the states of the watched one
     assert sum(name.endswith("/trace.states") for name in evidence("far")) == 1
-    rates = [line for line in near.stdout.splitlines() if line.startswith("Test") and " %" in line]
+    rates = [line for line in near.stdout.splitlines() if line.startswith("Test") and "%" in line]
     assert [rate in stdout for rate in rates] == [True, True]
     wait_for(lambda: is_idle(cluster))
 

@@ -49,7 +49,9 @@ def task(tmp_path: Path) -> RunTask:
         pytest.param(chunk_of(NO_RESULT), "a worker sent an answer that is not valid", id="no-result"),
         pytest.param(chunk_of(told(replace(RESULT, seed=8))), "seed 8 instead of seed 7", id="another-seed"),
         pytest.param(chunk_of(told(RESULT, b"junk")), "cannot be unpacked", id="junk"),
-        pytest.param(chunk_of(told(RESULT, b"x", name="repeat.sh")), "no part of a run", id="another-file"),
+        pytest.param(
+            chunk_of(told(RESULT, b"x", name="repeat.sh")), "does not belong to a run", id="another-file"
+        ),
         pytest.param(chunk_of(told(RESULT, zlib.compress(b"{}"))), "does not have the checksum", id="trace"),
         pytest.param(chunk_of(EncodedOutcome()), "does not match the request", id="no-run"),
         pytest.param(
