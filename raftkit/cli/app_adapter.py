@@ -48,13 +48,13 @@ def add_adapter(folder: Path) -> None:
     project = read_project(folder)
     if project is None:
         raise typer.BadParameter(
-            f"{folder} already exists, and has no Python that serves sockets, gRPC or HTTP. "
-            "For another network, name a new folder, and see `raftkit docs library`",
+            f"{folder} already exists, and has no Python code that serves sockets, gRPC or HTTP. For another "
+            "kind of network, name a new folder, and see `raftkit docs library`",
             param_hint="DIR",
         )
     for mistake in project.mistakes:
         print_text(sanitize_lines(str(mistake)))
-        print_text("raftkit goes on without that file, and makes a draft")
+        print_text("raftkit ignores that file, and drafts a Procfile")
     if project.missing:
         print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
         print_text(f"  {install_command(project.missing)}")
@@ -81,7 +81,7 @@ def add_adapter(folder: Path) -> None:
         message = f"{folder / error.filename} cannot be made: {error.strerror}"
         raise typer.BadParameter(message, param_hint="DIR") from None
     if outcome.draft.procfile.source and has_procfile:
-        print_text(f"instead of {folder / PROCFILE}, which is unchanged, raftkit has used these lines:")
+        print_text(f"raftkit left {folder / PROCFILE} unchanged, and used these lines instead:")
     elif outcome.draft.procfile.source:
         print_text(f"made {folder / PROCFILE}, a draft from {outcome.draft.procfile.source}:")
     for line in outcome.draft.procfile.servers if outcome.draft.procfile.source else ():
@@ -129,9 +129,9 @@ def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]
         yield f"not all servers have exchanged messages: {failure or 'none was sent'}"
         if not outcome.errors:
             yield "  check that each line names the ports or the hosts of the other servers"
-            yield "  if each does, `raftkit test 2A` looks for other causes, such as slow timers"
+            yield "  if they all do, `raftkit test 2A` looks for other causes, such as slow timers"
     elif outcome.failure and outcome.failure.any_evidence.exception:
-        yield "an uncaught exception fails a test, even if the app can go on"
+        yield "an uncaught exception fails a test, even if the app can continue"
     elif failure:
         yield f"the trial fails, perhaps because of a bug in the app: {failure}"
 
@@ -202,7 +202,9 @@ def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, l
         print_text(f"its timers are slow, so the tests need --clock-factor {draft.clock_factor}")
         options = f" --clock-factor {draft.clock_factor}{options}"
     if not draft.submit:
-        print_text(f"for more than elections, add a line `client:` to the Procfile, and run `{again}` again")
+        print_text(
+            f"to test more than elections, add a `client:` line to the Procfile, and run `{again}` again"
+        )
     has_commands = draft.submit and outcome.mistake is None
     is_blocked = (outcome.mistake or outcome.errors) and outcome.stage < TrialStage.ELECTS
     print_text("next, once that is corrected:" if is_blocked else "next:")

@@ -39,7 +39,7 @@ def bisect(
     ],
     new: Annotated[
         str,
-        typer.Argument(metavar="NEW", help="The new version: a file, a folder, or REVISION:FILE in git."),
+        typer.Argument(metavar="NEW", help="The new version, in the same form."),
     ],
     names: Annotated[
         list[str] | None,
@@ -57,7 +57,7 @@ def bisect(
         str,
         typer.Option(
             metavar="K",
-            help="For each seed that failed with OLD, run both versions K more times, with other message "
+            help="For each seed that failed with OLD, run both versions K more times with different message "
             "delays. Default: 0.",
         ),
     ] = "",
@@ -67,9 +67,7 @@ def bisect(
     go_run: GoRunOption = "",
     isolate: Annotated[
         bool,
-        typer.Option(
-            "--isolate", help="Run both versions in isolated processes, for code that you do not trust."
-        ),
+        typer.Option("--isolate", help="Isolate both versions. Use this for code that you do not trust."),
     ] = False,
     apart: ApartOption = False,
     oracles: OraclesOption = OracleSet.ALL,
@@ -82,9 +80,8 @@ def bisect(
 ) -> int:
     """Run two versions with the same seeds, and show which failures are fixed and which are new.
 
-    If a seed fails with OLD and passes with NEW, the bug may still be there, and other seeds may show it. To check
-    whether the bug is gone, use --neighbourhood. The exit code is 1 if NEW fails significantly more often than OLD,
-    or if a test fails only with NEW.
+    A seed that now passes does not prove that the bug is gone; --neighbourhood tries similar runs. The exit code is
+    1 if NEW fails significantly more often than OLD, or if a test fails only with NEW.
     """
     from raftkit.commands.bisect.session import run_bisect
     from raftkit.runs.batch.plan.options import BatchOptions

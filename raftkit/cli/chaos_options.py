@@ -22,7 +22,7 @@ ServersOption = Annotated[
     str,
     typer.Option(
         metavar="N",
-        help=f"How many servers the cluster has, {LEAST_SERVERS} to {MOST_SERVERS}. Default: 2 to 7 at random.",
+        help=f"Number of servers, {LEAST_SERVERS} to {MOST_SERVERS}. Default: 2 to 7 at random.",
     ),
 ]
 WorkloadOption = Annotated[
@@ -37,39 +37,35 @@ ServiceOption = Annotated[
     str,
     typer.Option(
         metavar="NAME",
-        help="The kind of service: plain (takes no snapshots), snapshotting (takes snapshots) or "
-        "staggered (takes snapshots at different indexes on each server). Default: random.",
+        help="The service on top of Raft: plain (no snapshots), snapshotting, or staggered (snapshots at "
+        "different indexes on each server). Default: random.",
     ),
 ]
 NemesisOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help="Use exactly these faults in every run. By default, each seed chooses some of the following faults: "
-        f"{', '.join(NEMESES)}. `raftkit docs commands` says what each fault does.",
+        help=f"Inject exactly these faults in every run. Default: each seed picks some of {', '.join(NEMESES)}. "
+        "`raftkit docs commands` describes them.",
     ),
 ]
 WithoutOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help="Never choose these faults. For a Go lab, raftkit never chooses `clock`, and it chooses `freeze` "
-        "only with --apart.",
+        help="Never inject these faults. A Go lab never gets `clock`, and gets `freeze` only with --apart.",
     ),
 ]
 PartsOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help=f"Which optional features of your Raft the scenarios may use: {', '.join(OPTIONAL_PARTS)}, or "
-        f"{NO_PARTS}. The features are reads that bypass the log, membership changes, and leadership "
-        "transfer. Default: all that your Raft supports.",
+        help=f"Which optional features to test: {', '.join(OPTIONAL_PARTS)}, or {NO_PARTS}. These are reads that "
+        "bypass the log, membership changes, and leadership transfer. Default: all that your Raft "
+        "supports.",
     ),
 ]
-HARSH = (
-    "Make the scenario harsh: it has two to five kinds of faults. The faults and the pauses between "
-    "them last only a third of the usual time."
-)
+HARSH = "Use two to five kinds of faults, and shorten the faults and the gaps between them to a third."
 
 
 def read_chaos_options(

@@ -10,7 +10,7 @@ import typer
 
 from raftkit.cli import restart_like_runner_child
 from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
+from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 from raftkit.course.names import rename_tests
@@ -30,8 +30,7 @@ FailedRun = Annotated[
     typer.Argument(
         metavar="RUN",
         autocompletion=complete_runs,
-        help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a failure's "
-        "folder. " + DEFAULT_FAILURE,
+        help=f"{RUN_FORMS} or a failure's folder. " + DEFAULT_FAILURE,
         show_default=False,
     ),
 ]
@@ -45,27 +44,24 @@ WithoutIsolation = Annotated[
     bool,
     typer.Option(
         "--no-isolate",
-        help="Do not isolate the code, even if it was isolated before. Use this option only for code "
-        "that you trust.",
+        help="Run without isolation, even if the failed run was isolated. Use this only for code that you trust.",
     ),
 ]
 BreakAt = Annotated[
     str | None,
-    typer.Option(metavar="TIME", help="Stop in the debugger at this virtual time, such as 2.310s."),
+    typer.Option(metavar="TIME", help="Stop at this virtual time, such as 2.310s."),
 ]
 BreakOn = Annotated[
     list[str] | None,
     typer.Option(
         metavar="WHAT",
-        help="Stop in the debugger at each such log line ('VOTE server=2 term=4'), or whenever this handler "
-        "begins ('append_entries server=0').",
+        help="Stop at each matching log line ('VOTE server=2 term=4'), or at each call of a handler "
+        "('append_entries server=0').",
     ),
 ]
 BreakBeforeFailure = Annotated[
     bool,
-    typer.Option(
-        "--break-before-failure", help="Stop in the debugger 200 ms before the failure, in virtual time."
-    ),
+    typer.Option("--break-before-failure", help="Stop 200 ms of virtual time before the failure."),
 ]
 BreakServer = Annotated[
     int | None,
@@ -73,7 +69,7 @@ BreakServer = Annotated[
         metavar="N",
         min=0,
         max=1_000_000,
-        help="When the debugger stops at a time, stop in the code of this server.",
+        help="When stopping at a given time, stop in this server's code.",
     ),
 ]
 
@@ -103,10 +99,10 @@ def debug(
         ),
     ] = None,
 ) -> int:
-    """Open a debugger on a failure, stopped at the line, the server and the moment that its report names.
+    """Open pdb (Python) or Delve (Go) at the line, server and time of a failure.
 
-    It is Delve for Go, and pdb for Python. Virtual time stands still while you look, so no timeout fires. If the report
-    marks no line, the run stops shortly before the failure. The exit code is 1 if the run is not the recorded one.
+    Virtual time is paused in the debugger, so no timeout fires. If the failure's report marks no line, the debugger
+    stops shortly before the failure. The exit code is 1 if the run differs from the recorded run.
     """
     if port is not None and not listen:
         raise typer.BadParameter("this option works only with --listen", param_hint="--port")

@@ -2,9 +2,8 @@
 
 from typing import NamedTuple
 
-DEFAULT_FAILURE = (
-    "Default: the failure that the last run listed first, or else the last one that is still open."
-)
+RUN_FORMS = "A session ('last' or its id), one run (<session>/<test>-<seed>),"
+DEFAULT_FAILURE = "Default: the last session's first failure, or else the latest unfixed failure."
 
 
 class ChosenRun(NamedTuple):
@@ -29,7 +28,8 @@ def choose_failure(name: str | None) -> ChosenRun:
     if failure is None:
         return ChosenRun(LAST)
     note = sanitize_line(
-        f"note: the last run has no failure; this one of {failure.test}, from {start_time(failure.run)}, is still open"
+        f"note: the last session has no failure; using the unfixed failure of {failure.test} from "
+        f"{start_time(failure.run)}"
     )
     print_error(note)
     return ChosenRun(str(failure.run.path / failure.run.case), note)

@@ -32,8 +32,7 @@ def docs(
 ) -> None:
     """Show a page of the manual.
 
-    In a terminal, the page opens in $RAFTKIT_PAGER, $PAGER or 'less'. If you redirect the output, raftkit writes the
-    page as Markdown.
+    The page opens in $RAFTKIT_PAGER, $PAGER or 'less'. Redirected output is Markdown.
     """
     from raftkit.report.screen.pager import paged
     from raftkit.support.manual import examples, read_page
@@ -68,4 +67,4 @@ def _list_pages() -> None:
         right = [f"{name:<17}{title}" for name, title in entries[half:]]
         for first, second in zip_longest(left, right, fillvalue=""):
             print_text(f"{first:<38}{second}".rstrip())
-    print_text("raftkit docs PAGE shows a page, or the readme. Begin with: raftkit docs tutorial")
+    print_text("Read a page with: raftkit docs PAGE (or readme). Start: raftkit docs tutorial")

@@ -21,10 +21,10 @@ from raftkit.support.exit_codes import Exit
 OLDEST_PYTHON = (3, 11)
 BUILD_BYTES = 256 << 20
 """An isolated build of a Go lab needs about half of this while it runs."""
-_USE_LINUX = """\
-If a Go lab does not run, use Linux. Run this in your clone of raftkit,
-with your lab's folder in the place of ~/6.5840:
-"""
+_USE_LINUX = (
+    "If a Go lab does not run, use Linux. Run this in your clone of raftkit, and replace ~/6.5840 with "
+    "your lab's folder:"
+)
 CONTAINER_COMMAND = """\
 docker run --rm -it -v "$PWD":/raftkit:ro -v ~/6.5840:/lab \\
   -v raftkit-cache:/root/.cache -w /lab python:3.13 \\
@@ -91,9 +91,7 @@ def _packages() -> list[DoctorLine]:
     try:
         requirements = metadata.requires("raftkit-lab") or []
     except metadata.PackageNotFoundError:
-        where = (
-            "raftkit runs from a folder and is not installed, so the packages that it needs are not checked"
-        )
+        where = "raftkit runs from a source folder, so its dependencies are not checked"
         return [
             DoctorLine(
                 "packages", DoctorStatus.MISSING, where, "in a checkout, run `make lab` or `pip install .`"
@@ -263,7 +261,7 @@ def _go() -> list[DoctorLine]:
     found = [DoctorLine("Go labs", DoctorStatus.OK, f"this lab gets {chosen}" if root else chosen)]
     found += [_delve()]
     if shutil.which("go") is None:
-        where = "not on PATH; raftkit does not need that, but your shell does"
+        where = "not on PATH; raftkit finds them, but your shell does not"
         command = f'For go and gofmt, run:\nexport PATH="$PATH":{shlex.quote(os.path.dirname(toolchain.go))}'
         found += [DoctorLine("go, gofmt", DoctorStatus.MISSING, where, command=command)]
     if sys.platform != "darwin":

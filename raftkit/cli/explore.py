@@ -27,8 +27,8 @@ def explore(
         str,
         typer.Argument(
             metavar="NAME",
-            help="What to try: 2A (elections), 2B (also commands), 2C (also crashes) or 2D (also "
-            "snapshots). You can also name a test, such as TestRejoin2B.",
+            help="What to explore: 2A (elections), 2B (also commands), 2C (also crashes), 2D (also snapshots), "
+            "or a test, such as TestRejoin2B.",
         ),
     ] = "2C",
     impl: ImplOption = None,
@@ -36,68 +36,62 @@ def explore(
         str,
         typer.Option(
             metavar="N",
-            help=f"How many servers the cluster has, 2 to {MOST_SERVERS}. Default: 3. Do not use this option with a "
-            "test: a test has its own number of servers.",
+            help=f"Number of servers, 2 to {MOST_SERVERS}. Default: 3.",
         ),
     ] = "",
     commands: Annotated[
         str,
         typer.Option(
             metavar="N",
-            help="How many commands the clients send in a run. For 2D, they send N groups of ten "
-            "commands. Default: 2, or 0 for 2A. Do not use this option with a test.",
+            help="Number of client commands in a run (for 2D: N groups of ten). Default: 2, or 0 for 2A.",
         ),
     ] = "",
     faults: Annotated[
-        str, typer.Option(metavar="N", help=f"How many faults one run may have, 0 to {MOST_FAULTS}.")
+        str, typer.Option(metavar="N", help=f"Maximum number of faults in one run, 0 to {MOST_FAULTS}.")
     ] = "1",
     only: Annotated[
         str,
         typer.Option(
             metavar="KINDS",
-            help="Try only these faults, such as late,crash. There are three faults for messages: lost, late "
-            "and twice. There are two faults for servers: crash and cut (the server "
-            "is cut off). Default: all faults. For 2A and 2B, the default leaves out crash.",
+            help="Try only these faults, such as late,crash. Message faults: lost, late, twice. Server faults: "
+            "crash, cut (disconnect). Default: all, but no crash for 2A and 2B.",
         ),
     ] = "",
     all_timeouts: Annotated[
         bool,
         typer.Option(
             "--all-timeouts",
-            help="Try the faults with every combination of short, middle and long first election timeouts. "
-            "Without this option, these combinations run only without faults. With three servers, this "
-            "needs about six times as many runs. Do not use this option with a test.",
+            help="Try the faults with every combination of short, medium and long first election timeouts, "
+            "which otherwise run only without faults. With three servers, this needs about six times as "
+            "many runs.",
         ),
     ] = False,
     later_timeouts: Annotated[
         str,
         typer.Option(
             metavar="N",
-            help="Also try each later election timeout with its shortest, middle and longest length. N says how "
-            f"many timeouts may be changed in one run: 0 to {MOST_TIMEOUTS}, or all.",
+            help="Also try short, medium and long values for later election timeouts. N is how many timeouts "
+            f"may vary in one run: 0 to {MOST_TIMEOUTS}, or all.",
         ),
     ] = "0",
     jobs: JobsOption = "",
     resume: Annotated[
         bool,
-        typer.Option(
-            "--resume", help="Continue an interrupted search. The code and the options must be the same."
-        ),
+        typer.Option("--resume", help="Continue an interrupted search, with unchanged code and options."),
     ] = False,
     output: Annotated[
         Path,
-        typer.Option(*OUTPUT_NAMES, metavar="FILE", help="The file for the first run that fails."),
+        typer.Option(*OUTPUT_NAMES, metavar="FILE", help="Where to save the first failing run."),
     ] = Path("explored.yaml"),
 ) -> int:
-    """Try all runs of a small cluster within bounds, until one run fails. Python only.
+    """Try all runs of a small cluster, within bounds, until one fails. Python only.
 
-    The default bounds are three servers, two commands, and one fault in a run. Within the bounds, raftkit tries each
-    fixed order in which servers time out, and a fault at each message and each save. It does not vary the order of
-    threads. Runs without faults come first, then runs with one fault, and so on. The first run that fails is saved
+    raftkit tries each order in which servers time out, and a fault at each message and each write of persistent
+    state. It does not vary the order of threads. Runs with fewer faults come first. The first failing run is saved
     as a suite.
 
-    If you name a test, raftkit adds faults to the steps of this test. In that case, a run fails only if it breaks
-    Raft's safety rules, or if the code itself has an error. So a correct Raft always passes.
+    If you name a test, raftkit adds faults to its steps, and only a safety violation or an error in the code fails a
+    run. You cannot then use --servers, --commands or --all-timeouts.
     """
     from raftkit.commands.explore.session import ExploreOptions, run_explore
     from raftkit.suite import part_named

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
+from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.options import OUTPUT_NAMES, duration_ns, parse_option
 from raftkit.cli.tracing import traced_source
 from raftkit.support.workflow_commands import escape_commands
@@ -25,8 +25,7 @@ def export(
         typer.Argument(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, or - for standard "
-            "input. " + DEFAULT_FAILURE,
+            help=f"{RUN_FORMS} a trace, or - for standard input. " + DEFAULT_FAILURE,
         ),
     ] = None,
     shiviz: Annotated[
@@ -37,9 +36,7 @@ def export(
     ] = False,
     output: Annotated[
         Path | None,
-        typer.Option(
-            *OUTPUT_NAMES, metavar="FILE", help="The file for the result. Default: standard output."
-        ),
+        typer.Option(*OUTPUT_NAMES, metavar="FILE", help="The output file. Default: standard output."),
     ] = None,
     start: Annotated[
         str, typer.Option("--from", metavar="TIME", help="Begin at this virtual time, such as 2.1s.")
@@ -48,7 +45,7 @@ def export(
         str, typer.Option("--to", metavar="TIME", help="End at this virtual time, such as 2.4s.")
     ] = "",
 ) -> int:
-    """Convert a trace for ShiViz or Perfetto, two programs that draw traces."""
+    """Convert a trace for the viewers ShiViz and Perfetto."""
     from raftkit.report.export import chrome_trace, shiviz_log
     from raftkit.runs.past.log_source import is_stdin, resolve
     from raftkit.trace import name_of, read_trace

@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import (
     DaskOption,
     JobsOption,
@@ -18,19 +19,20 @@ from raftkit.cli.options import (
 )
 
 
+@with_option_groups(fail_on_remarks="Count a run with a warning as failed.")
 def grade(
     submissions: Annotated[
         Path,
         typer.Argument(
             metavar="SUBMISSIONS",
-            help="The download from your course system, as a folder or an archive.",
+            help="A folder or archive of submissions from your course system.",
         ),
     ],
     rubric: Annotated[
         Path,
         typer.Option(
             metavar="FILE",
-            help="The rubric: a YAML file that says which tests run, and how many points they give.",
+            help="A YAML file that lists the tests and their points.",
         ),
     ],
     out: Annotated[
@@ -42,16 +44,14 @@ def grade(
         str,
         typer.Option(
             metavar="K/N",
-            help="Split the submissions into N parts, and grade only part K. If two people share the "
-            "work, the first person uses 1/2, and the second uses 2/2.",
+            help="Split the submissions into N parts, and grade only part K, such as 1/2.",
         ),
     ] = "1/1",
     join: Annotated[
         list[Path] | None,
         typer.Option(
             metavar="DIR",
-            help="Also use the results and decisions in DIR, which is the --out folder of another grading. You can "
-            "give this option several times.",
+            help="Include the results and decisions from DIR, the --out folder of another grading run. Repeatable.",
             show_default=False,
         ),
     ] = None,
@@ -59,62 +59,72 @@ def grade(
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="The gradebook that your course system exports, as CSV. Default: the file roster.csv in "
+            help="The class list, as a CSV gradebook exported from your course system. Default: roster.csv in "
             "SUBMISSIONS or next to the rubric.",
             show_default=False,
         ),
     ] = None,
     resume: Annotated[
-        bool, typer.Option("--resume", help="Continue the grading whose results are in --out.")
+        bool,
+        typer.Option(
+            "--resume",
+            help="Continue the interrupted grading run in the --out folder.",
+        ),
     ] = False,
     again: Annotated[
-        bool, typer.Option("--again", help="With --resume: repeat runs that raftkit could not judge.")
+        bool,
+        typer.Option("--again", help="With --resume: repeat the runs for which raftkit reached no verdict."),
     ] = False,
     trust: Annotated[
         bool,
         typer.Option(
             "--trust",
-            help="Do not isolate submissions. Their code can then do everything that you can do. For "
-            "example, it can delete your files.",
+            help="Do not isolate submissions. Their code can then do anything that you can, such as delete your "
+            "files.",
         ),
     ] = False,
     trust_go: Annotated[
         bool,
         typer.Option(
             "--trust-go",
-            help="Run Go labs without isolation. Other submissions are isolated.",
+            help="Do not isolate Go labs. Other submissions are still isolated.",
         ),
     ] = False,
     audit: Annotated[
         str,
         typer.Option(
             metavar="PERCENT",
-            help="Grade Python submissions faster, by running the checks in the submission's own process. A "
-            "submission could then forge a pass, so raftkit repeats this share of the passed runs, such "
-            "as 10%, with the checks in a separate process. A forged pass keeps its points if this "
-            "random sample finds nothing.",
+            help="Grade Python submissions faster, by running the checks inside the submission's process. A "
+            "submission could then fake a pass, so raftkit repeats PERCENT of the passing runs (such as "
+            "10%) with the checks in a separate process. A faked pass keeps its points if this random "
+            "sample finds no cheating.",
             show_default=False,
         ),
     ] = "",
     fail_on_remarks: RemarksOption = False,
     quiet: Annotated[
-        bool, typer.Option("--quiet", "-q", help="Print only the summary and what you should decide.")
+        bool,
+        typer.Option("--quiet", "-q", help="Print only the summary and the cases that need your decision."),
     ] = False,
     page: PageOption = False,
     dry_run: Annotated[
         bool,
         typer.Option(
             "--dry-run",
-            help="List the submissions, say what you should decide, and estimate how long grading will "
-            "take. No submission is tested.",
+            help="Run no tests. List the submissions and the cases that need your decision, and estimate the "
+            "grading time.",
         ),
     ] = False,
 ) -> int:
     """Grade the submissions of a class.
 
-    A rubric says how many points each test gives. A grade depends only on the rubric and the submission. If raftkit
-    cannot judge a submission, it gives no grade, and lists the submission at the end. After Ctrl-C or a crash, continue
-    with --resume.
+    Examples:
+      raftkit grade class.zip --rubric rubric.yaml -o grades --dry-run  # preview
+      raftkit grade class.zip --rubric rubric.yaml -o grades            # grade
+      raftkit grade class.zip --rubric rubric.yaml -o grades --resume   # continue
+
+    A grade depends only on the rubric and the submission. If raftkit cannot reach a verdict on a submission, it
+    gives no grade, and lists the submission at the end.
     """
     from raftkit.commands.grade.session import GradeOptions, run_grade
 

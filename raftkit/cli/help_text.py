@@ -4,6 +4,7 @@ Newer versions of typer add Python's types and bounds, such as ``<list[str]>`` a
 accepted, so these are left out, and help looks the same with every version.
 """
 
+import inspect
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -25,28 +26,33 @@ OTHER_COMMANDS = {
 FULL_HELP_ROWS = 45
 """A terminal with fewer rows gets the short list of commands, so that the first ones stay on the screen."""
 
+RARELY_USED = "Rarely used"
 OPTION_GROUPS = {
     "What to run": "--impl -k -run --profile --no-storm --last-failed --collect-only --seed --seeds --runs "
-    "--neighbourhood --columns --mutants --rubric --roster --share --join --resume --again --audit --dry-run",
+    "--neighbourhood --columns --mutants --rubric --roster --resume --dry-run",
     "Cluster and faults": "--servers --workload --service --nemesis --without --parts --harsh --commands --faults "
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
     "When to stop": "--until-fail --maxfail --watch --for --loop",
-    "What to check": "--oracles --condition --preempt --race --disk --no-held-calls --fail-on-remarks "
-    "--check-determinism",
-    "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
-    "--calm --schedule -s",
+    "What to check": "--oracles --race --fail-on-warnings",
+    "How to run": "--jobs --isolate --audit --real --calm -s",
+    "Output": "--quiet --verbose --output --out --trace --json --junit --page --update --headers --log-level "
+    "--follow --help",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
-    "Output": "--quiet --verbose --durations --output --out --trace --keep --archive --json --junit --page --update "
-    "--headers --log-level --follow --color --pager --width --help",
+    RARELY_USED: "--share --join --again --trust --trust-go --condition --preempt --disk --no-held-calls "
+    "--check-determinism --dask --sequential --apart --clock --clock-factor --schedule --durations --keep --archive "
+    "--color --pager --width",
 }
 """Each heading, with its options by their longest names."""
 OTHER_HEADINGS = {
     ("logs", "--columns"): "Output",
     ("logs", "--log-level"): "Which lines to show",
     ("gotest", "--harsh"): "What to check",
+    ("grade", "--fail-on-warnings"): RARELY_USED,
 }
 """Where an option means something else in one command."""
+OLD_NAMES = ("--fail-on-remarks",)
+"""Names of options that still work, but are shown nowhere."""
 SYNONYMS = ("--fail-fast", "--until-fail", "--output", "--out")
 """Long names of which an option has two. Both together would make the help's first column too wide."""
 MOST_UNGROUPED = 9
@@ -90,6 +96,15 @@ class HelpCommand(TyperCommand):
         """Return what may stand behind the command's name."""
         return ["[OPTIONS]", *(usage(each) for each in arguments(self))]
 
+    def format_help_text(self, ctx: Any, formatter: Any) -> None:
+        """Write the description. Its blocks, such as the examples, keep their lines."""
+        for paragraph in paragraphs(self):
+            formatter.write_paragraph()
+            if is_block(paragraph):
+                formatter.write(f"{paragraph}\n")
+            else:
+                formatter.write_text(paragraph)
+
     def format_options(self, ctx: Any, formatter: Any) -> None:
         """Write the lists of arguments and options."""
         groups = {"Arguments": arguments(self), **grouped(self, options(self, ctx))}
@@ -108,6 +123,16 @@ class CommandGroup(typer.Typer):
     ) -> Callable[[CommandFunctionType], CommandFunctionType]:
         """Add a command."""
         return super().command(name, cls=HelpCommand, **settings)
+
+
+def paragraphs(command: Any) -> list[str]:
+    """The paragraphs of a command's description."""
+    return inspect.cleandoc(command.help or "").split("\n\n")
+
+
+def is_block(paragraph: str) -> bool:
+    """Whether a paragraph is a heading with indented lines below it."""
+    return ":\n  " in paragraph
 
 
 def arguments(command: Any) -> list[Any]:
@@ -145,7 +170,8 @@ def name(parameter: Any, *, in_full: bool = False) -> str:
     """``-j, --jobs N``, or an argument's name. Of two synonyms, it has only the first, unless ``in_full``."""
     if parameter.param_type_name == "argument":
         return str(parameter.metavar)
-    shown = [spelling for spelling in parameter.opts if in_full or not _is_rare(spelling, parameter)]
+    current = [spelling for spelling in parameter.opts if spelling not in OLD_NAMES]
+    shown = [spelling for spelling in current if in_full or not _is_rare(spelling, parameter)]
     names = ", ".join(sorted(shown, key=len))
     names = " / ".join([names, *parameter.secondary_opts])
     return names if parameter.is_flag else f"{names} {parameter.metavar or parameter.name.upper()}"

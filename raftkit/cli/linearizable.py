@@ -25,15 +25,15 @@ def linearizable(
     initial: Annotated[
         str,
         typer.Option(
-            metavar="VALUE", help="The value of each register before the first write. Default: an empty text."
+            metavar="VALUE",
+            help="The value of each register before the first write. Default: an empty string.",
         ),
     ] = "",
 ) -> int:
     """Check whether a history is linearizable.
 
-    A history lists the operations that the clients called, with the time and the result of each operation. A
-    history is a file of JSON lines, a table in CSV, or Jepsen's history.edn or log. The clients use one register,
-    several registers with keys, or lists to which they append. `raftkit docs linearizability` has examples.
+    A history lists the clients' operations on registers or append-only lists, with their times and results. It can
+    be JSON lines, CSV, or Jepsen's history.edn or log. `raftkit docs linearizability` has examples.
     """
     from raftkit.linearizability import HistoryVerdict, check
     from raftkit.linearizability.formats import read_history
@@ -89,7 +89,7 @@ def _explain(found: "Counterexample", history: "HistoryFile") -> Iterator[str]:
         yield from (sanitize_line(line) for line in picture)
     if _was_there_from_the_start(found.blocked, history):
         yield ""
-        yield "No client wrote the value that this operation found. If the value was there before, add --initial."
+        yield "No client wrote the value that this operation read. If it is the initial value, add --initial."
 
 
 def _was_there_from_the_start(blocked: "Operation", history: "HistoryFile") -> bool:

@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
+from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import duration_ns, log_level, parse_option, pattern, servers, terms, topics
 from raftkit.cli.tracing import Notes, trace_for_logs
@@ -18,8 +18,7 @@ def logs(
         typer.Argument(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, a log, or - for "
-            "standard input. " + DEFAULT_FAILURE,
+            help=f"{RUN_FORMS} a trace, a log file, or - for standard input. " + DEFAULT_FAILURE,
         ),
     ] = None,
     columns: Annotated[
@@ -30,9 +29,8 @@ def logs(
             metavar="N",
             min=0,
             max=1000,
-            help="Show the first N servers, each in a column of its own. With 0, show the lines of all servers "
-            "in a single list. By default, all servers have a column. If the terminal is too narrow for "
-            "that, the default is a list.",
+            help="Show the first N servers, one column each; 0 merges all servers into one list. Default: all "
+            "columns if they fit, otherwise a list.",
         ),
     ] = None,
     ignore: Annotated[
@@ -55,8 +53,8 @@ def logs(
         typer.Option(
             "--log-level",
             metavar="LEVEL",
-            help="Show your log records of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a number. "
-            "If the trace of a Python Raft may lack some, raftkit repeats the run to get them.",
+            help="Show your log messages of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a "
+            "number. If a Python run did not record this level, raftkit repeats the run.",
         ),
     ] = None,
     server: Annotated[str, typer.Option(metavar="LIST", help="Show only these servers, such as 0-2,4.")] = "",
@@ -72,7 +70,7 @@ def logs(
     around_failure: Annotated[
         str,
         typer.Option(
-            metavar="TIME", help="Show only the end of the run, such as the last 300ms of virtual time."
+            metavar="TIME", help="Show only the last TIME of the run, such as 300ms of virtual time."
         ),
     ] = "",
     grep: Annotated[
@@ -80,22 +78,20 @@ def logs(
     ] = "",
     follow: Annotated[
         bool,
-        typer.Option("--follow", "-f", help="Wait for new lines, and show them as soon as they are written."),
+        typer.Option("--follow", "-f", help="Show new lines as they are written, like tail -f."),
     ] = False,
     color: Annotated[
         bool | None,
         typer.Option(
             "--color/--no-color",
-            help="Turn colours on or off. By default, they are on if the output is a terminal. "
-            "NO_COLOR and FORCE_COLOR change that.",
+            help="Turn colours on or off. Default: on in a terminal, unless NO_COLOR or FORCE_COLOR says otherwise.",
         ),
     ] = None,
     pager: Annotated[
         bool,
         typer.Option(
             "--pager/--no-pager",
-            help="Turn the pager on or off. The pager is $RAFTKIT_PAGER, $PAGER or 'less'. By default, "
-            "it is on if the output is a terminal.",
+            help="Turn the pager ($RAFTKIT_PAGER, $PAGER or 'less') on or off. Default: on in a terminal.",
         ),
     ] = True,
     width: Annotated[
@@ -104,30 +100,39 @@ def logs(
             metavar="N",
             min=20,
             max=10_000,
-            help="How many characters fit on a line. Default: the width of the terminal.",
+            help="The line width. Default: the width of the terminal.",
         ),
     ] = None,
     as_json: Annotated[
         bool,
         typer.Option(
             "--json",
-            help="Write each chosen line as JSON, with its time, server, topic, level and fields.",
+            help="Print each line as JSON, with its time, server, topic, level and fields.",
         ),
     ] = False,
 ) -> int:
     """Show a run as text, with one column for each server.
 
-    The command reads raftkit's traces. It also reads logs of Go labs with lines such as "008258 VOTE S0 -> S1 ...".
-    For a failed test, the pager opens at the event that caused the failure. If raftkit found no cause, it opens at
-    the end of the run.
+    Examples:
+      raftkit logs                         # the last session's first failure
+      raftkit logs --around-failure 300ms  # only the last 300 ms
+      raftkit logs -j VOTE,LEAD --term 3   # only the election of term 3
 
-    Each line has a topic. Lines from your own code have the topic that your code gives them, or that of their
-    level. Printed text has the topic PRNT. Lines from raftkit have the following topics.
-    VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with entries,
-    and BEAT means AppendEntries without entries (a heartbeat). RPCS means any other RPC. LEAD means a new leader,
-    and TERM means any other change of role or term. CLNT means a command from a client, and CMIT means an applied
-    command. PERS means a save, ERRO means an exception, and TEST means a step or a fault. A lost message has two
-    topics: DROP, and the usual topic of the message.
+    The input is a trace (raftkit's record of a run), or a Go lab's log with lines such as "008258 VOTE S0 -> S1
+    ...". For a failed test, the pager opens at the event that caused the failure, or at the end if the cause is
+    unknown.
+
+    Each line has a topic. Your log messages have the topic that your code gives them, or else their level. A lost
+    message has both DROP and its usual topic.
+
+    Topics:
+      VOTE  RequestVote                  CLNT  a client's command
+      LOG1  AppendEntries with entries   CMIT  an applied command
+      BEAT  a heartbeat                  PERS  persisted state
+      SNAP  a snapshot                   ERRO  an exception
+      RPCS  any other RPC                TEST  a test step or a fault
+      LEAD  a new leader                 DROP  a lost message
+      TERM  other role or term changes   PRNT  text that your code prints
     """
     from raftkit.report.log_view import LogFilter
     from raftkit.runs.past.log_session import LogsOptions, show_logs
@@ -149,7 +154,8 @@ def logs(
     )
     if follow and wanted.around_end_ns is not None:
         raise typer.BadParameter(
-            "this option does not work with --follow: the file still grows", param_hint="--around-failure"
+            "this option does not work with --follow: the file is still growing",
+            param_hint="--around-failure",
         )
     notes = Notes()
     if not is_stdin(source):

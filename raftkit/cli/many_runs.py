@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 KEEPS = ("few", "failing", "all")
 SequentialOption = Annotated[
     bool,
-    typer.Option("--sequential", "-s", help="Run one test with all seeds before the next test begins."),
+    typer.Option("--sequential", "-s", help="Finish all seeds of one test before starting the next test."),
 ]
 
 
@@ -45,7 +45,7 @@ class ManyRuns:
         bool,
         typer.Option(
             "--resume",
-            help="Continue the last run. To continue another run, give its id or its folder as the argument.",
+            help="Continue the last session, or the session whose id or folder you give as the argument.",
         ),
     ] = False
     dask: DaskOption = ""
@@ -54,8 +54,8 @@ class ManyRuns:
         str,
         typer.Option(
             metavar="WHICH",
-            help="Which runs keep their trace or output: few (three for each kind of failure), failing or "
-            "all. Default: few, or failing for gotest with one seed.",
+            help="Which runs keep their trace or output: few (three per kind of failure), failing or all. "
+            "Default: few; failing for gotest with one seed.",
         ),
     ] = ""
     archive: Annotated[bool, typer.Option("--archive", "-a", hidden=True, help="The same as --keep all.")] = (

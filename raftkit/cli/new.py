@@ -12,7 +12,7 @@ from raftkit.commands.tutorial import write_tutorial_lab
 from raftkit.report.screen.terminal import print_text
 
 _GO_SERVICE = (
-    "a service in Go begins with the course's package kvraft or kvraft1: run `raftkit test` in that folder"
+    "a service in Go needs the course's package kvraft or kvraft1: run `raftkit test` in that folder"
 )
 _SERVICE_ON_ADAPTER = "run `raftkit new --adapter DIR` first, and then `raftkit new --kv DIR`"
 
@@ -28,17 +28,16 @@ def new(
         bool,
         typer.Option(
             "--adapter",
-            help="Make an adapter, which connects a Raft that you already have to raftkit. In a Python project with "
-            "sockets, gRPC or HTTP, raftkit runs the lines of its Procfile to write that file, or drafts a Procfile "
-            "first. A new folder gets a small example Raft, too.",
+            help="Make an adapter: code that connects your existing Raft to raftkit. In a Python project that "
+            "uses sockets, gRPC or HTTP, raftkit runs the Procfile (or drafts one) to generate the "
+            "adapter. A new folder also gets a small example Raft.",
         ),
     ] = False,
     kv: Annotated[
         bool,
         typer.Option(
             "--kv",
-            help="Make an unfinished key/value service in Python. DIR can be the folder that already contains your "
-            "Raft.",
+            help="Make a skeleton of a key/value service in Python. DIR can be the folder of your Raft.",
         ),
     ] = False,
     tutorial: Annotated[
@@ -48,7 +47,7 @@ def new(
         ),
     ] = False,
 ) -> None:
-    """Make a folder with an unfinished Raft, for you to complete, or with an adapter for your own Raft."""
+    """Create a Raft skeleton for you to complete, or an adapter for an existing Raft."""
     if kv and (go or adapter):
         raise typer.BadParameter(_GO_SERVICE if go else _SERVICE_ON_ADAPTER, param_hint="--kv")
     if tutorial and (kv or adapter):
@@ -98,7 +97,7 @@ def _print_next_steps(folder: Path, target: Path, *, go: bool, adapter: bool, kv
     if adapter:
         print_text("next:")
         print_text(f"  raftkit test --profile library --impl {shlex.quote(str(folder))}")
-        print_text(f"then put your Raft in place of the stand-in, as raft.{'go' if go else 'py'} explains")
+        print_text(f"then replace the example Raft with yours, as raft.{'go' if go else 'py'} explains")
         return
     print_text("next, see what is tested, and why the first tests fail:")
     print_text("  raftkit suites")

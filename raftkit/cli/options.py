@@ -108,7 +108,9 @@ ApartOption = Annotated[bool, typer.Option("--apart", help=RUN_OPTIONS["--apart"
 OraclesOption = Annotated[OracleSet, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--oracles"])]
 RaceOption = Annotated[bool, typer.Option("--race", help=RUN_OPTIONS["--race"])]
 PreemptOption = Annotated[bool, typer.Option("--preempt", help=RUN_OPTIONS["--preempt"])]
-RemarksOption = Annotated[bool, typer.Option("--fail-on-remarks", help=RUN_OPTIONS["--fail-on-remarks"])]
+RemarksOption = Annotated[
+    bool, typer.Option("--fail-on-warnings", "--fail-on-remarks", help=RUN_OPTIONS["--fail-on-warnings"])
+]
 DiskOption = Annotated[DiskModel, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--disk"])]
 ClockFactorOption = Annotated[
     int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])
@@ -128,7 +130,7 @@ JobsOption = Annotated[
     typer.Option(
         *JOBS_NAMES,
         metavar="N",
-        help="How many tests to run at the same time. Default: one for each core, within a container's CPU quota.",
+        help="How many tests to run in parallel. Default: one per core, within a container's CPU quota.",
     ),
 ]
 DaskOption = Annotated[
@@ -173,15 +175,13 @@ OutputOption = Annotated[
 ]
 JunitOption = Annotated[
     Path | None,
-    typer.Option(
-        metavar="FILE", help="Write the results to FILE as JUnit XML, which CI systems can display."
-    ),
+    typer.Option(metavar="FILE", help="Write the results to FILE as JUnit XML, for CI."),
 ]
 JsonOption = Annotated[
     Path | None,
     typer.Option(
         metavar="FILE",
-        help="Write the results to FILE as JSON. For standard output, use - as FILE.",
+        help="Write the results to FILE as JSON. Use - for standard output.",
         callback=take_standard_output,
     ),
 ]
@@ -189,21 +189,21 @@ ColorOption = Annotated[
     ColorChoice,
     typer.Option(
         metavar="WHEN",
-        help="Whether to colour the output: yes, no or auto. With auto, a terminal gets colours and a pipe does "
-        "not, unless PY_COLORS, NO_COLOR or FORCE_COLOR is set.",
+        help="Colour the output: yes, no or auto (only in a terminal, unless PY_COLORS, NO_COLOR or FORCE_COLOR "
+        "is set).",
         callback=set_color_choice,
     ),
 ]
 """A command only has to declare this option: the callback applies it."""
 PageOption = Annotated[
     bool,
-    typer.Option("--page", help="Also show the progress on a web page, which only this machine can open."),
+    typer.Option("--page", help="Also show the progress on a local web page."),
 ]
 WatchOption = Annotated[
     bool,
     typer.Option(
         "--watch",
-        help="Run again, with the same seed, whenever you save a source file. The failed tests run first.",
+        help="Rerun with the same seed whenever you save a source file. Failed tests run first.",
     ),
 ]
 LastFailedOption = Annotated[
@@ -211,7 +211,7 @@ LastFailedOption = Annotated[
     typer.Option(
         "--last-failed",
         "--lf",
-        help="Repeat earlier failures and findings, with their seeds and options. Skip those that have since passed.",
+        help="Rerun earlier failures and findings with their seeds and options, except those that have passed since.",
     ),
 ]
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]

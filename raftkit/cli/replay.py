@@ -18,7 +18,7 @@ from raftkit.cli.debug import (
     debug_options,
     open_debugger,
 )
-from raftkit.cli.default_failure import choose_failure
+from raftkit.cli.default_failure import RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
 from raftkit.cli.tracing import trace_if_needed
@@ -38,8 +38,8 @@ def replay(
         bool,
         typer.Option(
             "--when-decided",
-            help="Python only. Also find the moment at which the failure became almost certain. For this search, "
-            "raftkit runs the test about 150 times.",
+            help="Python only. Also find the moment at which the failure became almost certain. This runs the "
+            "test about 150 times.",
         ),
     ] = False,
     jobs: Annotated[
@@ -47,14 +47,13 @@ def replay(
         typer.Option(
             *JOBS_NAMES,
             metavar="N",
-            help="With --when-decided: how many tests to run at the same time. Default: one for each "
-            "core, but at most 4.",
+            help="With --when-decided: how many tests to run in parallel. Default: one per core, at most 4.",
         ),
     ] = "",
 ) -> int:
     """Run a failure again with its seed, limits and suite, and compare every event.
 
-    The exit code is 0 if all events are the same. Otherwise it is 1, and raftkit shows the first difference.
+    If an event differs, raftkit shows the first difference, and the exit code is 1.
     """
     from raftkit.contract import locate
     from raftkit.report.screen.terminal import open_screen
@@ -107,7 +106,7 @@ def diff(
         typer.Argument(
             metavar="RUN",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a trace file.",
+            help=f"{RUN_FORMS} or a trace file.",
         ),
     ],
     second: Annotated[
@@ -115,14 +114,11 @@ def diff(
         typer.Argument(
             metavar="OTHER",
             autocompletion=complete_runs,
-            help="The run, test or trace file to compare with RUN.",
+            help="The session, run or trace file to compare with RUN.",
         ),
     ],
 ) -> int:
-    """Show the first event that differs between two runs.
-
-    The exit code is 0 if the runs are the same, and 1 if they differ.
-    """
+    """Show the first event that differs between two runs. If one does, the exit code is 1."""
     from raftkit.report.trace_diff import compare, describe_difference
     from raftkit.runs.past.lookup import find_trace
     from raftkit.runs.past.replay_text import difference_lines

@@ -47,12 +47,16 @@ class CommonOptions:
             "--runs",
             "-n",
             metavar="N",
-            help="How many times to run each test, each time with the next seed. Default: 1 for gotest, 100 for "
-            "stress and chaos, and no limit with --for, -x or -l.",
+            help="Run each test N times, with consecutive seeds. Default: 1 for gotest, 100 for stress and "
+            "chaos; no limit with --for, -x or -l.",
         ),
     ] = ""
     seed: Annotated[
-        str | None, typer.Option(metavar="N", help="The seed of each test's first run. Default: random.")
+        str | None,
+        typer.Option(
+            metavar="N",
+            help="The random seed; with -n, the first seed. The same seed repeats a run exactly. Default: random.",
+        ),
     ] = None
     seeds: Annotated[
         str | None,
@@ -74,7 +78,7 @@ class CommonOptions:
     junit: JunitOption = None
     quiet: Annotated[
         bool,
-        typer.Option("--quiet", "-q", help="Print only failures, findings, remarks, and the last lines."),
+        typer.Option("--quiet", "-q", help="Print only failures, findings, warnings and the summary."),
     ] = False
     verbose: Annotated[
         bool,

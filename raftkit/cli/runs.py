@@ -11,46 +11,50 @@ from raftkit.course.names import rename_tests
 from raftkit.report.screen.terminal import open_screen, print_error, print_text
 
 app = CommandGroup(
-    help="List past runs, show one, or remove old ones.", invoke_without_command=True, rich_markup_mode=None
+    help="List, show or remove past sessions.",
+    invoke_without_command=True,
+    rich_markup_mode=None,
 )
 
 
 @app.callback()
 def runs(context: typer.Context) -> None:
-    """List past runs, show one, or remove old ones."""
+    """List, show or remove past sessions."""
     if context.invoked_subcommand is None:
         list_runs()
 
 
-@app.command("list", short_help="List past runs, newest first.")
+@app.command("list", short_help="List past sessions, newest first.")
 def list_runs() -> None:
-    """List past runs, the newest first, each with its verdict, tests, seed, time, and first failure or finding."""
+    """List past sessions, newest first, with verdict, tests, seed, time, and first failure or finding.
+
+    A session is everything that one command ran.
+    """
     from raftkit.runs.past.lookup import all_runs, last_run_id
     from raftkit.runs.past.text import runs_table
     from raftkit.support.paths import RUNS
 
     found = all_runs()
     if not found:
-        print_text(f"there are no runs in {RUNS}: `raftkit test` makes one")
+        print_text(f"there are no sessions in {RUNS}: run `raftkit test` first")
         return
     for line in runs_table(found, last=last_run_id(), width=open_screen().width):
         print_text(line)
 
 
-@app.command(short_help="Show the results of a run.")
+@app.command(short_help="Show the results of a session.")
 def show(
     run: Annotated[
         str,
         typer.Argument(
             metavar="RUN",
             autocompletion=complete_runs,
-            help="A run ('last' or the beginning of its id), or a test of a run (<run>/<test>-<seed>). "
-            "Default: the last run.",
+            help="A session ('last' or its id), or one run (<session>/<test>-<seed>). Default: the last session.",
             show_default=False,
         ),
     ] = "last",
 ) -> None:
-    """Show the results of a run. Of several defects, it shows the first, and a line for each of the others."""
+    """Show the results of a session: the first defect in full, and one line for each other defect."""
     from raftkit.runs.past.lookup import find_run
     from raftkit.runs.past.text import run_text
 
@@ -61,16 +65,16 @@ def show(
 
 @app.command()
 def prune(
-    keep: Annotated[int, typer.Option(metavar="N", min=0, help="How many of the newest runs to keep.")],
+    keep: Annotated[int, typer.Option(metavar="N", min=0, help="How many of the newest sessions to keep.")],
 ) -> int:
-    """Remove this folder's old runs, except those that are in progress."""
+    """Remove old sessions, except those still running."""
     from raftkit.runs.past.store import prune_runs
     from raftkit.support.exit_codes import Exit
 
     pruned = prune_runs(keep)
     size = f"{pruned.bytes / 1e6:.1f} MB"
     print_text(
-        f"removed {pruned.removed} {'run' if pruned.removed == 1 else 'runs'}, {size}; {pruned.kept} kept"
+        f"removed {pruned.removed} {'session' if pruned.removed == 1 else 'sessions'}, {size}; {pruned.kept} kept"
     )
     for refusal in pruned.refused:
         print_error(refusal)

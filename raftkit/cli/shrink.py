@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
+from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run, name_tests_as_asked
 from raftkit.cli.options import OUTPUT_NAMES, JobsOption, parse_jobs, parse_option
 from raftkit.support.option_values import parse_duration, parse_seed
@@ -20,25 +20,22 @@ def shrink(
         typer.Argument(
             metavar="RUN",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a failure's folder. "
-            + DEFAULT_FAILURE,
+            help=f"{RUN_FORMS} or a failure's folder. " + DEFAULT_FAILURE,
         ),
     ] = None,
     test: Annotated[
         str,
         typer.Option(
             metavar="NAME",
-            help="Shrink this test instead of a saved failure. Examples are TestFigure82C and "
-            "my.yaml::TestMine. You must also give --seed.",
+            help="Shrink this test, such as TestFigure82C or my.yaml::TestMine, instead of a saved failure. "
+            "Needs --seed.",
         ),
     ] = "",
     impl: Annotated[
         str | None,
         typer.Option(
             metavar="SPEC",
-            help="Test another implementation. Default: the implementation that failed. With --test, the "
-            "default is the Raft in the current folder. If that folder has no Raft, raftkit tests its own "
-            "reference implementation.",
+            help="Test another implementation. Default: the one that failed; with --test, as in raftkit test.",
         ),
     ] = None,
     seed: Annotated[
@@ -54,15 +51,14 @@ def shrink(
         typer.Option(
             *OUTPUT_NAMES,
             metavar="FILE",
-            help="The file for the smaller test. Default: <test>-<seed>.yaml.",
+            help="Where to save the smaller test. Default: <test>-<seed>.yaml.",
         ),
     ] = None,
 ) -> int:
     """Make a smaller test that fails in the same way, and save it as a suite.
 
-    The smaller test has fewer faults, steps and servers, and shorter times. If raftkit's reference passes the
-    original test, the reference also passes the smaller test. After Ctrl-C, or when the time is over, raftkit saves
-    the smallest test that it has found.
+    raftkit removes faults, steps and servers, and shortens times. If the reference implementation passes the
+    original test, it also passes the smaller test. Ctrl-C saves the smallest test so far.
     """
     from raftkit.commands.shrink.session import ShrinkOptions, run_shrink
 

@@ -24,8 +24,8 @@ def stress(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or files (my.yaml). Default: 2A to 2D, and the further "
-            "parts that your implementation offers. With --resume, give the run that you want to continue.",
+            help="Parts (2A), tests (TestFigure82C) or suite files (my.yaml). Default: 2A to 2D, and any "
+            "optional features that your Raft supports. With --resume: the session to continue.",
         ),
     ] = None,
     keyword: KeywordOption = "",
@@ -33,10 +33,15 @@ def stress(
     sequential: SequentialOption = False,
     total_limit: TotalLimitOption = USUAL_LIMITS["--total-limit"],
 ) -> int:
-    """Find flaky tests: run tests with many seeds on all cores, and show how often each one fails.
+    """Find flaky tests by running them with many seeds on all cores.
 
-    Failures with the same cause are shown as one group. Each group has a command that repeats one of its failures.
-    After Ctrl-C or a crash, continue with raftkit stress --resume.
+    Examples:
+      raftkit stress 2C                    # each test of part 2C, 100 times
+      raftkit stress TestFigure82C -x      # one test, until it fails
+      raftkit stress --for 10m             # all parts, for ten minutes
+
+    raftkit shows how often each test fails. It groups failures that have the same cause, and prints a command that
+    repeats one failure of each group.
     """
     from raftkit.commands.stress.command import StressCommand
     from raftkit.runs.batch.session import run_batch

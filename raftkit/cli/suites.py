@@ -50,7 +50,7 @@ def list_suites(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Suites or files, such as 2B, chaos or my.yaml. Default: all of raftkit's suites.",
+            help="Suites or files, such as 2B, chaos or my.yaml. Default: all built-in suites.",
         ),
     ] = None,
 ) -> None:
@@ -74,7 +74,7 @@ def list_suites(
 def check(
     files: Annotated[
         list[Path],
-        typer.Argument(metavar="FILE", help="The YAML files of the suites that you want to check."),
+        typer.Argument(metavar="FILE", help="The suite files (YAML) to check."),
     ],
 ) -> int:
     """Check suites for mistakes, without running them."""

@@ -45,12 +45,10 @@ LARGEST_COUNT = 1_000_000
 
 
 @with_option_groups(
-    seed=RUN_OPTIONS["--seed"],
-    seeds=RUN_OPTIONS["--seeds"],
-    runs="Run every test N times, each time with the next seed. For hundreds of runs, use raftkit stress.",
-    jobs="How many tests to run at the same time. Default: one for each core, or fewer if the tests are short.",
-    quiet="Print only failures, remarks, and one line at the end.",
-    verbose="Also print what the implementation logs. Only one test runs at a time.",
+    runs="Run each test N times, with consecutive seeds. For hundreds of runs, use raftkit stress.",
+    jobs="How many tests to run in parallel. Default: one per core, or fewer if the tests are short.",
+    quiet="Print only failures, warnings and the last line.",
+    verbose="Also print your Raft's log messages. Tests then run one at a time.",
 )
 @with_refusal_as_json
 def run_tests(
@@ -62,10 +60,10 @@ def run_tests(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A or 3A, kv), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). By default, "
-            "parts 2A to 2D run first. If they pass, raftkit runs chaos tests, which inject many faults. "
-            "It also tests reads and membership changes if your Raft supports them. In the folder of a "
-            "key/value service, the default is kv.",
+            help="Parts (2A or 3A, kv), tests (TestFigure82C) or suite files (my.yaml, my.yaml::TestX). "
+            "Default: parts 2A to 2D, plus reads and membership changes if your Raft supports them. If "
+            "those pass, chaos tests follow, which inject many faults. In the folder of a key/value "
+            "service, the default is kv.",
         ),
     ] = None,
     last_failed: LastFailedOption = False,
@@ -74,7 +72,8 @@ def run_tests(
         Path | None,
         typer.Option(
             metavar="DIR",
-            help="Write the trace of every test to DIR. By default, only failures have a trace.",
+            help="Write every test's trace (a record of all its events) to DIR. By default, only failed tests "
+            "keep a trace.",
         ),
     ] = None,
     keyword: KeywordOption = "",
@@ -83,23 +82,20 @@ def run_tests(
         Profile,
         typer.Option(
             metavar="WHICH",
-            help="Which tests to run: lab or library. With lab, all tests run. With library, raftkit leaves "
-            "out four tests that demand optimizations which a library need not have: TestRPCBytes2B, "
-            "TestCount2B, TestBackup2B and TestFigure8Unreliable2C. The other tests keep their time "
-            "limits. So a library that is slow to repair a follower's log can still fail one, such as "
-            "TestReliableChurn2C.",
+            help="lab: run all tests. library: skip four tests of optimizations that a Raft library may lack "
+            "(TestRPCBytes2B, TestCount2B, TestBackup2B, TestFigure8Unreliable2C).",
         ),
     ] = Profile.LAB,
     collect_only: Annotated[
-        bool, typer.Option("--collect-only", "--co", help="List the tests, and do not run them.")
+        bool, typer.Option("--collect-only", "--co", help="List the tests without running them.")
     ] = False,
     maxfail: Annotated[
         str | None,
-        typer.Option(metavar="N", help="Start no further test after N failures. With 0, there is no limit."),
+        typer.Option(metavar="N", help="Stop after N failures. 0 means no limit."),
     ] = None,
     durations: Annotated[
         str | None,
-        typer.Option(metavar="N", help="List the N runs that took the most real time. With 0, list all."),
+        typer.Option(metavar="N", help="List the N slowest runs, by real time. 0 lists all."),
     ] = None,
     watch: WatchOption = False,
     color: ColorOption = ColorChoice.AUTO,
@@ -107,8 +103,7 @@ def run_tests(
         bool,
         typer.Option(
             "--no-storm",
-            help="Run only the lab's tests. Leave out the chaos tests that otherwise follow them when you give "
-            "no NAMES, or only kv.",
+            help="Run only the lab's tests. Skip the chaos tests that follow when NAMES is empty or kv.",
         ),
     ] = False,
     check_determinism: Annotated[
@@ -122,10 +117,15 @@ def run_tests(
         ),
     ] = False,
 ) -> int:
-    """Run tests on an implementation of Raft.
+    """Run tests on a Raft implementation.
 
-    Time is virtual, so the lab's tests take seconds instead of minutes. The same seed repeats a run exactly.
-    Each failure is saved in .raftkit/runs/last, with a command that repeats the failure.
+    Examples:
+      raftkit test                         # all tests, on the Raft in this folder
+      raftkit test 2C --impl my_raft.py    # part 2C, on one file
+      raftkit test TestFigure82C --seed 7  # one test, with a fixed seed
+
+    Tests run in virtual (simulated) time, so they take seconds instead of minutes. Each failure is saved in
+    .raftkit/runs/last, with a command that repeats it.
     """
     # `raftkit --help` loads this module too, so the slow imports wait until here.
     from raftkit.commands.test.options import Options

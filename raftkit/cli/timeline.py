@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, choose_failure
+from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import OUTPUT_NAMES
 from raftkit.cli.tracing import traced_source
@@ -20,8 +20,7 @@ def timeline(
         typer.Argument(
             metavar="RUN|FILE",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a trace. "
-            + DEFAULT_FAILURE,
+            help=f"{RUN_FORMS} or a trace. " + DEFAULT_FAILURE,
             show_default=False,
         ),
     ] = None,
@@ -30,14 +29,14 @@ def timeline(
         typer.Option(
             *OUTPUT_NAMES,
             metavar="FILE",
-            help="The file for the page. Default: report.html in the folder of the trace.",
+            help="Where to write the page. Default: report.html in the trace's folder.",
         ),
     ] = None,
     open_it: Annotated[bool, typer.Option("--open", help="Open the page in a browser.")] = False,
 ) -> None:
-    """Draw a run as a web page: servers, their roles, messages, faults and steps.
+    """Show a run as a web page, with servers, roles, messages, faults and test steps.
 
-    The page is a single file that works offline. You can send it by mail or attach it to a bug report.
+    The page is a single file that works offline.
     """
     from raftkit.report.timeline import write_report
     from raftkit.runs.past.lookup import find_trace

@@ -20,8 +20,8 @@ def why(
         typer.Argument(
             metavar="RUN",
             autocompletion=complete_runs,
-            help="A failure's id (k7x2m), a run ('last' or its id), a test of the last run (TestBackup2B), or a "
-            "test of any run (<run>/<test>-<seed>). " + DEFAULT_FAILURE,
+            help="A failure's id (k7x2m), a session ('last' or its id), a test of the last session "
+            "(TestBackup2B), or one run (<session>/<test>-<seed>). " + DEFAULT_FAILURE,
             show_default=False,
         ),
     ] = None,
@@ -30,8 +30,8 @@ def why(
         typer.Option(
             metavar="NAME",
             autocompletion=complete_fields,
-            help="List every change of this field of your Raft or service instead, such as commitIndex or "
-            "shards[3].State: its time, the old and the new value, and the line.",
+            help="Instead, list every change to this field of your Raft or service, such as commitIndex or "
+            "shards[3].State, with its time, old and new value, and source line.",
         ),
     ] = None,
     server: Annotated[
@@ -39,9 +39,9 @@ def why(
         typer.Option(metavar="N", min=0, help="With --field: list only the changes on this server."),
     ] = None,
 ) -> None:
-    """Explain a failure in full: its cause, the events before it, the rule that was broken, and where to look.
+    """Explain a failure in full: its cause, the events before it, the violated rule, and where to look.
 
-    If the failure's line is not known yet, raftkit first runs the test again to find it.
+    If necessary, raftkit repeats the test to find the line.
     """
     from raftkit.report.failure.needs import OPEN_SEARCH_FILE
     from raftkit.report.failure.source_listing import line_style
@@ -51,7 +51,7 @@ def why(
     from raftkit.runs.past.text import failure_in_short, failure_lines
 
     if server is not None and field is None:
-        raise typer.BadParameter("it needs --field NAME", param_hint="--server")
+        raise typer.BadParameter("this option needs --field NAME", param_hint="--server")
     run, note = choose_failure(run)
     answer_about_run(run)
     trace_if_needed(run)

@@ -36,7 +36,7 @@ def zoo(
             metavar="LIST",
             help="What to run: lab (2A to 2D with the lab's checks), oracles (2A to 2D with all checks), storm "
             "(short chaos tests), chaos (random and named scenarios), race (2A to 2D with --race) or "
-            "library (the tests of reads and membership changes). Default: lab,oracles,chaos,library.",
+            "library (reads and membership changes). Default: lab,oracles,chaos,library.",
         ),
     ] = "",
     mutants: Annotated[
@@ -45,35 +45,39 @@ def zoo(
     ] = None,
     jobs: JobsOption = "",
     out: Annotated[
-        Path | None, typer.Option(metavar="FILE", help="Write the results to FILE as a page in Markdown.")
+        Path | None, typer.Option(metavar="FILE", help="Write the results to FILE as Markdown.")
     ] = None,
     json: JsonOption = None,
     update: Annotated[
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="Put the results into FILE, which an earlier run wrote with --json. The other results "
-            "in FILE stay. But if the code of a mutant has changed, its old results are removed.",
+            help="Merge the results into FILE, which --json wrote earlier. Old results of a mutant are removed "
+            "if its code has changed.",
         ),
     ] = None,
     headers: Annotated[
         bool,
         typer.Option(
-            "--headers", help="Write the results into the comments at the top of the mutants' files."
+            "--headers", help="Write the results into the comment at the top of each mutant's file."
         ),
     ] = False,
     resume: Annotated[
-        bool, typer.Option("--resume", help="Continue the last run. You can also give more seeds or mutants.")
+        bool,
+        typer.Option(
+            "--resume",
+            help="Continue the last session. You can add seeds or mutants.",
+        ),
     ] = False,
     folder: Annotated[
         Path,
         typer.Option("--output", "-o", metavar="DIR", help="Folder for the results that --resume needs."),
     ] = Path(".raftkit/zoo"),
 ) -> int:
-    """Run the suites on mutants, and show which suites find the bugs.
+    """Run the suites on mutants, and show which suites catch which bugs.
 
-    A mutant is a Raft with one bug. For each mutant, raftkit tries the seeds one by one, until a test fails. After
-    Ctrl-C or a crash, continue with raftkit zoo --resume.
+    A mutant is a Raft with one planted bug. For each mutant, raftkit tries one seed after another until a test
+    fails.
     """
     from raftkit.commands.zoo.session import ZooOptions, run_zoo
 

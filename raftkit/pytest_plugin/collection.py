@@ -97,7 +97,9 @@ class SuiteFile(pytest.File):
         return super().repr_failure(excinfo)
 
 
-_HOW_TO_SKIP = "raftkit has read this file as a suite. If it is not one, use --ignore FILE, or -p no:raftkit."
+_HOW_TO_SKIP = (
+    "raftkit read this file as a test suite. If it is not a suite, use --ignore FILE or -p no:raftkit."
+)
 
 
 def sort_items(config: pytest.Config, items: list[pytest.Item]) -> None:

@@ -44,7 +44,7 @@ class SuiteItem(pytest.Item):
         """Make the run in this process's runner child."""
         worker = worker_of(self.config)
         if self.run.waits and not worker.wait_for_first_runs():
-            pytest.skip("not run: a test before this one did not pass")
+            pytest.skip("not run: an earlier test did not pass")
         try:
             result = worker.run(self.position)
         except ContractError as error:

@@ -64,7 +64,9 @@ def _mode(config: pytest.Config) -> RunMode:
         race=bool(given_value(config, "--race")),
         clock=Clock(given_value(config, "--clock") or Clock.VIRTUAL),
         schedule=given_value(config, "--schedule") or SCHEDULE,
-        fail_on_remarks=bool(given_value(config, "--fail-on-remarks")),
+        fail_on_remarks=bool(
+            given_value(config, "--fail-on-warnings") or given_value(config, "--fail-on-remarks")
+        ),
         disk=DiskModel(given_value(config, "--disk") or DiskModel.KILL),
         clock_factor=_clock_factor(given_value(config, "--clock-factor")),
         log_level=_log_level(config),

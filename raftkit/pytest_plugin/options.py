@@ -15,7 +15,7 @@ import pytest
 
 from raftkit.pytest_plugin.arguments import names_suites
 
-NO_FIELD_CHECKS = "pytest does not check the servers' fields; `raftkit test --oracles all` does"
+NO_FIELD_CHECKS = "pytest does not check state invariants; `raftkit test --oracles all` does"
 
 _METAVARS = {
     "--impl": "SPEC",
@@ -34,6 +34,7 @@ _FLAGS = (
     "--preempt",
     "--no-held-calls",
     "--race",
+    "--fail-on-warnings",
     "--fail-on-remarks",
     "--check-determinism",
     "--live-logs",
@@ -80,9 +81,10 @@ def _help_texts() -> dict[str, str]:
         **RUN_OPTIONS,
         **{name: f"{RUN_OPTIONS[name]} Default: {usual}." for name, usual in USUAL_LIMITS.items()},
         "--oracles": f"{WHICH_ORACLES} {NO_FIELD_CHECKS}.",
-        "--trace-dir": "The folder for the traces of all tests.",
-        "--result-json": "The file for the results. It is updated while tests run.",
-        "--live-logs": "Show what implementations log. This does not work with pytest-xdist's -n.",
+        "--trace-dir": "Write the trace of every test to DIR.",
+        "--result-json": "Write the results to FILE as JSON, and update it while tests run.",
+        "--live-logs": "Print the implementation's log messages. Does not work with pytest-xdist's -n.",
+        "--fail-on-remarks": SUPPRESS,  # the old name of --fail-on-warnings
         # Earlier releases of `raftkit test` passed these two to pytest, so they must keep working.
         "--storms-last": SUPPRESS,
         "--watch-later": SUPPRESS,

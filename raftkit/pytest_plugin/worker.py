@@ -89,9 +89,7 @@ class PytestWorker:
         run = self.plan.runs[position]
         # This only saves time. The controller applies the total limit to every result, also if the signal comes late.
         if total_limit_signal(account_of(run.part, run.seed)) in self._channel.signals:
-            return run.empty_result(
-                Verdict.NOT_RUN, "not run: the run reached its total limit in an earlier test"
-            )
+            return run.empty_result(Verdict.NOT_RUN, "not run: an earlier test reached the total limit")
 
         self._check_implementation()
         trace_file = self._traces.open(self.plan.folders[position])

@@ -9,41 +9,41 @@ from raftkit.model.log_levels import log_level_text
 from raftkit.support.option_values import duration_text, size_text
 
 WHICH_ORACLES = (
-    "Which checks to use. With all, raftkit also checks Raft's rules at every message. With lab, it makes "
-    "only the checks that the course's tests make."
+    "Which checks to run. all: also check Raft's rules at every message. lab: only the checks that the course's "
+    "tests make."
 )
 RUN_OPTIONS = {
-    "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, or a "
-    "name from raftkit's folder impls/. Default: the Raft in the current folder. If that folder has no "
-    "Raft, raftkit tests its own reference implementation.",
-    "--seed": "The seed of the run. The same seed repeats a run exactly. Default: random.",
+    "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, or "
+    "a name from raftkit's impls/ folder. Default: the Raft in the current folder, or raftkit's "
+    "reference implementation if there is none.",
+    "--seed": "The random seed. The same seed repeats a run exactly. Default: random.",
     "--seeds": "Run every test with each of these seeds, such as 1..50 or 1,2,5.",
-    "--test-limit": "The longest virtual time that one test may take.",
-    "--total-limit": "The longest virtual time that all tests with the same seed may take together.",
-    "--cpu-limit": "The longest processor time that one test may take.",
-    "--memory-limit": "How much memory one test may use.",
-    "--isolate": "Run the implementation in an isolated process, for code that you do not trust.",
-    "--apart": "Run each server separately, so that servers cannot share memory, such as global variables. With "
-    "--isolate, each server has its own process.",
-    "--oracles": f"{WHICH_ORACLES} The servers' fields are checked in a sample of the "
-    "passing runs, or in all of them if you give --oracles all explicitly.",
-    "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
-    "--no-held-calls": "In tests with slow places, hold no call before its arguments are encoded, as in a grading.",
+    "--test-limit": "Limit on the virtual time of one test.",
+    "--total-limit": "Limit on the total virtual time of all tests with the same seed.",
+    "--cpu-limit": "Limit on the CPU time of one test.",
+    "--memory-limit": "Limit on the memory of one test.",
+    "--isolate": "Run the implementation in an isolated process. Use this for code that you do not trust.",
+    "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
+    "its own process.",
+    "--oracles": f"{WHICH_ORACLES} State invariants (rules about your servers' variables) are checked in some "
+    "passing runs, or in every passing run if you type --oracles all.",
+    "--preempt": "Python only. Allow a thread switch after any line of code.",
+    "--no-held-calls": "Some tests inject pauses into your code. With this option, they do not delay RPCs "
+    "before the arguments are serialized. Grading never delays them.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
-    "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "
-    "passes the lab's tests although the lab's instructions forbid it.",
-    "--clock": "Which clock to use: virtual or real. Use real for a Go lab that has a loop that never waits. "
-    "Runs on the real clock cannot be repeated.",
-    "--clock-factor": "Let the servers' clocks run N times as fast, for a Raft whose election timeouts are longer "
-    "than about a second.",
-    "--disk": "What a crash does to the files of a Raft that has its own storage. With kill, only the process dies, "
-    "so every finished write survives. With power, the machine loses power, so writes that were not "
-    "synced can be lost. With posix, it loses power on a file system that guarantees even less: for "
-    "example, a new file can vanish unless its folder was synced.",
-    "--schedule": "The version of raftkit's scheduler. A seed repeats a run only with the same version, so use "
-    "a lower one for a seed that you found with an older raftkit.",
-    "--log-level": "Keep the log records of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a number. "
-    "As in pytest, this lowers the level of Python's root logger, which is WARNING by default.",
+    "--fail-on-warnings": "Treat warnings and findings as failures. A finding is a violation of Raft's rules in "
+    "a run that passed.",
+    "--clock": "The clock: virtual or real. Use real for a Go lab with a busy loop. Runs in real time cannot be "
+    "repeated.",
+    "--clock-factor": "Make the servers' clocks run N times as fast. Use this if your election timeouts are "
+    "longer than about a second.",
+    "--disk": "What a crash does to the files of a Raft that has its own storage. kill: every finished write "
+    "survives. power: writes that were not synced can be lost. posix: like power, but with fewer "
+    "guarantees; for example, a new file can vanish unless its folder was synced.",
+    "--schedule": "The simulator version. A seed repeats a run only with the same version.",
+    "--log-level": "Record log messages of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a "
+    "number. As in pytest, this lowers the level of Python's root logger, which is WARNING by "
+    "default.",
     "--check-determinism": "Run every test twice with the same seed, and check that all events are the same.",
 }
 USUAL_LIMITS = {
@@ -96,7 +96,7 @@ def mode_options(mode: RunMode) -> list[str]:
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
         f"--disk={mode.disk.value}": mode.disk is not DiskModel.KILL,
         f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
-        "--fail-on-remarks": mode.fail_on_remarks,
+        "--fail-on-warnings": mode.fail_on_remarks,
     }
     options = [name for name, is_chosen in chosen.items() if is_chosen]
     if mode.log_level is not UNSET:

@@ -26,9 +26,9 @@ def test_a_pass_of_another_test_leaves_a_failure_open_and_its_own_pass_closes_it
     monkeypatch.setattr("raftkit.runs.past.log_source._is_piped", lambda: False)
     for command in (["why"], ["logs"], ["timeline"], ["export", "--shiviz"]):
         assert run(command) == 0
-        note = re.search(r"TestBasicAgree2B, from (.+), is still open", capfd.readouterr().err)
+        note = re.search(r"unfixed failure of TestBasicAgree2B from (.+)", capfd.readouterr().err)
         assert note[1] in listed
-    assert "is still open" in run_raftkit("replay", cwd=tmp_path).stderr
+    assert "using the unfixed failure" in run_raftkit("replay", cwd=tmp_path).stderr
     assert "misspelt" in run_raftkit("why", cwd=tmp_path).stdout
     assert "has no failure to show" in run_raftkit("why", "last", cwd=tmp_path).stderr
     assert "RUN/TestBasicAgree2B" in run_raftkit("why", "TestBasicAgree2B", cwd=tmp_path).stderr

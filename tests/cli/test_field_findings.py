@@ -63,7 +63,7 @@ def test_fields_are_recorded_until_soon_after_the_step_and_why_says_so(lab, stre
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize(("options", "code", "word"), [((), 0, "PASS"), (("--fail-on-remarks",), 1, "FAIL")])
+@pytest.mark.parametrize(("options", "code", "word"), [((), 0, "PASS"), (("--fail-on-warnings",), 1, "FAIL")])
 def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
     done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:], *options)
     assert (done.returncode, lines_of(report)) == (code, [LINE])
@@ -76,7 +76,7 @@ def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
 @pytest.mark.nightly
 @pytest.mark.parametrize(
     ("command", "level", "tag"),
-    [("stress -n 1", "warning", "system-out"), ("test --fail-on-remarks", "error", "failure")],
+    [("stress -n 1", "warning", "system-out"), ("test --fail-on-warnings", "error", "failure")],
 )
 def test_it_is_in_every_output_and_stays_open_until_it_is_mended(tmp_path, monkeypatch, command, level, tag):
     (tmp_path / "raft.py").write_text(WRONG)
@@ -125,7 +125,7 @@ main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
     [
         (["whole"], "passed", [LINE]),
         (["interrupted"], "passed", []),
-        (["interrupted", "--fail-on-remarks"], "inconclusive", []),
+        (["interrupted", "--fail-on-warnings"], "inconclusive", []),
     ],
 )
 def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, verdict, lines):
@@ -137,7 +137,7 @@ def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, ver
     assert ("was interrupted" in done.stdout) is (not lines)
 
 
-@pytest.mark.parametrize(("options", "code"), [((), 0), (("--fail-on-remarks",), 3)])
+@pytest.mark.parametrize(("options", "code"), [((), 0), (("--fail-on-warnings",), 3)])
 def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, options, code):
     (tmp_path / "raft.py").write_text(WRONG)
     command = [sys.executable, "-c", SHORT_WHOLE_TEST, "saved", *options]
@@ -158,12 +158,12 @@ def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
 
 
 def test_a_named_test_is_not_checked(lab):
-    done, report = run(lab, "test", TEST, "--seed", "1", "--fail-on-remarks")
+    done, report = run(lab, "test", TEST, "--seed", "1", "--fail-on-warnings")
     assert (done.returncode, "checked" in report) == (0, False)
 
 
 def test_a_sound_raft_has_no_finding(tmp_path):
-    done, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all", "--fail-on-remarks")
+    done, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all", "--fail-on-warnings")
     assert (done.returncode, report["checked"]["runs"], report["findings"]) == (0, 1, [])
 
 

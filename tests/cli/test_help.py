@@ -87,6 +87,14 @@ def test_a_rare_option_is_only_in_the_manual(name: str, option: str) -> None:
     assert option in section
 
 
+@pytest.mark.parametrize("name", ["test", "stress", "chaos", "gotest", "grade"])
+def test_an_old_name_of_an_option_is_shown_nowhere(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert run([name, "--fail-on-warning"]) == Exit.USAGE
+    for shown in (capsys.readouterr().err, help_of(name), commands_page()):
+        assert "--fail-on-warnings" in shown
+        assert "--fail-on-remarks" not in shown
+
+
 @pytest.mark.parametrize("name", ["stress", "chaos", "gotest"])
 def test_all_batches_read_the_same_options(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[BatchOptions] = []

@@ -30,7 +30,7 @@ FAIL = "return {'verdict': Verdict.FAILED, 'reason': 'no', 'failure': Failure(ki
     [
         (FAIL, "-x", "interrupted", 2),
         ("pass", "", "passed", 0),
-        ("pass", "--oracles all --fail-on-remarks", "inconclusive", 3),
+        ("pass", "--oracles all --fail-on-warnings", "inconclusive", 3),
     ],
 )
 def test_all_outputs_agree(lab, behaviour, options, verdict, code):

@@ -13,6 +13,7 @@ from raftkit.cli.commands import run
 from raftkit.cli.help_text import options
 from raftkit.cli.options import read_limits
 from raftkit.model import SECOND, Clock, Limits, RunMode
+from raftkit.runs.options import mode_options
 from raftkit.support.exit_codes import Exit
 
 ANOTHER_MEANING = {
@@ -51,13 +52,26 @@ def parsed(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
 @pytest.mark.parametrize("stop", ["-x", "--fail-fast", "--until-fail"])
 @pytest.mark.parametrize("command", ["test", "stress", "chaos", "gotest"])
 def test_each_command_reads_the_common_options(command: str, stop: str, parsed: list[Any]) -> None:
-    common = "--impl reference -p 3 -q --isolate --fail-on-remarks --schedule 6 --test-limit 7s --memory-limit 2GiB"
+    common = "--impl reference -p 3 -q --isolate --fail-on-warnings --schedule 6 --test-limit 7s --memory-limit 2GiB"
     assert run([command, *common.split(), stop]) == Exit.PASSED
     (asked,) = parsed
     assert (asked.jobs, asked.quiet) == (3, True)
     assert asked.mode == RunMode(isolate=True, fail_on_remarks=True, schedule=6)
     assert asked.limits == Limits(test_ns=7 * SECOND, memory_bytes=2 << 30)
     assert asked.max_failures == 1 if command == "test" else asked.until.failure
+
+
+@pytest.mark.parametrize("option", ["--fail-on-warnings", "--fail-on-remarks"])
+def test_failing_on_warnings_has_both_names(
+    option: str, parsed: list[Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for command in ("test", "stress", "chaos", "gotest"):
+        assert run([command, "--impl", "reference", option]) == Exit.PASSED
+    assert [mode_options(asked.mode) for asked in parsed] == [["--fail-on-warnings"]] * 4
+
+    monkeypatch.setattr("raftkit.commands.grade.session.run_grade", parsed.append)
+    assert run(["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", option]) == Exit.PASSED
+    assert parsed[-1].fail_on_remarks
 
 
 @pytest.mark.parametrize("command", ["test", "gotest"])

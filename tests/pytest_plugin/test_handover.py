@@ -61,7 +61,7 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     line = (
         "2A.yaml --impl raft.py --seeds 3..4 --test-limit 7s --total-limit 9s --cpu-limit 5s --memory-limit 2GiB "
         "--isolate --apart --oracles lab --preempt --race --clock-factor 2 --disk power --schedule 6 "
-        "--fail-on-remarks --check-determinism --no-held-calls --log-level info"
+        "--fail-on-warnings --check-determinism --no-held-calls --log-level info"
     )
     arguments = line.split()
     handed: list[Settings] = []
@@ -74,12 +74,20 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("option", ["--fail-on-warnings", "--fail-on-remarks"])
+def test_failing_on_warnings_has_both_names(option: str, pytester: pytest.Pytester, write) -> None:
+    write()
+    config = pytester.parseconfig("2A.yaml", "--impl", "raft.py", option)
+    assert handover.settings_of(config).mode.fail_on_remarks
+
+
+@pytest.mark.slow
 def test_pytest_says_that_it_checks_no_fields(pytester: pytest.Pytester, write) -> None:
     """With the same options, ``raftkit test`` can fail a Raft that passes here."""
     write()
     shown_help = " ".join(pytester.runpytest_inprocess("--help").stdout.str().split())
     assert NO_FIELD_CHECKS in shown_help
-    assert "fields are checked" not in shown_help  # as the help of `raftkit test` says
-    for options, is_told in (((), False), (("--oracles", "all", "--fail-on-remarks"), True)):
+    assert "variables) are checked" not in shown_help  # as the help of `raftkit test` says
+    for options, is_told in (((), False), (("--oracles", "all", "--fail-on-warnings"), True)):
         result = pytester.runpytest_inprocess("2A.yaml", "--impl", "raft.py", "--collect-only", *options)
         assert (NO_FIELD_CHECKS in result.stdout.str()) is is_told

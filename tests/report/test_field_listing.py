@@ -166,4 +166,4 @@ def test_a_failure_without_changes_says_why(trace: Path, content: str | None, re
 def test_a_server_without_a_field_is_refused() -> None:
     done = CliRunner().invoke(app, ["why", "--server", "1"])
     assert done.exit_code == 2
-    assert "it needs --field" in done.output
+    assert "this option needs --field" in done.output

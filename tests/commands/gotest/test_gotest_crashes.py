@@ -190,7 +190,7 @@ def test_a_hunt_of_tests_without_snapshots_asks_for_none(lab, tmp_path, options)
 
 @pytest.mark.nightly
 def test_only_an_agreement_near_the_deadline_gets_a_line_which_opens_its_run(lab, tmp_path):
-    arguments = "--impl", lab, "--seed", "1", "-n", "2", "--fail-on-remarks"
+    arguments = "--impl", lab, "--seed", "1", "-n", "2", "--fail-on-warnings"
     assert "slowest agreement" not in gotest(tmp_path, "TestHalfDeadline", *arguments)[0].stdout
     done, _ = gotest(tmp_path, "TestNearDeadline", *arguments)
     (run,) = re.findall(r"the slowest agreement took 8\.\d of 10 s: \S*raftkit timeline (\S+)", done.stdout)

@@ -166,7 +166,7 @@ def test_the_page_shows_a_finding(lab, hunt, monkeypatch, tmp_path):
 @pytest.mark.nightly
 @in_go
 def test_neither_jobs_nor_a_break_change_the_findings(lab, hunt):
-    stopped, first = gotest(lab, *HUNT, "-x", "--fail-on-remarks", "-o", "parts", "--junit", "junit.xml")
+    stopped, first = gotest(lab, *HUNT, "-x", "--fail-on-warnings", "-o", "parts", "--junit", "junit.xml")
     assert (stopped.returncode, first["counts"]["failed"], first["not_run"] > 0) == (1, 0, True)
     assert "<failure" in (lab / "junit.xml").read_text()
     done, report = gotest(lab, "--resume", "parts", jobs=3)

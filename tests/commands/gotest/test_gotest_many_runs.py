@@ -111,7 +111,7 @@ def test_an_unfinished_search_is_a_remark(lab: Path) -> None:
     assert done.returncode == 0, done.stdout
     assert "did not finish, so that history was not checked (in 2 of 4 runs)" in " ".join(done.stdout.split())
     assert done.stdout.splitlines()[-1].startswith("PASS  4 runs, 1 check skipped  ")
-    strict = results(lab, "kvraft", "LongSearch", "Basic3A", "--fail-on-remarks")
+    strict = results(lab, "kvraft", "LongSearch", "Basic3A", "--fail-on-warnings")
     assert strict["TestLongSearch"]["failure"]["kind"] == "UnfinishedSearch"
     assert strict["TestBasic3A"]["verdict"] == "passed"
 

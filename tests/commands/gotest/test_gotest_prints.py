@@ -65,7 +65,7 @@ def ends(tests: dict[str, dict[str, Any]]) -> dict[str, tuple[str, str | None]]:
 def test_each_ending_has_its_verdict_whatever_was_printed(lab: Path) -> None:
     """The first test is listed although a line is unfinished, and no test is made up."""
     expected = {f"Test{ending}After{name}": end[1:] for name in PRINTS for ending, end in ENDS.items()}
-    found = results(lab, "-j", "1", "--total-limit", "2000s", "--fail-on-remarks")
+    found = results(lab, "-j", "1", "--total-limit", "2000s", "--fail-on-warnings")
     assert ends(found) == WITH_SUBTESTS | expected
 
 

@@ -53,7 +53,7 @@ def test_only_a_students_loop_that_polls_for_long_gets_a_remark(lab):
 def test_each_loop_is_named_and_fails_only_on_request(lab):
     done = gotest(lab, *ONE_SEED, "-n", "2")
     assert (done.returncode, done.stdout.count("warning: the loop at raft/loops.go")) == (0, 2)
-    found = results(lab, *ONE_SEED, "--fail-on-remarks")
+    found = results(lab, *ONE_SEED, "--fail-on-warnings")
     assert (found["TestPolls"]["failure"]["kind"], found["TestOnce"]["verdict"]) == ("PollingLoop", "passed")
 
 
@@ -71,7 +71,7 @@ def test_a_finding_of_the_checks_that_go_test_runs_is_a_remark(tmp_path):
     assert (test["verdict"], remark["kind"]) == ("passed", "VetFinding")
     assert " raft/debug.go:5," in remark["summary"]
     assert remark["observed"].endswith("of wrong type string")
-    from_cache = results(tmp_path, *ONE_SEED, "--fail-on-remarks")["TestOne"]
+    from_cache = results(tmp_path, *ONE_SEED, "--fail-on-warnings")["TestOne"]
     assert from_cache["failure"]["kind"] == "VetFinding"
 
 

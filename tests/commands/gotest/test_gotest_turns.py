@@ -163,7 +163,7 @@ def test_a_known_hang_is_not_followed_to_the_time_limit_again(lab, tmp_path):
 @pytest.mark.nightly
 def test_a_near_miss_shows_where_the_time_went_and_stays_a_pass(lab, tmp_path):
     done, report = gotest(
-        tmp_path, "TestBacklog", "--impl", lab, "--seed", "1", "-n", "2", "--fail-on-remarks"
+        tmp_path, "TestBacklog", "--impl", lab, "--seed", "1", "-n", "2", "--fail-on-warnings"
     )
     assert (done.returncode, report["findings"]) == (0, [])
     assert "rf.lastApplied++" in done.stdout

@@ -116,7 +116,7 @@ class Model:
 
     @property
     def fails_on_finding(self) -> bool:
-        return bool(self.findings) and "--fail-on-remarks" in self.mode
+        return bool(self.findings) and "--fail-on-warnings" in self.mode
 
     def has_seen_broken_rule(self, reported: Outcomes) -> bool:
         """Each run in which servers talk needs the names."""

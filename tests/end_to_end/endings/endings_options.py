@@ -2,7 +2,7 @@
 
 DRAWN = {
     *("--impl", "--seed", "--seeds", "-n", "-j", "-x", "--for", "--resume", "--last-failed", "--sequential"),
-    *("--test-limit", "--total-limit", "--harsh", "--oracles", "--fail-on-remarks", "--isolate"),
+    *("--test-limit", "--total-limit", "--harsh", "--oracles", "--fail-on-warnings", "--isolate"),
     *("--json", "--junit", "-o"),
 }
 WITHOUT_EFFECT = {
@@ -13,6 +13,7 @@ WITHOUT_EFFECT = {
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It is -x, which is drawn, with a count of its own.": "--maxfail",
+    "It is the old name of --fail-on-warnings, which is drawn.": "--fail-on-remarks",
     "It makes no run.": "--collect-only",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",
     "It changes only what is shown or kept.": (

@@ -145,7 +145,7 @@ COMMAND = st.one_of(
     commands("stress", "chaos"),
     commands("gotest", mode=one_of(*ORACLES, "--harsh", "--harsh", "--harsh --oracles all")),
     commands("gotest", "gotest", "stress", runs=st.just(HUNT_SEEDS)),
-    commands("gotest", runs=st.just(HUNT_SEEDS), mode=one_of("--fail-on-remarks", "--harsh")),
+    commands("gotest", runs=st.just(HUNT_SEEDS), mode=one_of("--fail-on-warnings", "--harsh")),
 )
 
 
@@ -486,7 +486,7 @@ def tell_stories(search: Search) -> None:
     user.write_lab(
         {"TestA": Script(7, "unsafe"), "TestB": Script(110, "late"), "TestC": Script(110, "passes")}
     )
-    user.run(Command("gotest", TESTS[:1], runs=HUNT_SEEDS, mode="--fail-on-remarks"), UNDISTURBED)
+    user.run(Command("gotest", TESTS[:1], runs=HUNT_SEEDS, mode="--fail-on-warnings"), UNDISTURBED)
     user.run(Command("gotest", TESTS[1:], runs=3, total_limit=200, mode="--harsh"), UNDISTURBED)
     user.repeat_last_failed(jobs=2)
     user.run(

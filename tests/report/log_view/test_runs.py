@@ -301,7 +301,7 @@ def test_hostile_text_in_a_report_is_harmless(raftkit) -> None:
 def test_no_runs(raftkit, runs: Path) -> None:
     shutil.rmtree(runs)
 
-    assert (raftkit("runs").code, "`raftkit test` makes one" in raftkit("runs").out) == (0, True)
+    assert (raftkit("runs").code, "run `raftkit test` first" in raftkit("runs").out) == (0, True)
     assert raftkit("runs", "show").code == 4
 
 
@@ -339,7 +339,7 @@ def test_pruning_keeps_the_newest(raftkit, runs: Path) -> None:
     said = raftkit("runs", "prune", "--keep", "1")
 
     assert said.code == 0
-    assert said.out.startswith("removed 2 runs, ")
+    assert said.out.startswith("removed 2 sessions, ")
     assert [run.id for run in past_runs()] == [PASSED]
     assert (runs / "last").exists()
 

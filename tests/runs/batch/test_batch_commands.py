@@ -272,7 +272,7 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
 
 @pytest.mark.nightly
 def test_with_resume_the_other_options_are_followed(batch, monkeypatch):
-    same = "--seed 2 --test-limit 30s --fail-on-remarks -o out"
+    same = "--seed 2 --test-limit 30s --fail-on-warnings -o out"
     batch.run(f"{same} -n 1", 0)
     batch.resume(f"{same} -n 2 --keep all", 0)
     assert [each.seed for each in journal() if each.folder] == [3] * batch.tests

@@ -154,7 +154,7 @@ def test_the_commands_that_repeat_and_show_a_run_draw_its_scenario(
         (["--workload", "bank"], "'bank' is not known: choose from kv, append, plain"),
         (["hunt"], "add --resume"),
         (["5"], "write --seeds 5"),
-        (["--resume", "--no-harsh"], "a continued run keeps its scenarios"),
+        (["--resume", "--no-harsh"], "a resumed session keeps its scenarios"),
     ],
 )
 def test_what_cannot_be_meant_is_refused(tmp_path: Path, arguments: list[str], says: str) -> None:

@@ -30,7 +30,7 @@ def report_of(folder, *arguments):
 @pytest.mark.parametrize("example", ["with_grpc", "with_fastapi"])
 def test_an_example_passes_and_says_what_that_covers(tmp_path, example):
     names = "TestReElection2A", "TestRPCBytes2B", "TestRejoin2B", "TestPersist12C", "TestLateMessagesStorm"
-    done, tests = report_of(tmp_path, *names, "2D", "--fail-on-remarks", "--impl", EXAMPLES / example)
+    done, tests = report_of(tmp_path, *names, "2D", "--fail-on-warnings", "--impl", EXAMPLES / example)
     assert [(test["verdict"], test.get("not_judged")) for test in tests] == [("passed", None)] * len(names)
     assert all(line in done.stdout for line in (*COVERED, "commit index = Node.commit_index"))
     assert "not applicable: snapshots" in done.stdout.splitlines()[-1]

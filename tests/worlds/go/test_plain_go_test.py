@@ -155,7 +155,7 @@ def test_each_command_ends_with_the_remark_and_fails_only_on_request(tmp_path):
         done = run_raftkit(*command, *one_run, cwd=lab, timeout=600)
         last_screen = " ".join(" ".join(done.stdout.splitlines()[-24:]).split())
         assert (done.returncode, "any requires go1.18" in last_screen) == (0, True), done.stdout
-    run_raftkit("test", *one_run, "--fail-on-remarks", "--json", "r.json", cwd=lab, timeout=600)
+    run_raftkit("test", *one_run, "--fail-on-warnings", "--json", "r.json", cwd=lab, timeout=600)
     (test,) = json.loads((lab / "r.json").read_text())["tests"]
     assert test["failure"]["kind"] == "GoTestRefuses"
     assert run_raftkit("replay", cwd=lab, timeout=600).returncode == 0
