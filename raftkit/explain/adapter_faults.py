@@ -65,8 +65,10 @@ def silent_adapter(run: FailedRun) -> Cause | None:
     if len(replies) < MANY or any(map(_may_be_from_library, replies)):
         return None
     text = f"{len(replies)} messages {methods.pop()!r} arrived; the adapter sent no other kind, and no reply"
-    advice = "check that step gives each message to the library, and that its answer reaches self.send"
-    headline = "the adapter answered no message"
+    advice = (
+        "check that step gives each message to the library, and that the library's reply reaches self.send"
+    )
+    headline = "the adapter never replied"
     return Cause(
         "adapter_answers_nothing", (), text, advice, headline=headline, is_final=True, grounds=Grounds.FACT
     )

@@ -142,7 +142,7 @@ def advice_in_order(for_fact: str, for_hint: str) -> str:
         return for_fact
     if for_hint.startswith(for_fact):
         return for_hint
-    return f"{for_fact.removesuffix('.')}. For the hint: {for_hint}"
+    return f"{for_fact.removesuffix('.')}. If the hint is right: {for_hint}"
 
 
 def _is_part_of(text: str, earlier: str) -> bool:

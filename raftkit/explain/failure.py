@@ -84,8 +84,10 @@ def _unseen(recorded: "History", failure: Failure) -> str:
         return "the recording reached its size limit before the failure, so later statements are unknown"
     if recorded.trace.starts and not recorded.layout.reads_log:
         if recorded.trace.is_app:
-            return "raftkit could not match the log with the indexes in messages, which it needs to find most lines"
-        return "raftkit could not read the log from the servers' fields, which it needs to find most lines"
+            return "raftkit could not match the log with the indexes in messages, so it cannot locate most faulty lines"
+        return (
+            "raftkit could not read the log from the servers' fields, so it cannot locate most faulty lines"
+        )
     return "" if failure.explanation and failure.explanation.waits else NO_STATEMENT
 
 

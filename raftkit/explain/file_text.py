@@ -32,4 +32,4 @@ def change_done(event: Persisted) -> str:
 def loss_text(event: PowerLost) -> str:
     """Return what a server finds after a power loss."""
     files = ", ".join(map(path_text, event.files))
-    return f"that a power loss has lost {event.lost} and torn {event.torn} of its changes, in {files}"
+    return f"that a power loss dropped {event.lost} and partly wrote {event.torn} of its changes, in {files}"

@@ -17,7 +17,10 @@ from raftkit.trace.messages import ENTRY_FIELDS, REPLY_FIELDS, REQUEST_FIELDS, k
 
 UNSENT_FIELD = "unsent_field"
 _GOB = PaperRule("Go's package encoding/gob", "An RPC carries only the exported fields of a struct.")
-_TIMERS = PaperRule("Go's package time", "A Timer or Ticker is used only through the pointer that made it.")
+_TIMERS = PaperRule(
+    "Go's package time",
+    "A Timer or Ticker must be used only through the pointer that its constructor returned.",
+)
 _MAKE_TIMERS = ("time.NewTimer", "time.NewTicker", "time.AfterFunc")
 _OF_TIMERS = re.compile(r"\bts\b|timer", re.IGNORECASE)
 """Words by which Go's runtime refuses a timer that it does not know: ``bad ts``, ``ts set in timer``."""
@@ -155,7 +158,7 @@ def _copied_timer_cause(file: GoFile, maker: GoName) -> Cause:
     return Cause(
         "copied_timer",
         (),
-        f"Go's runtime has found one of its timers damaged, and this lab copies a {what}",
+        f"Go's runtime found a corrupted timer, and this lab copies a {what}",
         f"declare the field as *{what}, and store the result of time.{maker.last} without the *",
         rule=_TIMERS,
         code=_code_at(_line(file, file.line_at(maker.start), function), f"a {what} is copied"),

@@ -180,7 +180,7 @@ def _lines_of(site: str) -> tuple[str, ...]:
 
 def _described(pause: Held, site: str, history: RunHistory, states: Sequence[ServerState]) -> NeededPause:
     who = machine_name(pause.server, history.size)
-    text = f"At t={seconds(pause.at_ns)}, {who} was held {held_text(pause)}{site_text(site)}"
+    text = f"At t={seconds(pause.at_ns)}, {who} was paused {held_text(pause)}{site_text(site)}"
     if any(type(event) is ServerCrashed for event in _meanwhile(pause, history)):
         text += ". Meanwhile it was killed"
     elif change := _changed_field(pause, history, states) or _handled_requests(pause, history):

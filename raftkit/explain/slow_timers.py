@@ -84,7 +84,7 @@ def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> C
     if faster.failure is not None and faster.failure.kind == "NoLeader":
         text += " So there is a second problem."
         advice = (
-            "to see the second problem, run the command in the row `faster`, or choose timeouts of 0.5 to 1 s"
+            "to see the second problem, run the command in the `faster` row, or choose timeouts of 0.5 to 1 s"
         )
     grounds = Grounds.FACT if are_all_slow else Grounds.INFERENCE
     return Cause("slow_timers", (), text, advice, is_final=True, clock_factor=factor, grounds=grounds)

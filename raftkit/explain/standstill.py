@@ -47,9 +47,9 @@ def _reachable_text(history: RunHistory, connected: set[int], last_change: Event
     text = f"{who} {'were' if len(connected) > 1 else 'was'} connected since {at(last_change)}"
     is_fault_going_on = len(history.all(FaultBegan)) > len(history.all(FaultEnded))
     if is_fault_going_on:
-        text += f", in the {history.all(FaultBegan)[-1].text}"
+        text += f", during the {history.all(FaultBegan)[-1].text}"
     is_unreliable = any(each.unreliable for each in history.all(NetworkChanged)[-1:])
-    return f"{text}, by an unreliable network" if is_unreliable else text
+    return f"{text}, over an unreliable network" if is_unreliable else text
 
 
 def _leadership_text(calls: list[Call]) -> str:
@@ -60,7 +60,7 @@ def _leadership_text(calls: list[Call]) -> str:
     last = max(from_leaders, key=lambda call: call.term or 0)
     text = f"S{last.source} led term {last.term}"
     if (term_count := len({call.term for call in from_leaders})) > 1:
-        text += f", the last of {term_count} with a leader"
+        text += f", the last of {term_count} terms with a leader"
     for follower, count in _refusing_followers([call for call in from_leaders if call.term == last.term]):
         text += f"; S{follower} refused all {count} requests that it answered"
     return text
@@ -83,4 +83,4 @@ def _no_leader_text(calls: list[Call]) -> str:
     elections = (
         f"there were candidates in {pluralize(len(terms), 'term')}" if terms else "none asked for votes"
     )
-    return f"none of them sent as a leader, and {elections}"
+    return f"none of them acted as leader, and {elections}"

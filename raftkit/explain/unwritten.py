@@ -122,7 +122,7 @@ def _no_heartbeat(history: RunHistory, failure: Failure) -> _Miss:
     if has_only_elections and _stands_still(history, failure, history.events[0]):
         return (
             first,
-            f"S{first.server} said at {at(first)} that it leads, but no server has ever sent AppendEntries",
+            f"S{first.server} said at {at(first)} that it is the leader, but no server has ever sent AppendEntries",
         )
     return None
 
@@ -178,7 +178,7 @@ def _no_apply(history: RunHistory, failure: Failure) -> _Miss:
         if history.quorum.is_majority(holders) and _stands_still(history, failure, call.answer):
             return (
                 call.answer,
-                f"A majority had entries at {at(call.answer)}, but no service has ever got one",
+                f"A majority had entries at {at(call.answer)}, but no service has ever received an entry",
             )
     return None
 
@@ -192,10 +192,14 @@ def _no_save(history: RunHistory, failure: Failure) -> _Miss:
     if history.all(Persisted) or not history.calls:
         return None
     if restart := _first_restart(history):
-        return restart, f"S{restart.server} restarted at {at(restart)} with nothing: no server has ever saved"
+        return restart, (
+            f"S{restart.server} restarted at {at(restart)} with no state: no server has ever persisted anything"
+        )
     if rule_of(failure.kind) in (paper.PERSISTENCE, paper.SAVED_TERM):
         first = history.calls[0]
-        text = f"S{first.source} began a term at {at(first.request)}, but no server has ever saved"
+        text = (
+            f"S{first.source} began a term at {at(first.request)}, but no server has ever persisted anything"
+        )
         return history.events[-1], text
     return None
 
@@ -225,7 +229,7 @@ def _no_snapshot(history: RunHistory, failure: Failure) -> _Miss:
         return None
     return taken[
         0
-    ], f"The services have called snapshot() {len(taken):,} times, and no server has saved or sent one"
+    ], f"The services have called snapshot() {len(taken):,} times, but no server has saved or sent a snapshot"
 
 
 def _has_saved_a_snapshot(history: RunHistory) -> bool:
@@ -276,7 +280,8 @@ REQUIREMENTS = (
         name="no_request",
         missed=_no_request,
         rule=paper.ELECTION,
-        task="Figure 2, Candidates: after an election timeout, begin a term and send RequestVote to all other servers",
+        task="Figure 2, Candidates: after an election timeout, start a new term and send RequestVote to all other "
+        "servers",
         words="starts no election yet",
         # `startElection`, and not `resetElectionTimer`; else the `ticker` of the handout, or `Make`.
         functions=("^(?!.*(time|reset|postpone)).*(elect|campaign)", "tick", "^(make|init)$"),
@@ -295,7 +300,7 @@ REQUIREMENTS = (
         name="no_state",
         missed=_no_state,
         rule=paper.CONTRACT,
-        task="return the current term, and whether this server leads",
+        task="return the current term, and whether this server is the leader",
         words="returns a placeholder",
         functions=("^getstate$",),
     ),
@@ -314,14 +319,14 @@ REQUIREMENTS = (
         missed=_no_start,
         rule=paper.REPLICATION,
         task="Figure 2, Leaders: append the command to the log, and return its index and the term",
-        words="takes no command yet",
+        words="accepts no command yet",
         functions=("^start$",),
     ),
     Requirement(
         name=NO_ENTRIES,
         missed=_no_entries,
         rule=paper.REPLICATION,
-        task="Figure 2, Leaders: send each follower the entries from its next_index on",
+        task="Figure 2, Leaders: send each follower the entries from its next_index onward",
         words="sends no entries yet",
         statement="^(entries|:)$",  # the field, and not `AppendEntries`; or a slice, for a field of another name
     ),
@@ -339,8 +344,8 @@ REQUIREMENTS = (
         name="no_save",
         missed=_no_save,
         rule=paper.PERSISTENCE,
-        task="Figure 2, State: save current_term, voted_for and the log before a message depends on them",
-        words="saves nothing yet",
+        task="Figure 2, State: persist current_term, voted_for and the log before a message depends on them",
+        words="persists nothing yet",
         functions=SAVING_FUNCTIONS[:2],
         contract_call="^save(raftstate|stateandsnapshot)?$",  # those of all editions
     ),
@@ -348,7 +353,7 @@ REQUIREMENTS = (
         name=RESTORE,
         missed=_no_restore,
         rule=paper.PERSISTENCE,
-        task="Figure 2, State: after a restart, take current_term, voted_for and the log from the saved state",
+        task="Figure 2, State: after a restart, restore current_term, voted_for and the log from the persisted state",
         words="restores nothing yet",
         functions=SAVING_FUNCTIONS[2:],
     ),

@@ -10,17 +10,13 @@ MARK = "<!-- made by: python -m raftkit.field_rules._sentences_table -->\n"
 
 
 def sentences_table() -> str:
-    """Return each sentence with its checks and its test, in Markdown."""
-    rows = [("in the figure", "sentence", "rules on fields", "oracles", "reached by"), ("---",) * 5]
-    rows += [
-        (each.source, each.text, _names(each.rules), _names(each.oracles), each.test)
-        for each in SENTENCES.values()
-    ]
+    """Return the sentences in Markdown, with one row for each part of the figures."""
+    parts: dict[str, list[str]] = {}
+    for each in SENTENCES.values():
+        parts.setdefault(each.source.rstrip(" 0123456789"), []).append(each.text)
+    rows = [("part", "what is checked"), ("---", "---")]
+    rows += [(part, " ".join(texts)) for part, texts in parts.items()]
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
-
-
-def _names(names: str) -> str:
-    return ", ".join("the test's service" if name == "service" else f"`{name}`" for name in names.split())
 
 
 if __name__ == "__main__":

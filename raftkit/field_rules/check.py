@@ -101,12 +101,12 @@ def _first_proved(steps: list[WrongStep], witnesses: Witnesses) -> WrongStep | N
 
 def _left_out_text(obstacles: set[RunSort | Field]) -> str:
     if RunSort.MEMBERS in obstacles:
-        return "the rules on fields do not hold while members change"
+        return "the state invariants do not apply to membership changes"
     reasons = []
     if unknown := [words for variable, words in _SUBJECTS.items() if variable in obstacles]:
         reasons.append(f"raftkit could not tell which fields hold {listed(unknown)}")
     if RunSort.UNREAD_VOTES in obstacles:
         reasons.append("raftkit cannot read which replies grant a vote")
     if RunSort.FILES in obstacles:
-        reasons.append("the rules on fields cannot see what a server saves in its own files")
+        reasons.append("raftkit cannot check state invariants when a server persists to its own files")
     return "; ".join(reasons)

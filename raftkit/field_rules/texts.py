@@ -11,7 +11,7 @@ def field_text(call: Call, key: object) -> str:
     sends = f"server {call.source} sends {call.kind.value if call.kind else 'a request'}"
     if type(key) is not str or type(args) is not dict or key not in args:
         return f"{sends} with a field that contradicts its own state"
-    return f"{sends} with {key} = {args[key]}" if type(args[key]) is int else f"{sends} with wrong {key}"
+    return f"{sends} with {key} = {args[key]}" if type(args[key]) is int else f"{sends} with a wrong {key}"
 
 
 def log_text(end: tuple[int, int]) -> str:
@@ -31,5 +31,5 @@ def skipped_no_op_text(history: RunHistory, applied: Applied) -> str:
         for start in history.starts:
             if (start.index, start.term) == (skipped_index, term) or start.command == command:
                 return ""
-        return f"Index {skipped_index} looks like a no-op of term {term}: no call of start() has returned that entry"
+        return f"Index {skipped_index} looks like a no-op from term {term}: no call to start() returned that entry"
     return ""

@@ -74,7 +74,7 @@ def test_a_heartbeat_vouches_for_what_came_before_it() -> None:
         server=2,
         index=1,
     )
-    assert cause == "S2 at t=0.020s: it answered AppendEntries from S0 before it had saved index 1"
+    assert cause == "S2 at t=0.020s: it answered AppendEntries from S0 before it had persisted index 1"
 
 
 def test_a_vote_that_is_counted_twice_is_no_majority() -> None:
@@ -95,7 +95,7 @@ def test_a_vote_that_is_counted_twice_is_no_majority() -> None:
     explanation = from_trace(failure, [began, *votes, *append(5, 9, 0)]).explanation
     assert explanation is not None
     assert explanation.broken_by.endswith(
-        "with 2 of 5 votes, its own included. The vote of S1 had arrived 2 times"
+        "with 2 of 5 votes, including its own. The vote of S1 had arrived 2 times"
     )
 
 

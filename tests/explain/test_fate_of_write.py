@@ -101,7 +101,7 @@ def test_a_lost_append_is_followed_to_the_old_snapshot_also_through_a_newer_one(
 def test_an_append_that_was_left_out_comes_with_what_was_read_for_it(tmp_path):
     service = Service().append(1, S0=text(1)).append(2, S0=None).append(3, S0=text(1, 3))
     failure = service.read(0, text(1, 3), tmp_path)
-    assert facts(failure) == ["S0 seen[0] absent", f"S0 {PATH} stayed as it was at index 2"]
+    assert facts(failure) == ["S0 seen[0] absent", f"S0 {PATH} did not change at index 2"]
     assert "snapshot" not in failure.explanation.broken_by
 
 

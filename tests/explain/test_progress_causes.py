@@ -28,7 +28,7 @@ def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
 
 def test_a_candidate_that_has_asked_only_one_server_is_named() -> None:
     failure = Story().ask(1, 0, 4).wait(6000).in_term(1, 4).explained("NoLeader")
-    assert failure.explanation.broken_by.endswith("In term 4, S1 had asked only S0, and got no answer")
+    assert failure.explanation.broken_by.endswith("In term 4, S1 had asked only S0, and got no reply")
 
 
 @pytest.mark.parametrize(("wait_ms", "name"), [(500, "win_ignored"), (0, "")])
@@ -186,7 +186,7 @@ def refusing(story: Story, prev: tuple[int, int], count: int = 5) -> Story:
 def test_a_repeated_refusal_is_shown_with_the_value_that_keeps_it_going() -> None:
     failure = refusing(Story(), (8, 1)).explained("NotCaughtUp")
     assert failure.explanation.broken_by.endswith(
-        "S0 has sent S1 the same again: AppendEntries with prev_log_index 8 (refused with conflict_index=9) 5 times"
+        "S0 has sent S1 the same requests repeatedly: AppendEntries with prev_log_index 8 (refused with conflict_index=9) 5 times"
     )
     assert failure.advice == "in a refusal, set conflict_index no higher than the request's prev_log_index"
     assert refusing(Story(), (8, 1), 2).cause("NotCaughtUp").cause == ""

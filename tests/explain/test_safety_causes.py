@@ -31,7 +31,7 @@ def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
         failure.explanation.broken_by
         == "S1 at t=0.017s: it voted for S2 in term 2, but had voted for S0 at t=0.006s"
     )
-    assert failure.advice == "keep voted_for until the term grows, and refuse every other candidate"
+    assert failure.advice == "keep voted_for until the term increases, and refuse every other candidate"
 
 
 def test_a_second_vote_after_a_restart_is_about_saving_and_a_repeated_vote_is_none() -> None:
@@ -189,7 +189,7 @@ def test_what_a_leader_may_have_counted_is_named() -> None:
     failure = story.explained("CommittedWithoutMajority", index=2)
     assert "no other server had acknowledged it in that term" in failure.explanation.broken_by
     assert "an acknowledgement of term 1 from S1" in failure.explanation.broken_by
-    assert "S2 has the entries only up to index 1" in failure.explanation.broken_by
+    assert "S2 has entries only up to index 1" in failure.explanation.broken_by
     assert "A majority is 3 servers" in failure.explanation.broken_by
     assert failure.advice.startswith("commit an index only when a majority")
     grown = Evidence(grown_entries=GrownEntries(2, 1, 3))

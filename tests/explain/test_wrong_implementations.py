@@ -24,7 +24,7 @@ def test_an_answer_before_the_save(tmp_path):
         seen,
         "S0 accepted 11 at index 1, term 1",
         "S0 → S1  AppendEntries, term 1: index 1 (command 11, term 1)",
-        "S1 → S0  acknowledged index 1, term 1, but saved nothing before this answer",
+        "S1 → S0  acknowledged index 1, term 1, but persisted nothing before this reply",
         "S0 applied 11 at index 1",
         "S1 restarted after its crash at t=",
     )
@@ -58,7 +58,7 @@ def test_an_answer_before_the_save_of_a_server_that_never_came_back(tmp_path):
     assert seen.result.failure.kind == "AnsweredBeforeSaving"
     assert seen.result.failure.where.step == "4"
     in_order(seen, "saved nothing before this answer", "crashed; its last save was at t=")
-    assert "before it had saved index 1" in seen.console
+    assert "before it had persisted index 1" in seen.console
     sound = run_and_explain(
         RunRequest(
             suite=str(suite), test="TestLeftDown", implementation=str(WRONG / "reference.py"), seed=1, limits=Limits()
@@ -127,7 +127,10 @@ def test_two_leaders(tmp_path):
         seen.console,
     )
     elected, led, said = in_order(
-        seen, "granted the vote, term 2", "S2 acted as leader of term 2", "S1 said that it leads term 2"
+        seen,
+        "granted the vote, term 2",
+        "S2 acted as leader of term 2",
+        "S1 said that it is the leader of term 2",
     )
     assert elected.text.endswith("→ S2  granted the vote, term 2")
     assert {led.line, said.line} <= seen.past

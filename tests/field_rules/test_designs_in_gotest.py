@@ -84,7 +84,7 @@ def test_a_copy_shows_that_a_save_lacks_the_vote(package):
     """A save has come between the request and the reply, so nothing but the copy can tell."""
     code, screen = checked(package, "TestOldVote")
     assert code == 1, screen
-    assert "sent a message before it saved" in screen
+    assert "sent a message before persisting" in screen
 
 
 @pytest.mark.nightly

@@ -115,7 +115,7 @@ def test_an_update_that_pauses_is_proved_by_leaving_it_out(run_skeleton: Run) ->
     )
     results = (run_skeleton("TestRecoveryDisk", "kill", check, update, seed=seed) for seed in range(1, 6))
     causes = (each.failure.explanation.broken_by for each in results if each.verdict.is_failure)
-    assert any("If this update has not begun" in cause for cause in causes)
+    assert any("If this update never starts" in cause for cause in causes)
 
 
 @pytest.mark.nightly

@@ -20,7 +20,7 @@ def test_both_threads_and_both_places_are_told() -> None:
     assert oracle.warnings == [
         "server 1: thread 'ticker' holds an RLock, taken in _tick at raft.py:12, while it waits for the reply of S2 to "
         "append_entries (raft.py:20 in _tick). Thread 'start()' has waited 812 ms for this lock (raft.py:40 in start). "
-        "Release the lock before the call, and check the term again after it"
+        "Release the lock before the call, and check the term again afterwards"
     ]
 
 

@@ -99,7 +99,7 @@ def grouped(*records: ReportedResult) -> list[list[str]]:
 
 
 def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() -> None:
-    persist = replace(code(131, CodeBasis.UNWRITTEN, "persist saves nothing yet"), lines=())
+    persist = replace(code(131, CodeBasis.UNWRITTEN, "persist persists nothing yet"), lines=())
     rows = printed([
         failed("A2C", "NoLeader"),
         failed("B2C", "VotedTwice", code=code(212)),
@@ -110,7 +110,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "other defects:",
         "  VotedTwice was seen (raft.go:212)  B2C  raftkit why b2c",
         "  NoLeader was seen                  A2C  raftkit why a2c",
-        "3 defects, 4 failed tests; fix this first: persist saves nothing yet",
+        "3 defects, 4 failed tests; fix this first: persist persists nothing yet",
         "TermNotSaved: TermNotSaved was seen",
         "  cause   S0 did it",
         "  code    raft.go:131 in f (not fully implemented yet)",

@@ -155,7 +155,7 @@ def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
         Remark(
             kind="TooManyHeartbeats",
             summary=f"server 0 sends server {to} 50 heartbeats a second",
-            expected="at most ten a second to each follower while nothing happens (the lab's page, 2A)",
+            expected="at most ten a second to each follower while nothing happens (the lab's instructions, 2A)",
             observed="100 append_entries without entries from t=0.576505s to t=2.585323s",
             advice="let the leader's loop wait 100 ms or a little more between heartbeats",
             at_ns=2_585_323_000,

@@ -19,7 +19,7 @@ from raftkit.trace.run_history import RunHistory
 _HALF_UPDATE = "file_half_update"
 _LEFT_OVER = "file_left_over"
 _ATOMIC = "write a new file, sync it, and rename it over the old one"
-_START_EMPTY = "begin each temporary file empty: open it with the mode 'wb', or remove it first"
+_START_EMPTY = "start with an empty temporary file: open it with the mode 'wb', or remove it first"
 
 
 class _Words(NamedTuple):
@@ -41,8 +41,8 @@ def lost(history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undo
     if sent is not None and not history.all(FileSynced):  # then all such failures are one defect
         name = NEVER_SYNCS
         advice = f"no server has ever synced a file. Before each message, {_how_to_sync(made.change)}"
-    text += f". {_proof_text(name, is_undone=is_undone)}, the failure is gone"
-    advice += f". {FOLDERS_FILE} in the results has the folder before and after"
+    text += f". {_proof_text(name, is_undone=is_undone)}, the failure disappears"
+    advice += f". {FOLDERS_FILE} in the results shows the folder before and after the crash"
     # A change that the crash has cut off is no event of the trace.
     shown = [history.events[each.line - 1] for each in (made, *others) if each.line <= crash.files.line]
     shown += filter(None, (sent, crash_event(history, crash)))
@@ -55,7 +55,7 @@ def lost(history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undo
 def _proof_text(name: str, *, is_undone: bool) -> str:
     """Say how the run differed in which the failure was gone."""
     if is_undone:
-        return "If this update has not begun"
+        return "If this update never starts"
     return "If the rename happens before the crash" if name == _LEFT_OVER else "With this change restored"
 
 
@@ -71,7 +71,10 @@ def _words(
         case Loss.FAILED_SYNC:
             sent = promise(history, crash, made)
             went_on = f"It {_promised(history, sent)}. " if sent else ""
-            advice = "after a failed sync, stop the server or write the data again: a second sync does not write it"
+            advice = (
+                "after a failed sync, stop the server or write the data again: a second sync does not write the lost "
+                "data"
+            )
             return _Words(name, f"{did}, and the sync of {file} failed. {went_on}{fate}", advice)
         case Loss.RENAME_BEFORE_SYNC:
             text = (
@@ -85,11 +88,12 @@ def _words(
         case Loss.TORN:
             if made.change.operation is FolderOperation.APPEND:
                 advice = (
-                    "after a restart, find a torn last record by its checksum, and cut the file before it"
+                    "after a restart, detect a partly written last record by its checksum, and truncate the file "
+                    "before that record"
                 )
             else:
                 advice = f"do not overwrite saved data: {_ATOMIC}"
-            return _Words(name, f"{did}. {fate}, and the restart did not recover from that", advice)
+            return _Words(name, f"{did}. {fate}, and the restarted server did not recover", advice)
         case Loss.WRONG_ORDER:
             return _wrong_order_words(crash, made, others[0])
 
@@ -104,7 +108,7 @@ def _unsynced_words(history: RunHistory, crash: CrashedFolder, made: MadeChange)
     did, when = f"S{crash.server} {_done(made)}", f"before the next message: {_how_to_sync(change)}"
     if history.restart(crash.server, history.events[made.line - 1], sent):
         did += ", restarted"
-        when = "after a restart, too: what a process reads may not be on the disk yet"
+        when = "after a restart too, because the data that a process reads may not be on the disk yet"
     text = f"{did}, and {_promised(history, sent)} without a sync of {to_sync}. {_fate(crash, made)}"
     return _Words(name, text, f"sync {to_sync} {when}")
 
@@ -128,12 +132,14 @@ def _cut_off_words(
         reuse = next_append(history, crash.server, change.old_path, crash_event(history, crash))
         if reuse is not None:
             text += f". After the restart, it {change_done(reuse)} at {at(reuse)}"
-            return _Words(_LEFT_OVER, f"{text}, behind the {reuse.offset} B left there", _START_EMPTY)
+            return _Words(
+                _LEFT_OVER, f"{text}, after the {reuse.offset} B that were left in the file", _START_EMPTY
+            )
     is_record_in_parts = others and change.operation is others[0].change.operation is FolderOperation.APPEND
     if is_record_in_parts:
-        advice = "after a restart, find an incomplete last record by its length and checksum, and cut it off"
+        advice = "after a restart, detect an incomplete last record by its length and checksum, and remove that record"
     else:
-        advice = f"a crash can come between any two calls: {_ATOMIC}, and remove old data last"
+        advice = f"a crash can happen between any two calls: {_ATOMIC}, and remove old data last"
     return _Words(_HALF_UPDATE, text, advice)
 
 
@@ -151,7 +157,10 @@ def not_flushed(history: RunHistory, server: int, made: MadeChange) -> Cause:
 
 def failed_write(history: RunHistory, server: int, made: MadeChange, sent: Event) -> Cause:
     """Return the cause for a write that has failed, and that the server took for done."""
-    text = f"{_failed(server, made)}, and S{server} {_promised(history, sent)}. If no write fails, the failure is gone"
+    text = (
+        f"{_failed(server, made)}, and S{server} {_promised(history, sent)}. If no write fails, the "
+        "failure disappears"
+    )
     advice = (
         "repeat the write until all bytes are written"
         if made.change.offset
@@ -163,22 +172,22 @@ def failed_write(history: RunHistory, server: int, made: MadeChange, sent: Event
 def half_written(history: RunHistory, server: int, made: MadeChange, begun: Persisted) -> Cause:
     """Return the cause for an update that a failed write has left incomplete."""
     text = (
-        f"S{server} {change_done(begun)}. Then {_failed(server, made)}, and the restart did not recover from that. "
-        "If this update has not begun, the failure is gone"
+        f"S{server} {change_done(begun)}. Then {_failed(server, made)}, and the restarted server did not recover. If "
+        "this update never starts, the failure disappears"
     )
-    advice = f"a write can fail at any point: {_ATOMIC}, or cut an incomplete last record off after a restart"
+    advice = f"a write can fail at any point: {_ATOMIC}, or remove an incomplete last record after a restart"
     return _cause(history, server, "file_half_written", text, advice, [begun], _code(made, []))
 
 
 def appended_behind(history: RunHistory, server: int, made: MadeChange, append: Persisted) -> Cause:
     """Return the cause for a record that a server has put behind the part that a failed write had left."""
     text = (
-        f"{_failed(server, made)}. At {at(append)}, S{server} {change_done(append)}, behind that part. "
-        "Without that part, the failure is gone"
+        f"{_failed(server, made)}. At {at(append)}, S{server} {change_done(append)}, after the partial write. Without "
+        "the partial write, the failure disappears"
     )
     later = (each for each in history.of(server, append) if type(each) is Persisted)
     is_temporary = any(each.old_file == append.file for each in later)
-    advice = "cut an incomplete last record off before you append again, also after a restart"
+    advice = "remove an incomplete last record before you append again, even after a restart"
     shown: list[Event] = [history.events[made.line - 1], append]
     return _cause(
         history,
@@ -194,8 +203,8 @@ def appended_behind(history: RunHistory, server: int, made: MadeChange, append: 
 def unproved(failure: Failure, history: RunHistory) -> Cause:
     """Return what replaces a cause that takes every save for durable. An exception is a fact on any disk."""
     advice = (
-        "a power loss has lost changes that were not synced, but no single one is proved to be the cause. "
-        "Try other seeds, and mend the failures of --disk kill first"
+        "a power loss dropped unsynced changes, but raftkit could not prove that any single change is the cause. Try "
+        "other seeds, and first fix the failures that occur with --disk kill"
     )
     cause, known = (
         Cause("file_unproved", (), "", advice, is_final=True, grounds=Grounds.FACT),
@@ -281,10 +290,10 @@ def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) 
     size = sum(len(each.data) for each in left or ())
     what = "this change" if is_first is None else f"only the {'first' if is_first else 'second'}"
     if crash.incarnation == COPY:
-        return f"A power loss at the reply loses {what}"
+        return f"A power loss at the time of the reply would lose {what}"
     how = f"lost {what}" if not left else f"left only {size} B of it"
     if left and size == len(change.data):
-        how = "left other bytes in place of some of these"
+        how = "corrupted some of these bytes"
     return f"A power loss at t={seconds(crash.at_ns)} {how}"
 
 

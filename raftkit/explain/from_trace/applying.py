@@ -123,7 +123,7 @@ def _origin_of_snapshot(history: RunHistory, step: SnapshotApplied) -> Suspect |
             return Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}")
     for event in before:
         if type(event) is SnapshotTaken and event.index == step.index:
-            return Suspect(event, f"Its own service had made such a snapshot at {at(event)}")
+            return Suspect(event, f"Its own service had taken such a snapshot at {at(event)}")
     return None
 
 
@@ -158,8 +158,8 @@ def foreign_snapshot(context: FailureContext) -> Iterator[Cause]:
     made = next((each for each in taken if each.index == step.index), None)
     if made and all(each.bytes != step.bytes for each in taken):
         text = (
-            f"{who(step)}: it gave its service {step.bytes} B as the snapshot up to index {step.index}, "
-            f"but the service of S{made.server} had made that snapshot with {made.bytes} B"
+            f"{who(step)}: it gave its service {step.bytes} B as the snapshot up to index {step.index}, but the "
+            f"service of S{made.server} had created that snapshot with {made.bytes} B"
         )
         advice = "save, send and apply exactly the bytes that snapshot() was given"
         # The bytes may have been wrong on the leader already.
@@ -181,7 +181,10 @@ def _may_have_had_bytes(
 
 def _applied_again_cause(step: Applied, previous: _Given) -> Cause:
     """Say that a server applied an index that its service had already, from an entry or from a snapshot."""
-    text = f"it applied index {step.index} again, though its service had got index {previous.index} at {at(previous)}"
+    text = (
+        f"it applied index {step.index} again, though its service had received index {previous.index} at "
+        f"{at(previous)}"
+    )
     advice = "give the service each index only once, as an entry or within a snapshot"
     return with_suspects("applied_again", step, text, (), advice, [previous])
 
@@ -190,7 +193,7 @@ def _applied_too_early_cause(step: Applied, previous: _Given | None, delay_ns: i
     """Say that an entry has overtaken the one that was due."""
     due_index = previous.index + 1 if previous else 1
     text = f"it applied index {step.index} before index {due_index}, which came {delay_ns / MS:.2g} ms later"
-    advice = "apply an entry only after the one before it"
+    advice = "apply entries in index order"
     return with_suspects("applied_too_early", step, text, (), advice, [previous] if previous else [])
 
 
@@ -201,13 +204,11 @@ def _index_skipped_cause(history: RunHistory, step: Applied, previous: _Given | 
     A no-op at that index explains the gap without either.
     """
     applied_index = previous.index if previous else 0
-    text = (
-        f"it applied index {step.index} after index {applied_index}, and left out index {applied_index + 1}"
-    )
+    text = f"it applied index {step.index} after index {applied_index}, and skipped index {applied_index + 1}"
     suspects, advice = [], ""
     if snapshot := _undelivered_snapshot(history, step, applied_index + 1):
         arrival, call = snapshot
-        fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not got"
+        fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not received"
         suspects.append(Suspect(arrival, fact))
     elif no_op := skipped_no_op_text(history, step):
         text, advice = f"{text}. {no_op}", remedies.NO_NO_OP
@@ -223,7 +224,7 @@ def _index_returned_twice_cause(first: Started, second: Started) -> Cause:
         (second.server,),
         f"{who(second)}: start() returned index {second.index} for {short_repr(second.command)}, but had already "
         f"returned it for {short_repr(first.command)}",
-        "let start() append the command to the log, and return the index of that new entry",
+        "in start(), append the command to the log, and return the index of that new entry",
         step=second,
         proofs=[first],
     )
@@ -243,8 +244,14 @@ def _command_appended_twice_cause(first: Applied, second: Applied) -> Cause:
 
 def _snapshot_went_back_cause(step: SnapshotApplied, previous: _Given, origin: Suspect | None) -> Cause:
     """Say that a server gave its service an older snapshot than what the service had."""
-    text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {previous.index}"
-    advice = "let the thread that sends the entries send snapshots, too, and drop one unless it ends after last_applied"
+    text = (
+        f"it gave its service a snapshot up to index {step.index}, though the service had received index "
+        f"{previous.index}"
+    )
+    advice = (
+        "apply snapshots from the same thread that applies entries, and drop a snapshot unless it ends after "
+        "last_applied"
+    )
     return with_suspects("snapshot_went_back", step, text, [origin] if origin else [], advice, [previous])
 
 

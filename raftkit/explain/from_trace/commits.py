@@ -93,7 +93,7 @@ def _misread_answer(context: FailureContext, commit: _Commit, call: Call) -> Sus
     had_entry = any(each.index == commit.log_index and each.at_ns < answer.at_ns for each in starts)
     if call.is_heartbeat and not had_entry:
         return None
-    text = f"At {at(answer)}, it heard that {follower} has the entries only up to index {call.last_index}"
+    text = f"At {at(answer)}, it heard that {follower} has entries only up to index {call.last_index}"
     return Suspect(answer, text)
 
 
@@ -107,7 +107,7 @@ def committed_old_term(context: FailureContext) -> Iterator[Cause]:
         return
     if (term := context.history.last_term(leader)) is not None:
         text = f"{who(step)}: in term {term}, it committed entry {context.index} of an earlier term"
-        advice = "raise commit_index by counting copies only if the entry at that index is of current_term"
+        advice = "commit by counting replicas only if the entry is from current_term"
         yield Cause("committed_old_term", (leader,), text, advice, step)
 
 
@@ -208,8 +208,9 @@ def _committed_without_majority_cause(
 
 def _follower_committed_cause(step: Applied, suspect: Suspect | None) -> Cause:
     """Say that a follower applied an index that no leader had let it commit."""
-    text = f"it applied index {step.index}, but had accepted no AppendEntries that lets it commit so far"
+    text = f"it applied index {step.index}, but no AppendEntries that it had accepted allows it to commit that index"
     advice = (
-        "apply only up to the leader_commit of an accepted AppendEntries, and never beyond its last entry"
+        "apply only up to the leader_commit of an accepted AppendEntries, and never beyond that "
+        "request's last entry"
     )
     return with_suspects("follower_committed", step, text, [suspect] if suspect else [], advice, [])

@@ -268,10 +268,10 @@ def _win_ignored_cause(
     return Cause(
         "win_ignored",
         (server,),
-        f"{who(deciding_vote)}: it had {len({server, *votes})} of {history.size} votes in term {term}, its own "
-        "included, but sent no request as the leader of that term",
-        f"become leader at {history.quorum.majority} votes of current_term, the server's own included, and "
-        "send heartbeats at once",
+        f"{who(deciding_vote)}: it had {len({server, *votes})} of {history.size} votes in term {term}, including its "
+        "own, but sent no request as the leader of that term",
+        f"become leader on reaching {history.quorum.majority} votes in current_term, including the server's own, and "
+        "send heartbeats immediately",
         step=deciding_vote,
         proofs=[vote for vote in votes.values() if vote is not deciding_vote],
         absences=[
@@ -289,9 +289,9 @@ def _vote_refused_cause(history: RunHistory, refusal: _Refusal, count: int) -> C
     return Cause(
         "vote_refused",
         (call.target, call.source),
-        f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and granted it to no other server in "
-        f"that term. S{call.source} has {log_text(refusal.candidate_end)}, and S{call.target} has {voter_log}. "
-        f"There were {count} such refusals",
+        f"{who(reply)}: it refused to vote for S{call.source} in term {call.term}, and voted for no other server in "
+        f"that term. S{call.source} has {log_text(refusal.candidate_end)}, and S{call.target} has {voter_log}. There "
+        f"were {count} such refusals",
         "in each new term, vote for the first candidate whose log is at least as up-to-date",
         step=reply,
         proofs=[refusal.voter_entry.last_shown_by] if refusal.voter_entry else [],
@@ -306,9 +306,10 @@ def _leader_kept_cause(refusal: Handling, heard: Handling) -> Cause:
     return Cause(
         "leader_kept_without_majority",
         (call.target, leader),
-        f"{who(refusal.last_event)}: it did not vote for S{call.source} in term {call.term}. It stayed in "
-        f"term {heard.reply_term} and still hears its leader S{leader}, which no majority has answered for 2 s",
-        "let a leader step down when no majority has answered it for an election timeout",
+        f"{who(refusal.last_event)}: it did not vote for S{call.source} in term {call.term}. It stayed in term "
+        f"{heard.reply_term} and still hears from its leader S{leader}, which has had no replies from a majority for "
+        "2 s",
+        "make a leader step down when no majority has answered it for an election timeout",
         step=refusal.last_event,
         proofs=[heard.last_event],
         rule=STEP_DOWN,
@@ -360,8 +361,8 @@ def _during_pause_text(context: FailureContext, last: Candidacy | None, during: 
     has_asked_all = len(last.calls) >= context.history.size - 1
     if not has_asked_all and last.calls[-1].answer is None:
         asked = listed(f"S{call.target}" for call in last.calls)
-        return f". In term {last.term}, S{last.server} had asked only {asked}, and got no answer"
-    return f". The last one was S{last.server}, in term {last.term}"
+        return f". In term {last.term}, S{last.server} had asked only {asked}, and got no reply"
+    return f". The last candidate was S{last.server}, in term {last.term}"
 
 
 def _split_votes_cause(history: RunHistory, split: list[list[Event]], term_count: int) -> Cause:

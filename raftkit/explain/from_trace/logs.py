@@ -104,7 +104,7 @@ def _ways_to_lose(history: RunHistory, server: int, entry: KnownEntry, step: Eve
     shown = entry.last_shown_by
     if restart := history.restart(server, shown, step):
         is_unsaved = _is_lost_unsaved(history, server, entry, step)
-        unsaved = "saved nothing after it got the entry, and " if is_unsaved else ""
+        unsaved = "persisted nothing after it received the entry, and " if is_unsaved else ""
         yield Suspect(restart, f"It {unsaved}restarted at {at(restart)}")
     handled = [each for each in history.handled_by(server, shown, step) if not each.is_outdated]
     if snapshot := _last_snapshot(history, server, shown, step, handled):
@@ -123,7 +123,7 @@ def _last_snapshot(
         last_index, reply = installs[-1].call.last_index, installs[-1].last_event
         return Suspect(reply, f"At {at(reply)}, it got a snapshot up to index {last_index}")
     if own := history.latest(SnapshotTaken, server, after, before):
-        return Suspect(own, f"At {at(own)}, its service made a snapshot up to index {own.index}")
+        return Suspect(own, f"At {at(own)}, its service took a snapshot up to index {own.index}")
     return None
 
 

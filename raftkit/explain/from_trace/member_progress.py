@@ -225,9 +225,10 @@ def _non_voter_refuses_cause(
     return Cause(
         "non_voter_refuses_vote",
         (report.server,),
-        f"{who(refusal.last_event)}: it refused its vote to S{refusal.call.source}, whose log is up to date. "
-        f"It uses {report.members}",
-        "vote for a candidate whose log is up to date, unless another one has the vote of that term",
+        f"{who(refusal.last_event)}: it refused to vote for S{refusal.call.source}, whose log is up to date. It uses "
+        f"{report.members}",
+        "vote for a candidate whose log is up to date, unless the server has already voted for another candidate in "
+        "that term",
         step=refusal.last_event,
         proofs=[report],
         absences=[no_request(history, report.server, lambda _: True, since)],
@@ -242,8 +243,8 @@ def _removed_server_starts_no_election_cause(
     return Cause(
         "removed_server_does_not_stand",
         (report.server,),
-        f"{who(refusal.last_event)}: it refused its vote to S{refusal.call.source}, which lacks its "
-        f"index {last_sent.last_index}. It uses {report.members}, and has not asked for votes itself",
+        f"{who(refusal.last_event)}: it refused to vote for S{refusal.call.source}, which lacks the voter's index "
+        f"{last_sent.last_index}. The voter uses {report.members}, and has not asked for votes itself",
         step=refusal.last_event,
         proofs=[report],
         absences=[no_request(history, report.server, lambda _: True, since)],
@@ -257,9 +258,9 @@ def _deposed_cause(handling: Handling, report: MembersRead, heartbeat: Call) -> 
     return Cause(
         "deposed_by_non_member",
         (call.target,),
-        f"{who(reply)}: it adopted term {call.term} from S{call.source}, which is none of its members, though "
+        f"{who(reply)}: it adopted term {call.term} from S{call.source}, which is not in its configuration, though "
         f"S{heartbeat.source} was leading term {heartbeat.term}",
-        "ignore a request for a vote while the server leads, or has just heard from its leader",
+        "ignore a RequestVote while the server is the leader, or has just heard from its leader",
         step=reply,
         proofs=[report, heartbeat.request],
         rule=AVAILABLE_MEMBERS,
@@ -274,9 +275,9 @@ def _majority_ignored_cause(
     return Cause(
         "majority_ignored",
         (leader,),
-        f"S{leader} accepted index {start.index} at {at(start)}. Since {at(since)} it uses {report.members}, and "
-        f"knows that a majority of them has this entry: {listed_servers({leader, *answers})}. But it has not "
-        "applied it",
+        f"S{leader} accepted index {start.index} at {at(start)}. Since {at(since)} it has used {report.members}, and "
+        f"it knows that a majority has this entry: {listed_servers({leader, *answers})}. But it has not applied the "
+        "entry",
         "commit and apply an entry of current_term as soon as a majority of the latest configuration has it",
         step=since,
         proofs=[start, report, *answers.values()],
@@ -293,8 +294,8 @@ def _removed_leader_stays_cause(report: MembersRead, last: Call) -> Cause:
     return Cause(
         "removed_leader_stays",
         (report.server,),
-        f"{_uses_since_text(report)}, and still leads at {at(last.request)}",
-        "let a leader step down when the change that removes it is committed",
+        f"{_uses_since_text(report)}, and is still the leader at {at(last.request)}",
+        "make a leader step down when the change that removes it is committed",
         step=last.request,
         proofs=[report],
         rule=AVAILABLE_MEMBERS,

@@ -25,7 +25,7 @@ _WRONG_CHANGES = {
     "ChangeWhileOpen": ("change_while_open", "while the change at index {before} was not committed"),
     "UnsafeChange": (
         "unsafe_change",
-        "whose majorities need not overlap with those of the configuration before it",
+        "whose majorities need not overlap with those of the previous configuration",
     ),
     "ChangeBeforeCommit": ("change_before_commit", "before it had committed an entry of term {term}"),
 }
@@ -154,7 +154,8 @@ def _overwritten_change_cause(
         text += f". After it got that change, it {action} at {at(keeper)}"
         proofs = [*proofs, keeper]
     advice = (
-        "use the latest configuration that the log or the snapshot has, and forget one that was overwritten"
+        "use the latest configuration that the log or the snapshot has, and discard a configuration that was "
+        "overwritten"
     )
     return Cause(name, (report.server,), text, advice, report, proofs)
 
@@ -177,7 +178,7 @@ def _members_not_from_log_cause(report: MembersRead, in_log: ChangeEntry, proofs
         "members_not_from_log",
         (report.server,),
         f"{who(report)}: it uses {report.members}, and not the configuration at index {in_log.index} of its log",
-        "take the configuration from the log again whenever the log changes",
+        "reload the configuration from the log whenever the log changes",
         step=report,
         proofs=proofs,
     )
@@ -196,9 +197,7 @@ def _miscounted_members_cause(
     name, text = "too_few_voters", f"{who(step)}: it {action} {listed_servers(count.counted)} only"
     if non_voters := [each for each in count.counted if each not in count.voters]:
         name = "non_voter_counted"
-        text += (
-            f", and {listed_servers(non_voters)} {'is no voter' if len(non_voters) == 1 else 'are no voters'}"
-        )
+        text += f", and {listed_servers(non_voters)} {'is not a voter' if len(non_voters) == 1 else 'are not voters'}"
     if report := context.history.latest(MembersRead, server):
         text += f". When last asked, it used {report.members}"
     return Cause(name, (server,), text, step=step, proofs=proofs, rule=MAJORITY_OF_MEMBERS)

@@ -43,12 +43,14 @@ SOON_NS = 200 * MS
 """More than a heartbeat takes, and less than an election timeout."""
 
 _ADVICE = {
-    "read_at_follower": "let a follower refuse a read, or ask its leader for the index",
-    "no_commit_in_term": "let a new leader give out a read's index only after it has committed an entry of its term",
-    "read_before_term": "refuse a read unless the server has led the same term since the read began",
-    "read_below_commit": "give a read at least the commit_index that the leader had when the read began",
+    "read_at_follower": "on a follower, refuse the read, or ask the leader for the read index",
+    "no_commit_in_term": (
+        "on a new leader, return a read index only after committing an entry from the leader's own term"
+    ),
+    "read_before_term": "refuse a read unless the server has been the leader of the same term since the read began",
+    "read_below_commit": "return a read index no lower than the commit_index that the leader had when the read began",
     "refusal_counted": "when a reply has a term above current_term, step down and refuse the waiting reads",
-    "old_answers": "count for a read only the replies to requests that were sent after it began",
+    "old_answers": "for a read, count only replies to requests that were sent after the read began",
     "too_few_answers": "allow a read only after a majority of the voters has answered a heartbeat",
     "no_round": "for each read, send heartbeats and wait until a majority has answered them",
 }
@@ -199,7 +201,10 @@ def _at_leader(read: _StaleRead) -> Iterator[Cause]:
     """The rightful leader gave too low an index: before it led, before its first commit, or for no visible reason."""
     first_request = read.sent[0].request
     if not read.began_after(first_request):
-        text = f"as leader of term {read.term}, which it did not lead yet when the read began at {at(read.began)}"
+        text = (
+            f"as leader of term {read.term}, though it was not yet the leader when the read began at "
+            f"{at(read.began)}"
+        )
         yield read.cause("read_before_term", text, first_request)
     if _lacks_own_commit(read.history, read.sent, read.began):
         text = (
@@ -282,7 +287,9 @@ def _early_successor(
     """
     history, suspects = read.history, {}
     if transfer := history.latest(TransferAsked, read.server, after=read.sent[0].request):
-        suspects["transfer"] = Suspect(transfer, f"At {at(transfer)}, it was asked for a transfer")
+        suspects["transfer"] = Suspect(
+            transfer, f"At {at(transfer)}, it was asked to transfer its leadership"
+        )
     for voter in sorted(voters):
         restart = history.restart(voter, heartbeat.request, successor.request)
         if restart and successor.sent_ns - restart.at_ns < SOON_NS:
@@ -296,7 +303,7 @@ def _late_answer(read: _StaleRead) -> dict[str, Suspect]:
     answer, request = max(answers, key=lambda each: each[0].at_ns)
     if answer.at_ns - request.at_ns <= SOON_NS:
         return {}
-    text = f"The latest answer arrived at {at(answer)}, for a request of {at(request)}"
+    text = f"The latest answer arrived at {at(answer)}, for a request sent at {at(request)}"
     return {"late_answer": Suspect(answer, text)}
 
 
@@ -330,7 +337,7 @@ def index_of_entry(context: FailureContext) -> Iterator[Cause]:
     if call := next((call for call in reversed(history.appends) if call.leader_commit == index), None):
         text = (
             f"S{context.failure.servers[0]} returned {index}, which is the leader_commit of its group at "
-            f"{at(call.request)}; but start() has given no command a higher index than {highest}"
+            f"{at(call.request)}; but start() has never returned an index above {highest}"
         )
         yield Cause("index_of_entry", context.failure.servers, text, proofs=[call.request])
 
@@ -388,7 +395,7 @@ def _too_few_answers_cause(read: _StaleRead, successor: Call, answered: dict[int
     """Say that the servers that answered a deposed leader during a read were no majority."""
     text = (
         f"{_deposed_text(read, successor)}. Only {listed_servers(answered)} had answered since the read began at "
-        f"{at(read.began)}; with S{read.server} itself, that is no majority of {read.members}"
+        f"{at(read.began)}; with S{read.server} itself, that is not a majority of {read.members}"
     )
     return read.cause("too_few_answers", text, successor.request, *_answers(answered.values()))
 
@@ -412,7 +419,8 @@ def _no_entry_in_term_cause(history: RunHistory, first: Call) -> Cause:
         "no_entry_in_term",
         (leader,),
         f"S{leader} has led term {first.term} since {at(first.request)}, and has sent no new entry in that term",
-        "let a new leader append an empty entry at once, since a read needs a commit in its term",
+        "make a new leader append an empty entry immediately, because a read needs a committed entry from the "
+        "leader's term",
         step=_open_read(history, leader),
         proofs=[first.request],
         absences=[no_request(history, leader, lambda call: call.carries(first_new_index), first.request)],

@@ -273,10 +273,10 @@ def _about_a_refusal(history: RunHistory, loop: Cause, refusal: Handling) -> Cau
         return _with_fact(by_leader, fact, accepted.last_event)
     if unanswered := _unanswered_snapshot(history, call):
         # The leader may wait for that answer for ever, instead of sending the snapshot again.
-        fact = f"The last snapshot was sent at {at(unanswered)}, and no answer came"
+        fact = f"The last snapshot was sent at {at(unanswered)}, and got no reply"
         return _with_fact(by_leader, fact, unanswered)
     if prev_index <= 0:
-        return _with_fact(by_follower, "No request can begin earlier")
+        return _with_fact(by_follower, "A request cannot start at an earlier index")
     if hints and min(hints.values()) > prev_index:
         field = min(hints, key=hints.__getitem__)
         advice = f"in a refusal, set {field} no higher than the request's prev_log_index"
@@ -348,7 +348,7 @@ def _slow_backing_up_cause(stall: _Stall, places: list[int]) -> Cause:
     return Cause(
         "slow_backing_up",
         (call.source, call.target),
-        f"{_since_text(stall)} {len(stall.refusals):,} AppendEntries that were refused, for nearly every "
+        f"{_since_text(stall)} {len(stall.refusals):,} AppendEntries that were refused, trying nearly every "
         f"prev_log_index from {places[-1]} to {places[0]}",
         "after a refusal, move next_index back by a whole term at once (Raft §5.3, last paragraphs)",
         proofs=[each.last_event for each in stall.refusals[-2:]],
@@ -363,7 +363,7 @@ def _repeated_exchange_cause(stall: _Stall) -> Cause:
     return Cause(
         "repeated_exchange",
         (call.source, call.target),
-        f"{_since_text(stall)} the same again: {repeats}",
+        f"{_since_text(stall)} the same requests repeatedly: {repeats}",
         proofs=[each.example.last_event for each in stall.repeats],
         rule=GO_BACK,
     )
@@ -377,8 +377,8 @@ def _snapshot_ignored_cause(history: RunHistory, loop: Cause, snapshot: Handling
         return isinstance(event, Applied | SnapshotApplied | Restored) and event.index >= index
 
     fact = (
-        f"S{follower} got a snapshot up to index {index} at {at(snapshot.delivery)}, but its service "
-        "has never got that index"
+        f"S{follower} got a snapshot up to index {index} at {at(snapshot.delivery)}, but its service never received "
+        "that index"
     )
     return replace(
         _with_fact(loop, fact, snapshot.delivery),
@@ -393,7 +393,7 @@ def _stuck_after_snapshot_cause(history: RunHistory, loop: Cause, snapshot: Hand
     """Blame a loop on the leader, which keeps sending a snapshot that the follower's service has already."""
     follower = snapshot.call.target
     _, shown_by = history.reached[follower]
-    fact = f"The service of S{follower} has index {snapshot.call.last_index or 0} already"
+    fact = f"The service of S{follower} already has index {snapshot.call.last_index or 0}"
     return replace(
         _with_fact(loop, fact, shown_by),
         name="stuck_after_snapshot",

@@ -165,10 +165,8 @@ def _majority_ignored(history: RunHistory, start: Started) -> Iterator[Cause]:
 
 def _index_below_one_cause(start: Started) -> Cause:
     """Say that start() has returned an index before the first one."""
-    text = (
-        f"{who(start)}: start() accepted a command, but returned index {start.index}, where no entry can be"
-    )
-    advice = "let start() return the index of the new entry, and give the first entry index 1"
+    text = f"{who(start)}: start() accepted a command, but returned index {start.index}, which is not a valid log index"
+    advice = "return the index of the new entry from start(); the first entry has index 1"
     return Cause("index_below_one", (start.server,), text, advice, start)
 
 
@@ -180,7 +178,7 @@ def _not_applied_cause(
         how = f"it told S{knew.target} that index {index} is committed"
     else:
         how = f"it accepted an AppendEntries that says that index {index} is committed"
-    text = f"{who(knew)}: {how}, but its service has not got this entry"
+    text = f"{who(knew)}: {how}, but its service has not received this entry"
     if not history.all(Applied):
         text += ". No server has ever applied anything"
     never_applied = Absence(server, lambda event: _gives_to_service(event, index), restart)
@@ -203,7 +201,7 @@ def _commit_not_sent_cause(history: RunHistory, index: int, applied: Event, firs
         (leader, follower),
         f"{_no_request_since_text(index, first)} says that it is committed: the last one has "
         f"leader_commit={last.leader_commit}",
-        "send commit_index as leader_commit in every AppendEntries, also in a heartbeat",
+        "send commit_index as leader_commit in every AppendEntries, including heartbeats",
         step=last.request,
         proofs=[applied],
         absences=[no_request(history, leader, tells_follower, first.request)],
@@ -224,7 +222,7 @@ def _entry_not_passed_on_cause(
         (leader, follower),
         f"{_no_request_since_text(index, first)} has this entry: the last one ends at "
         f"index {last.last_index}",
-        "send a follower the entries from its next_index on, also when no new command has come",
+        "send a follower the entries from its next_index onward, even when there is no new command",
         step=last.request,
         proofs=[applied],
         absences=[no_request(history, leader, brings_entry, first.request)],
@@ -242,7 +240,7 @@ def _entry_not_sent_cause(history: RunHistory, start: Started, later: list[Call]
         (start.server,),
         f"{who(start)}: it accepted {short_repr(start.command)} at index {start.index}, but none of its "
         f"{len(later):,} requests since then has an entry at that index",
-        "send each follower all entries from its next_index on",
+        "send each follower all entries from its next_index onward",
         step=start,
         proofs=[later[-1].request],
         absences=[no_request(history, start.server, brings_entry)],

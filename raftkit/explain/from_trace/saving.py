@@ -11,7 +11,7 @@ from raftkit.trace.calls import Handling
 from raftkit.trace.run_history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
-_ACKNOWLEDGE = "acknowledge an entry only once it is both in the log and saved"
+_ACKNOWLEDGE = "acknowledge an entry only after appending and persisting it"
 
 
 def answered_before_saving(context: FailureContext) -> Iterator[Cause]:
@@ -138,8 +138,8 @@ def _answered_before_saving_cause(
 ) -> Cause:
     """Say that a server replied, and claim that it had saved nothing since ``what`` arrived."""
     call, reply = handling.call, handling.last_event
-    text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had saved {what}"
-    advice = "grant a vote only once it is saved" if call.is_vote_request else _ACKNOWLEDGE
+    text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had persisted {what}"
+    advice = "persist a vote before you grant it" if call.is_vote_request else _ACKNOWLEDGE
     proofs = [arrival]
     if failed := history.latest(SaveFailed, call.target, arrival, reply):
         text += f". Its save had failed with an OSError at {at(failed)}"
@@ -152,7 +152,9 @@ def _answered_before_saving_cause(
 def _term_not_saved_cause(shown: TermEvidence, last_save: Persisted | None) -> Cause:
     """Say that a server acted in a term that a restart loses, and when it had last saved."""
     saved = (
-        f"Its last save before that was at {at(last_save)}" if last_save else "It had never saved anything"
+        f"Before that, it had last persisted at {at(last_save)}"
+        if last_save
+        else "It had never persisted anything"
     )
     text = f"{who(shown.by)}: it acted in term {shown.term}, but a restart loses this term. {saved}"
     proofs = [last_save] if last_save else []
@@ -164,7 +166,7 @@ def _wrong_index_cause(
 ) -> Cause:
     """Say which index a server applied first after a restart, and claim that its service had got nothing before."""
     had = f"with a snapshot up to index {restored.index}" if restored else "without a snapshot"
-    text = f"it applied index {step.index} first after its restart at {at(restart)}, {had}"
+    text = f"index {step.index} was the first index that it applied after its restart at {at(restart)}, {had}"
     rule = "after a restart, apply from the index after the saved snapshot, or from index 1 if there is none"
     advice = "" if suspects else rule  # with the snapshot that was lost, this step may have been right
     cause = with_suspects("wrong_index_after_restart", step, text, suspects, advice, [restart])

@@ -107,8 +107,8 @@ def _term_ignored_cause(call: Call, answer: Event, in_old_term: list[Call]) -> C
     return Cause(
         "term_ignored",
         (call.source, call.target),
-        f"{who(answer)}: it got a reply with term {call.reply_term} from S{call.target}, but has sent "
-        f"it {len(in_old_term):,} more requests of term {call.term}",
+        f"{who(answer)}: it got a reply with term {call.reply_term} from S{call.target}, but then sent that server "
+        f"{len(in_old_term):,} more requests of term {call.term}",
         remedies.ADOPT_TERM,
         step=in_old_term[0].request,
         proofs=[answer],
@@ -119,5 +119,5 @@ def _term_ignored_cause(call: Call, answer: Event, in_old_term: list[Call]) -> C
 def _term_went_back_cause(now: TermEvidence, highest: TermEvidence, suspects: Iterator[Suspect]) -> Cause:
     """Say that a term went back."""
     text = f"it was in term {now.term}, but had been in term {highest.term} at {at(highest.by)}"
-    advice = "never let current_term fall, not even by a restart"
+    advice = "never decrease current_term, not even across a restart"
     return with_suspects("term_went_back", now.by, text, suspects, advice, [highest.by])

@@ -123,7 +123,7 @@ def early_elections(context: FailureContext) -> Iterator[Cause]:
         each for each in _early_interruptions(history) if history.is_recent(each.ballot.request, WINDOW_NS)
     ]
     if len(early) >= MANY:
-        how_often = f". In the last {WINDOW_NS // SECOND} s, {len(early)} elections began so early"
+        how_often = f". In the last {WINDOW_NS // SECOND} s, {len(early)} elections began this early"
         yield _early_election_cause(early[-1], how_often)
 
 
@@ -210,7 +210,7 @@ def _early_election_cause(interruption: _Interruption, how_often: str = "") -> C
         "early_election",
         (ballot.source, heard.call.source),
         _interruption_text(interruption) + how_often,
-        "after each request from the leader, let the election timer run anew for several heartbeats",
+        "after each request from the leader, reset the election timer to a timeout of several heartbeats",
         step=ballot.request,
         proofs=[heard.last_event],
         rule=ELECTION,
@@ -224,7 +224,7 @@ def _election_at_start_cause(ballot: Call, created: ServerCreated) -> Cause:
         "early_election",
         (ballot.source,),
         f"{who(ballot.request)}: it asked for votes only {waited} after its start",
-        "let a server that has just started wait for several heartbeats before its first election",
+        "make a newly started server wait several heartbeat intervals before its first election",
         step=ballot.request,
         proofs=[created],
         rule=ELECTION,

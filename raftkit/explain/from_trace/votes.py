@@ -215,8 +215,8 @@ def _voted_twice_cause(history: RunHistory, first: _Vote, second: _Vote, term: i
     text = (
         f"it voted for {_whom(second)} in term {term}, but had voted for {_whom(first)} at {at(first.event)}"
     )
-    kept = ", also over a restart" if history.restart(first.voter, first.event, second.event) else ""
-    advice = f"keep voted_for until the term grows{kept}, and refuse every other candidate"
+    kept = ", even across a restart" if history.restart(first.voter, first.event, second.event) else ""
+    advice = f"keep voted_for until the term increases{kept}, and refuse every other candidate"
     suspects = _why_vote_was_forgotten(history, first, second, term)
     return with_suspects("voted_twice", second.event, text, suspects, advice, [first.event])
 
@@ -226,7 +226,7 @@ def _whom(vote: _Vote) -> str:
 
 
 def _claim_text(claim: _Claim) -> str:
-    how = "said that it leads" if type(claim.event) is StateRead else "acted as leader of"
+    how = "said that it is the leader of" if type(claim.event) is StateRead else "acted as leader of"
     return f"it {how} term {claim.term}"
 
 
@@ -254,9 +254,7 @@ def _acted_as_leader_cause(history: RunHistory, claim: _Claim) -> Cause:
         gap = in_ms(claim.event.at_ns - news.at_ns)
         suspects = [Suspect(news, f"A message with term {claim.term} had arrived {gap} earlier")]
     text = f"{_claim_text(claim)}, but had not asked for votes in that term"
-    advice = (
-        "lead only a term whose election the server has won, and become a follower on adopting a later term"
-    )
+    advice = "act as leader only in a term that the server has won, and become a follower on adopting a higher term"
     cause = with_suspects("acted_as_leader", claim.event, text, suspects, advice, [])
     never_asked = no_request(
         history, claim.server, lambda call: _asks_for_votes(call, claim.term), before=claim.event
@@ -268,7 +266,7 @@ def _elected_without_majority_cause(
     history: RunHistory, claim: _Claim, vote_count: int, suspects: list[Suspect], proofs: list[Event]
 ) -> Cause:
     """Say that a candidate became the leader with too few votes."""
-    text = f"{_claim_text(claim)} with {vote_count} of {history.size} votes, its own included"
+    text = f"{_claim_text(claim)} with {vote_count} of {history.size} votes, including its own"
     advice = (
         f"become leader only with the votes of {history.quorum.majority} different servers in current_term"
     )

@@ -27,7 +27,7 @@ _REMEDIES = {
     BlockingKind.CALL: "in a coroutine, write `await peer.call_async(...)` instead of `peer.call(...)`",
     BlockingKind.APPLY: "in a coroutine, write `await apply_ch.put_async(...)` instead of `apply_ch.put(...)`",
     BlockingKind.SLEEP: "in a coroutine, write `await asyncio.sleep(...)` instead of `time.sleep(...)`",
-    BlockingKind.OTHER: "await an asynchronous version of this call, or run it by `await asyncio.to_thread(...)`",
+    BlockingKind.OTHER: "await an asynchronous version of this call, or run it with `await asyncio.to_thread(...)`",
 }
 
 

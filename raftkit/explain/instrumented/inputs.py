@@ -83,8 +83,8 @@ def _why_empty(history: History, place: Place, name: str) -> str:
     for site in history.program.sites:
         assigns_whole_list = any(target.field == name for target, _ in site.syntax.assigned())
         if assigns_whole_list and site.function not in ran | running:
-            return f"it had not yet run {site.function}, which makes {name}"
-    return f"no statement has ever given {name} elements"
+            return f"it had not yet run {site.function}, which initializes {name}"
+    return f"no statement has ever added elements to {name}"
 
 
 def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
@@ -116,7 +116,7 @@ def _entry_without_command(history: History, place: Place) -> Iterator[WrongStep
             f"{append.who} appended index {index} {append.when}, "
             f"and start() has never returned that index in term {term}"
         )
-        advice = "append only the commands of start(): the lab's tests allow no no-op entry"
+        advice = "append only commands passed to start(): the lab's tests do not allow a no-op entry"
         yield WrongStep(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
 
 
@@ -215,8 +215,8 @@ def _committed_on_few_replies(
     holders = {commit.server, *(peer for peer, index in acknowledged.items() if index >= commit.new)}
     if not history.quorum.is_majority(holders):
         text = (
-            f"{commit.who} committed index {commit.new} {commit.when}, "
-            f"but knew it to be only on {servers_text(holders)}"
+            f"{commit.who} committed index {commit.new} {commit.when}, but as far as it knew, that entry was only on "
+            f"{servers_text(holders)}"
         )
         yield too_few_copies(history, commit, text, len(holders))
 
@@ -293,7 +293,7 @@ def _left_range(
 
 def _range_text(log: Log | None) -> str:
     assert log is not None  # no index is out of range without a log
-    return f"its log has the indexes after {log.base}, up to {log.last}"
+    return f"its log starts after index {log.base} and ends at index {log.last}"
 
 
 def _set_out_of_range(write: Write, slot: str, value: int, log: Log | None) -> WrongStep:

@@ -110,13 +110,19 @@ def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
     if flag := _returned_flag(body):
         # That may be all that the function has to do. So it is only mentioned, and gets no excerpt and no advice.
         return Stub(
-            None, f"On the way, the server calls {name}, which always returns {flag}", "", is_due=False
+            None,
+            f"Along this code path, the server calls {name}, which always returns {flag}",
+            "",
+            is_due=False,
         )
     if body:
         return None
     code = unwritten_code(program, name, file, [line], line, f"{name} is empty")
     return Stub(
-        code, f"On the way, the server calls {name}, which is empty", f"write {name}", is_due=is_proved
+        code,
+        f"Along this code path, the server calls {name}, which is empty",
+        f"write {name}",
+        is_due=is_proved,
     )
 
 
@@ -142,9 +148,9 @@ def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
             if is_same_before and _is_same_code(after, to_do.after, variables):
                 name, head = function
                 code = unwritten_code(
-                    program, name, file, (head, at + 1), at + 1, f"{name} has an open To do"
+                    program, name, file, (head, at + 1), at + 1, f"{name} has an unfinished To do"
                 )
-                text = f"Nothing is written yet at a To do in {name}"
+                text = f"A To do comment in {name} has no code yet"
                 yield to_do.part, Stub(code, text, to_do.task, is_empty=name not in program.functions)
 
 

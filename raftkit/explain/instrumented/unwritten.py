@@ -55,7 +55,7 @@ def unwritten_function(history: History, requirement: Requirement) -> Unwritten 
             name in program.functions and LooseEnds(program).is_never_started(name)
         ):
             code = with_end_of_constructor(history, code)
-        return Unwritten(code, f"No code that ran calls {name}", is_certain=True)
+        return Unwritten(code, f"Nothing in this run called {name}", is_certain=True)
     # The names of the contract are fixed. A lab chooses those of its own RPCs and their fields.
     is_certain = bool(requirement.contract_call) or not requirement.statement or name not in program.functions
     code = _head_of(program, *due, f"{name} {requirement.words}")

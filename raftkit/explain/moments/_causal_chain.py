@@ -160,7 +160,7 @@ class _Chain:
         claim = first_claims(self._history, call.term or 0).get(call.source)
         if claim is None or (call.answer and self._history.is_before(call.answer, claim)):
             return ""
-        return f"; it had not arrived when S{call.source} began to lead"
+        return f"; it had not arrived when S{call.source} became the leader"
 
     def _see_acknowledgement(self, handling: Handling) -> None:
         """Tell for each follower and term the first accepted request with the entry at the index, and its reply."""
@@ -172,7 +172,7 @@ class _Chain:
         if self._is_about_saving and not self._history.latest(
             Persisted, call.target, handling.delivery, reply
         ):
-            text += ", but saved nothing before this answer"
+            text += ", but persisted nothing before this reply"
         self._tell_entry(call, index)
         self._say(reply, text + _copy_text(handling), fact, (call.target, call.source))
 
@@ -183,7 +183,7 @@ class _Chain:
     def _last_save_text(self, crash: ServerCrashed) -> str:
         save = self._history.latest(Persisted, crash.server, before=crash)
         if save is None:
-            return "it had never saved anything"
+            return "it had never persisted anything"
         return f"its last save was at {at(save)} ({save.state_bytes} bytes)"
 
 

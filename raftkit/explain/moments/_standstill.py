@@ -66,7 +66,7 @@ def _step(history: RunHistory, event: Event) -> ExplanationStep:
     if type(event) is not SnapshotTaken:
         return step_of(history, event)
     called = f"its service called snapshot({event.index}, ...)"
-    text = f"S{event.server}: {called}, and takes nothing from apply_ch until this call returns"
+    text = f"S{event.server}: {called}, and reads nothing from apply_ch until this call returns"
     return step_of(history, event, text)
 
 

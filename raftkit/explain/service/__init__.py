@@ -58,16 +58,16 @@ __all__ = [
 ]
 
 BEYOND_RAFT = {
-    "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",
-    "clerk_stopped": "the clerk waits for no server",
+    "handler_not_woken": "Raft delivered the command to the service, at the index that start() returned",
+    "clerk_stopped": "the clerk is not waiting for any server",
     "unreachable_server": "the clerk asks only a server that it cannot reach",
-    "denied_retry": "Raft has committed an earlier try of this Put, at the index that it had promised",
+    "denied_retry": "Raft committed an earlier attempt of this Put, at the index that start() returned",
 }
 """Causes that no Raft can have a part in, and why."""
 LAST_STEPS = 6
 LAST_ARRIVALS = 3
 _SERVICE_EVENTS = (Started, Applied, SnapshotApplied, SnapshotTaken, Restored, ServerCreated)
-_TEST_RAFT = "test the Raft alone: `raftkit stress 2A 2B 2C 2D` and `raftkit chaos` look inside it"
+_TEST_RAFT = "test your Raft on its own, with `raftkit stress 2A 2B 2C 2D` and `raftkit chaos`"
 
 
 def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
@@ -188,7 +188,7 @@ def _of_server(context: FailureContext) -> Cause:
     """Return the cause of a failure that is about no call: a misused Raft, too large a state, or an exception."""
     failure, history = context.failure, context.history
     if has_trait(failure.kind, Trait.SAFETY):
-        text = "the service has made a correct Raft break this rule"
+        text = "the service caused a correct Raft to break this rule"
         return Cause("raft_misused", (), text, rule=SERVICE_DUTIES)
     if not failure.servers:
         return NO_CAUSE

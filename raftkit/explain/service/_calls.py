@@ -30,7 +30,7 @@ def describe_call(operation: ClerkOperation, role: str = "") -> FailedCall:
         words = subject, "returned", result, f"at {at(operation.returned)}"
         outcome = " ".join(filter(None, words))
     else:
-        outcome = f"{subject} has not returned since {at(called)}"
+        outcome = f"{subject} was called at {at(called)} and has not returned"
     return FailedCall(
         text=". ".join(filter(None, [outcome, _answers_text(operation), _lookup_text(operation)])),
         operation=called.operation,

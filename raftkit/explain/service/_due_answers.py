@@ -186,10 +186,10 @@ def _wrong_answer_text(call: ClerkOperation, result: object, allowed: _Allowed) 
     values = (_value_in(each) for each in allowed.results)
     call.wrong_at = max(first_difference(_value_in(result), each) for each in values)
     answers = list(dict.fromkeys(_text(each, call.wrong_at) for each in allowed.results))
-    right = " or ".join(answers[:MOST_TOLD]) + (" or the like" if len(answers) > MOST_TOLD else "")
+    right = " or ".join(answers[:MOST_TOLD]) + (" or similar" if len(answers) > MOST_TOLD else "")
     return (
-        f"{call} returned {_text(result, call.wrong_at)}. By the other calls' results, "
-        f"{call.called.key} {allowed.key_text}, so this {call.called.kind.title()} must return {right}"
+        f"{call} returned {_text(result, call.wrong_at)}. According to the other calls' results, {call.called.key} "
+        f"{allowed.key_text}, so this {call.called.kind.title()} must return {right}"
     )
 
 

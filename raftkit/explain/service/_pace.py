@@ -24,7 +24,7 @@ def pace(history: RunHistory, operations: Sequence[ClerkOperation]) -> Cause:
             f". After start(), a command took {in_ms(median(until_applied))} to reach the leader's service"
         )
         if until_sent := list(_times_until_sent(history)):
-            text += f", and the leader's next AppendEntries left after {in_ms(median(until_sent))}"
+            text += f", and the leader sent its next AppendEntries after {in_ms(median(until_sent))}"
     return Cause(SLOW_CALLS, (), text)
 
 

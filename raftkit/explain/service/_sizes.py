@@ -34,7 +34,7 @@ def state_too_large(history: RunHistory, server: int) -> Cause:
     last = reached(history, server)
     if saved is None or last is None:
         return NO_CAUSE
-    text = f"S{server}'s service has got the log up to index {last}, and "
+    text = f"S{server}'s service has received the log up to index {last}, and "
     text += (
         f"last called snapshot() for index {taken.index}, at {at(taken)}"
         if taken
@@ -52,7 +52,7 @@ def snapshots_too_large(history: RunHistory) -> Cause:
         return NO_CAUSE
     snapshots = _sizes_text(history, {server: each.snapshot for server, each in sizes.items()})
     largest_state = max(each.state for each in sizes.values())
-    text = f"the saved snapshots have {snapshots}. Raft's state adds at most {largest_state:,} on each"
+    text = f"the saved snapshots have {snapshots}. Raft's state adds at most {largest_state:,} on each server"
     return Cause(SAVED_SIZES, (), text)
 
 

@@ -38,7 +38,7 @@ def stuck_call(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -> Cau
     if any(each.end is None or history.is_recent(each.end, LONG_NS) for each in tries):
         return _retries(operation, tries)
     last = (tries[-1].end if tries else None) or operation.called
-    text = f"{operation.clerk} has sent no request since {at(last)}, and waits for no reply"
+    text = f"{operation.clerk} has sent no request since {at(last)}, and is not waiting for a reply"
     return Cause("clerk_stopped", (), text, proofs=[last])
 
 
@@ -78,7 +78,7 @@ def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
         text = f"{operation.clerk} has sent {operation.sent_text(tries)} since {at(first)}; none has arrived"
         return Cause("unreachable_server" if sticks_to_one and not group else "endless_retries", (), text)
     if not _has_raft(history, server):
-        return Cause("endless_retries", (), f"{operation.clerk} still tries")
+        return Cause("endless_retries", (), f"{operation.clerk} is still retrying")
     starts = [each for each in history.starts if history.group_of(each.server) == group]
     recent = [each for each in starts if each.at_ns >= first.at_ns]
     start = next((each for each in recent if _may_be_start_of(operation, each)), None)
@@ -90,7 +90,7 @@ def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
         )
     else:
         kind = "endless_retries" if _applied_at_leader(history, start) else "nothing_applied"
-        text = f"the clerk still tries. At {at(start)}, {_fate_text(operation, start)}"
+        text = f"the clerk is still retrying. At {at(start)}, {_fate_text(operation, start)}"
     return Cause(
         kind, (server,), text + _other_command_text(history, starts), proofs=[start] if start else []
     )
@@ -122,7 +122,7 @@ def _fate_text(operation: ClerkOperation, start: Started) -> str:
     if (applied := _applied_at_leader(history, start)) is None:
         return text + _progress_text(history, start.server)
     if applied.command != start.command:
-        return f"{text}, but its service got another command there"
+        return f"{text}, but its service received a different command at that index"
     return f"{text}, and its service got that command at {at(applied)}"
 
 
@@ -155,8 +155,12 @@ def _may_be_start_of(operation: ClerkOperation, start: Started) -> bool:
 def _progress_text(history: RunHistory, server: int) -> str:
     """Say how far a server's service has got the log, and how far another one of its group has if that is further."""
     if (own := reached(history, server)) is None:
-        return "; its service has taken nothing from Raft since its restart"
+        return "; its service has read nothing from Raft since its restart"
     group = history.group_of(server)
     most = max(history.applied_index(each) for each in range(history.size) if history.group_of(each) == group)
-    others = f", another server's up to index {most}" if most > own else ", and no other has got further"
-    return f"; its service has taken the log up to index {own}{others}"
+    others = (
+        (f", and another server's service up to index {most}")
+        if most > own
+        else ", and no other service is further ahead"
+    )
+    return f"; its service has read the log up to index {own}{others}"

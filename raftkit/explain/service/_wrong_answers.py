@@ -193,7 +193,7 @@ def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence
         return _executed_at_each_index(write, every, text, answer), write
     proofs = []
     if indexes:
-        text += f". Only index {indexes[0]} has it"
+        text += f". It is in the log only at index {indexes[0]}"
         # The snapshot may have had the write already, and the service then got its entry, too.
         if answer and (load := _last_load(history, answer.target, write.commits[indexes[0]], answer)):
             text += f". S{answer.target} was given a snapshot at {at(load)}"
@@ -214,14 +214,14 @@ def _executed_at_each_index(
     # The service may compare a request only with the clerk's latest one.
     next_index = _index_of_next_write(write, every)
     if next_index is not None and next_index < indexes[-1]:
-        text += f". Before the last of them is the clerk's next write, at index {next_index}"
+        text += f". The clerk's next write is at index {next_index}, before the last duplicate"
     # Its snapshots may lack the table of executed requests.
     loads: list[SnapshotApplied | Restored] = [*history.all(SnapshotApplied), *history.all(Restored)]
     between = [each for each in loads if indexes[0] <= each.index < indexes[-1]]
     if between:
-        text += f". S{between[0].server} was given a snapshot that ends between them"
+        text += f". S{between[0].server} was given a snapshot that ends between the duplicates"
     elif answer and (load := _last_load(history, answer.target, write.deliveries[0], answer)):
-        text += f". After the first of them, S{answer.target} was given a snapshot at {at(load)}"
+        text += f". After the first delivery, S{answer.target} was given a snapshot at {at(load)}"
     step = (
         write.commits[indexes[-1]] if len(indexes) == 2 else None
     )  # of more, any may be the one that counted
@@ -241,22 +241,18 @@ def _denied(write: ClerkOperation, read: ClerkOperation) -> Found:
     first = next((each for each in write.requests if each.delivery and not each.answer), None)
     is_in_log = len(write.starts) > 1 and any(each.index in write.commits for each in write.starts[:-1])
     if first:
-        text += f". S{first.server} had got an earlier try, whose answer did not reach the clerk"
+        text += f". S{first.server} had received an earlier attempt, whose reply did not reach the clerk"
     elif is_in_log:
-        text += f". An earlier try was committed: it is at {write.commits_text}"
+        text += f". An earlier attempt was committed: it is at {write.commits_text}"
     # The handout asks for this whatever the servers do, so the advice is sure.
-    advice = (
-        "let the clerk return ErrMaybe if a Put that it has sent again gets ErrVersion"
-        if first or is_in_log
-        else ""
-    )
+    advice = "return ErrMaybe from the clerk if a resent Put gets ErrVersion" if first or is_in_log else ""
     return Cause("denied_retry" if is_in_log else "denied_write", (), text, advice, write.returned), write
 
 
 def _never_committed(write: ClerkOperation) -> Found:
     """Say that a service answered a write as done when start() had accepted it, but Raft never committed it."""
     start = write.starts[-1]
-    text = f"{write} returned as done, but Raft never delivered it. S{start.server} started it at index {start.index}"
+    text = f"{write} returned success, but Raft never delivered it. S{start.server} started it at index {start.index}"
     if start.index in write.history.first_applied:
         text += ", and another command was committed there"
     return Cause("never_committed", (start.server,), text, step=write.last_answer), write
@@ -274,9 +270,7 @@ def _missing(
     is_rightly_replaced = any(index < min(put.commits, default=0) for put in puts)
     text = f"{read} lacks {write}, which was committed at index {index} and had returned"
     if last < index:
-        text += (
-            f". S{server} answered at {at(answer)}, when its service had got the log only up to index {last}"
-        )
+        text += f". S{server} answered at {at(answer)}, when its service had received the log only up to index {last}"
         yield Cause("stale_read", (server,), text, step=answer), write
     elif not is_rightly_replaced:
         if setback := find_setback(history, server, index, answer):
@@ -285,7 +279,7 @@ def _missing(
                 write,
             )
             return
-        text += f". S{server} answered, and its service had got the log up to index {last}"
+        text += f". S{server} answered, and its service had received the log up to index {last}"
         # A Put that is in the log both before and after the write may have been executed again.
         for put in (each for each in puts if index < max(each.commits, default=0)):
             text += f". The answer has the value of {put}, which is at {indexes_text(list(put.commits))}"

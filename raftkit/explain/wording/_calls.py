@@ -125,7 +125,7 @@ def call_event_text(event: CallEvent, call: Call, handling: Handling | None, ser
         case RpcDuplicated():
             return f"{there}{name_of(call)}: a duplicate will arrive at t={seconds(event.until_ns)}"
         case RpcDelayed():
-            until = f"is held back until t={seconds(event.until_ns)}"
+            until = f"is delayed until t={seconds(event.until_ns)}"
             return (
                 f"{there if event.held == 'request' else back}{name_of(call)}: the {safe(event.held)} {until}"
             )

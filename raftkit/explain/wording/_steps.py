@@ -119,7 +119,7 @@ def _started(event: Started) -> Wording:
     command, call = short_repr(event.command), f"start({format_value(event.command)})"
     if not event.accepted:
         return _by_server(
-            event, "refuse", f"{command}, since it is not the leader", f"{call} → does not lead"
+            event, "refuse", f"{command}, since it is not the leader", f"{call} → not the leader"
         )
     what = f"{command} at index {event.index}, term {event.term}"
     return _by_server(event, "accept", what, f"{call} → index {event.index}")
@@ -127,9 +127,9 @@ def _started(event: Started) -> Wording:
 
 def _state_read(event: StateRead) -> Wording:
     what = (
-        f"that it leads term {event.term}"
+        f"that it is the leader of term {event.term}"
         if event.leader
-        else f"that it is in term {event.term}, and does not lead"
+        else f"that it is in term {event.term}, and is not the leader"
     )
     return _by_server(
         event, "say", what, f"says it {'leads' if event.leader else 'does not lead'}, T{event.term}"
@@ -188,7 +188,7 @@ def _snapshot_applied(event: SnapshotApplied) -> Wording:
 
 def _snapshot_taken(event: SnapshotTaken) -> Wording:
     what = f"a snapshot up to index {event.index}, {event.bytes} bytes"
-    return _by_service(event, "make", what, f"makes snapshot up to {event.index}, {event.bytes} B")
+    return _by_service(event, "make", what, f"takes snapshot up to {event.index}, {event.bytes} B")
 
 
 def _restored(event: Restored) -> Wording:
@@ -225,28 +225,28 @@ _OPERATIONS: dict[str, str] = {
     PlaceKind.UNLOCK: "after releasing a lock",
     PlaceKind.WAIT: "before a wait",
     PlaceKind.WAKE: "at the end of a wait",
-    PlaceKind.SIGNAL: "before waking others",
+    PlaceKind.SIGNAL: "before waking other threads",
     PlaceKind.CLEAR: "before clearing an Event",
     PlaceKind.SEND: "before a send on a channel",
     PlaceKind.RECEIVE: "before a receive from a channel",
     PlaceKind.SELECT: "before a select",
     PlaceKind.CLOSE: "before closing a channel",
     PlaceKind.QUEUE: "before using a queue",
-    PlaceKind.START: "at the start of a thread that it made",
+    PlaceKind.START: "at the start of a new thread",
     PlaceKind.AWAIT: "in an await",
     PlaceKind.CALL: "at the beginning of Start",
-    PlaceKind.REQUEST: "before the arguments of a call were encoded",
+    PlaceKind.REQUEST: "before an RPC's arguments were serialized",
 }
 
 
 def held_text(event: Held) -> str:
     """Say for how long a thread was held, and where: ``for 61 ms after releasing a lock``."""
-    return f"for {(event.until_ns - event.at_ns) / MS:.3g} ms {_OPERATIONS.get(event.operation, 'at a slow place')}"
+    return f"for {(event.until_ns - event.at_ns) / MS:.3g} ms {_OPERATIONS.get(event.operation, 'at a pause point')}"
 
 
 def _held(event: Held) -> Wording:
-    what = f"{held_text(event)}, at slow place {event.place}"
-    return _by_server(event, "pause", f"one thread {what}", f"a thread is held {what}")
+    what = f"{held_text(event)}, at pause point {event.place}"
+    return _by_server(event, "pause", f"one thread {what}", f"a thread is paused {what}")
 
 
 def _ran_on(event: RanOn) -> Wording:
@@ -334,8 +334,8 @@ def _network_changed(event: NetworkChanged) -> Wording:
     weather = "unreliable" if event.unreliable else "reliable"
     what, brief = f"the network {weather}", f"the network is {weather}"
     if event.long_reordering:
-        what += ", with replies in another order"
-        brief += ", replies may arrive in another order"
+        what += ", with reordered replies"
+        brief += ", replies may arrive out of order"
     return _by_test("make", what, brief)
 
 

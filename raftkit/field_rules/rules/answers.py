@@ -32,7 +32,7 @@ def reply_text(reply: Reply) -> str:
 
 def follows_text(call: PaperCall) -> str:
     """Say which entry a request claims to follow."""
-    return f"the request follows index {call.named_index} with term {call.named_term}"
+    return f"the request's previous entry is index {call.named_index} with term {call.named_term}"
 
 
 def _wrongly_accepted(history: History, reply: Reply, term: int, log: Log) -> Iterator[WrongStep]:

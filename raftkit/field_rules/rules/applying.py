@@ -90,8 +90,8 @@ def _last_snapshot_request(place: Place) -> PaperCall | None:
 def _wrong_snapshot_index(history: History, place: Place, index: int, request: PaperCall) -> WrongStep:
     """Describe an ApplyMsg with an index at which no snapshot ends. Any thread may have built that message."""
     text = (
-        f"{place.who} gave its service a snapshot with index {index} {place.when}, but no snapshot ends there. "
-        f"The last one that it got ends at index {request.named_index}"
+        f"{place.who} gave its service a snapshot with index {index} {place.when}, but no snapshot ends there. The "
+        f"last snapshot that it received ends at index {request.named_index}"
     )
     execution = Execution(history.recording, place.life)
     statements = [*execution.stack(place, has_ended=False), *execution.recent(place, None)]
@@ -102,7 +102,7 @@ def _wrong_snapshot_index(history: History, place: Place, index: int, request: P
         if mentions("^snapshot(valid|index)$", names) and not sets_own:
             is_set = mentions("^snapshotindex$", names)
             built = replace(execution.place_of(statement), line=place.line) if statement.ran else place
-            text += "" if is_set or index else ". The statement that makes its ApplyMsg sets no index"
+            text += "" if is_set or index else ". The statement that creates the ApplyMsg sets no index"
             step = Taken(built, "^snapshotindex$") if is_set else Taken(built, flaw=Flaw.EXACT)
             return WrongStep(Breach.WRONG_SNAPSHOT_INDEX, text, step)
     return WrongStep(Breach.WRONG_SNAPSHOT_INDEX, text, Taken(place, flaw=Flaw.UNKNOWN))
@@ -137,7 +137,7 @@ def _wrong_entry(
         text = f"{did}, but its {history.name(Field.COMMIT)} is {state.commit}"
         yield WrongStep(Breach.WRONG_APPLY, text, Taken(place, "index$"))
     elif (term := state.log.term_at(index)) and history.is_misplaced(event.command, index, term):
-        text = f"{did} with another command than start() has accepted for that index in term {term}"
+        text = f"{did} with a different command than start() accepted for that index in term {term}"
         yield WrongStep(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
 
 
@@ -156,15 +156,18 @@ def _out_of_order(
             step = Taken(place, "index$", Flaw.DROPPED)
             yield WrongStep(Breach.WRONG_APPLY, f"{text}. {no_op}", step, advice=remedies.NO_NO_OP)
     elif snapshot and _has_never_counted(place, reached):
-        text += f". {history.name(Field.APPLIED)} has not followed the snapshot that the service got {snapshot.when}"
+        text += (
+            f". {history.name(Field.APPLIED)} was not advanced for the snapshot that the service received "
+            f"{snapshot.when}"
+        )
         yield WrongStep(
             Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(snapshot, (Field.APPLIED,), "snap|includ|base")
         )
     elif snapshot and snapshot is not place.life.born and snapshot.thread != place.thread:
         # The applier had copied its entries and released the lock when another thread handed over the snapshot.
         text = (
-            f"A snapshot moved the service of {snapshot.who} to index {reached} {snapshot.when}. "
-            f"Then another thread gave it index {index}"
+            f"A snapshot moved the service of {snapshot.who} to index {reached} {snapshot.when}. Then another thread "
+            f"gave the service index {index}"
         )
         yield WrongStep(
             Breach.SNAPSHOT_OVERTAKEN, text, Taken(snapshot, flaw=Flaw.EXACT, also=place.stack[:1])
@@ -216,11 +219,14 @@ def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str
         return
     if write.position < life.born.position:
         if write.variable is Field.APPLIED and skipped_to > (life.first.log or log).base:
-            text += f". It restarted {life.born.when} with {name} = {write.new}, and a restarted service knows nothing"
+            text += (
+                f". It restarted {life.born.when} with {name} = {write.new}, but a restarted service has lost the "
+                "entries that it had applied"
+            )
             advice = f"do not save {name}; after a restart, begin at the snapshot's index, or at 0"
             yield WrongStep(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
     elif log.base == skipped_to:
-        text += f". It had installed a snapshot up to index {log.base} {write.when}, which the service has not got"
+        text += f". It had installed a snapshot up to index {log.base} {write.when}, which the service has not received"
         step = Taken(write, flaw=Flaw.EXACT, also=_builder_of_snapshot_msg(history.program))
         yield WrongStep(Breach.SNAPSHOT_OVERTAKEN, text, step, advice=remedies.SNAPSHOT_FIRST)
 
@@ -268,9 +274,9 @@ def _instead_of_lowering(history: History, write: Write) -> str:
     """Return the advice that fits the reason for which a write has lowered ``lastApplied``."""
     got = write.message_at_hand()
     if got and got.delivered and got.delivered.is_snapshot:
-        return "ignore a leader's snapshot that ends at or before it"
+        return "ignore a leader's snapshot that ends at or before last_applied"
     if write.new in history.snapshots:
-        return "set it to a snapshot's index only if that is higher"
+        return "set it to a snapshot's index only if that index is higher"
     return "the service must get each entry only once"
 
 

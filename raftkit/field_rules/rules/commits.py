@@ -81,7 +81,10 @@ def _commit_at_start(life: Life) -> _Commit | None:
     if write is None or index is None or log is None or index <= max(log.base, 0):
         return None
     return _Commit(
-        write, log, index, f"{write.who} started {write.when} with index {index} as committed, but"
+        write,
+        log,
+        index,
+        f"{write.who} started {write.when} with index {index} already marked as committed, but",
     )
 
 
@@ -95,11 +98,16 @@ def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
             return
         got = write.message_at_hand()
         if got and got.answered:  # a deposed leader still counts the replies to its old requests
-            text = f"{did} it handles a reply of term {got.answered.term}, and does not lead term {write.state.term}"
+            text = (
+                f"{did} it was handling a reply from term {got.answered.term}, and is not the leader of term "
+                f"{write.state.term}"
+            )
             decision = Taken(write, flaw=Flaw.DECISION)
             yield WrongStep(Breach.ACTED_AS_LEADER, text, decision, only=breach.harm, advice=OLD_REPLY)
         else:
-            yield WrongStep(breach, f"{did} it does not lead, and no leader has committed that index", step)
+            yield WrongStep(
+                breach, f"{did} it is not the leader, and no leader has committed that index", step
+            )
     elif index > log.last:  # the index is committed, so only applying it can go wrong
         yield WrongStep(
             breach, f"{did} its log ends at index {log.last}", step, only=APPLYING, may_be_safe=True
@@ -118,7 +126,9 @@ def _by_leader(history: History, commit: _Commit) -> Iterator[WrongStep]:
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
         yield from _without_majority(history, commit, holders)
     elif term != write.state.term:
-        text = f"{did} that entry is of term {term}, and it leads term {write.state.term}"
+        text = (
+            f"{did} that entry is from term {term}, and {write.who} is the leader of term {write.state.term}"
+        )
         is_everywhere = len(holders) == history.quorum.size  # then no leader can overwrite it (Raft §5.4.2)
         step = Taken(write, flaw=Flaw.DECISION)
         yield WrongStep(
@@ -154,7 +164,7 @@ def too_few_copies(history: History, commit: Write, text: str, copies: int) -> W
         return wrong
     return replace(
         wrong,
-        text=f"{text}. Half of an even number is no majority",
+        text=f"{text}. Exactly half is not a majority",
         advice=remedies.more_than_half(size),
         pattern=BugPattern.HALF_AS_MAJORITY,
     )

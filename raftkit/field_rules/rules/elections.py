@@ -13,9 +13,7 @@ from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep, serv
 from raftkit.model import BugPattern, remedies
 from raftkit.trace import RpcSent, Started, StateRead
 
-COUNT_OF_VOTES = (
-    "count a reply only if it grants the vote, and if the term of its request is still current_term"
-)
+COUNT_OF_VOTES = "count a reply only if it grants the vote and the request's term is still current_term"
 
 
 @rule(Field.TERM, Field.ROLE, not_with=RunSort.UNREAD_VOTES)
@@ -94,7 +92,7 @@ def _has_won_previous_term(history: History, term_write: Write, promotion: Write
 
 def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> WrongStep:
     """Describe a server that acts as the leader of a term in which it has only had other roles."""
-    truth = "it does not lead" if role == OTHER_ROLE else f"it is a {role} in"
+    truth = "it is not the leader of" if role == OTHER_ROLE else f"it is a {role} in"
     text = f"{act.who} acted as the leader of term {term} {act.when}, but {truth} that term"
     breach = Breach.ACTED_AS_LEADER
     if not act.shows(RpcSent):
@@ -109,7 +107,7 @@ def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> 
 def _changed_term_on_winning(write: Write, term: int) -> WrongStep:
     """Describe a winner that has moved on to a term in which nobody voted for it."""
     text = f"{write.who} won term {write.old}, and changed its term to {term} as it became the leader {write.when}"
-    advice = "keep current_term as it is when the election is won"
+    advice = "do not change current_term when the server wins the election"
     return WrongStep(Breach.ELECTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
 
 
@@ -128,7 +126,10 @@ def _elected_without_majority(history: History, write: Write, term: int) -> Wron
     elif write.state.vote in (None, NOBODY):  # it may have stood and won between two looks at its fields
         text += "no other server had voted for it in that term"
     else:
-        text += f"never stood in it and voted for S{write.state.vote}. Nobody voted for {write.who}"
+        text += (
+            f"it was never a candidate in that term, and voted for S{write.state.vote}. Nobody voted "
+            f"for {write.who}"
+        )
     if remark := _miscounted_reply(write, term):
         step = Taken(write, flaw=Flaw.DECISION, remark=remark)
         return WrongStep(breach, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)

@@ -33,8 +33,11 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
         text = f"{vote.text}, and cleared {history.name(Field.VOTE)} {write.when}, in the same term"
         advice = None
         if shown.shows(Persisted) and _takes_later_term(write):
-            text += ". It saved that before it took the new term, so after a crash it could vote again"
-            advice = "set current_term and voted_for together, and only then save"
+            text += (
+                ". It persisted the cleared vote before it adopted the new term, so after a crash it "
+                "could vote again"
+            )
+            advice = "set current_term and voted_for together, and only then persist"
         step = Taken(write, flaw=Flaw.EXACT)
         yield WrongStep(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False)
 

@@ -52,8 +52,8 @@ def _leads_throughout(history: History, change: Writes) -> bool:
 def _start_not_moved(history: History, write: Write, index: int) -> WrongStep:
     """Describe a server that has dropped entries for a snapshot, and has not noted that snapshot's index."""
     text = (
-        f"{write.who} cut its log for a snapshot up to index {index} {write.when}, "
-        f"and did not change {history.name(Field.BASE)}"
+        f"{write.who} trimmed its log for a snapshot up to index {index} {write.when}, and did not change "
+        f"{history.name(Field.BASE)}"
     )
     return WrongStep(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)), may_be_safe=True)
 
@@ -71,7 +71,7 @@ def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tu
             return index, "A leader never deletes its own entries"
         # A late request ends earlier, but it cannot conflict with what the same leader has sent since.
         if new.term_at(index) is None:
-            return index, f"That entry is from the present leader, of term {term}"
+            return index, f"That entry is from the current leader, of term {term}"
     return None
 
 
@@ -98,7 +98,8 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
         return wrong
     return replace(
         wrong,
-        text=f"{text}, but its leader S{leader} has another one there. So the mistake came before this cut",
+        text=f"{text}, but its leader S{leader} has a different entry there. So the mistake happened before this "
+        "deletion",
         step=Taken(cut, flaw=Flaw.UNKNOWN),
         advice="",
         may_be_safe=True,
@@ -127,8 +128,8 @@ def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | No
             return ""
     if got and got.delivered and got.delivered.is_snapshot:
         return (
-            "ignore a snapshot that ends at or before commit_index. If the log has its last entry, with the same term, "
-            "keep the entries behind it; only otherwise drop the whole log"
+            "ignore a snapshot that ends at or before commit_index. If the log has the snapshot's last entry (same "
+            "index and term), keep the later entries; otherwise discard the whole log"
         )
     return Breach.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
 
@@ -148,8 +149,8 @@ def _conflicting_tail_kept(change: Writes, old: Log, new: Log) -> Iterator[Wrong
         if next_term < term and is_overwritten and is_next_old:
             write = change.write_of_entry(index)
             text = (
-                f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_request_clause(write)}, "
-                f"and kept its old entry of term {next_term} behind it"
+                f"{write.who} replaced index {index} with an entry of term {term} "
+                f"{write.when}{_request_clause(write)}, but kept the next entry, which has term {next_term}"
             )
             yield WrongStep(
                 Breach.ENTRIES_NOT_STORED, text, Taken(write), entries=range(index + 1, new.last + 1)
@@ -166,11 +167,14 @@ def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Wro
         entries = range(index, new.last + 1)
         did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
         if term != change.after.term and _leads_throughout(history, change):
-            text, advice = f"{did}, but it leads term {change.after.term}", "give a new entry current_term"
+            text, advice = (
+                (f"{did}, but it is the leader of term {change.after.term}"),
+                "set a new entry's term to current_term",
+            )
             return WrongStep(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice, entries=entries)
         if not (history.leads(write) or history.has_won(write, change.after)):
             text = (
-                f"{did}{_request_clause(write)}. It does not lead, and no other server has had such an entry"
+                f"{did}{_request_clause(write)}. It is not the leader, and no other server has had that entry"
             )
             return WrongStep(Breach.WRONG_ENTRY, text, Taken(write), entries=entries, led_term=term)
     return None
@@ -182,4 +186,4 @@ def _request_clause(write: Write) -> str:
     if got is None or (call := got.delivered) is None:
         return ""
     end = f", which ends at index {call.covered_index}" if call.is_append else ""
-    return f", for {got.request_text}{end}"
+    return f", while handling {got.request_text}{end}"

@@ -16,8 +16,8 @@ from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS
 
 OLD_REPLY = (
-    "ignore a reply unless this server still leads, and the term of its request is still current_term; "
-    "but first adopt a higher term in it"
+    "if a reply has a higher term, adopt that term. Then ignore the reply unless this server is still the leader and "
+    "the request's term is still current_term"
 )
 RESET_MATCH = Breach.MATCH_KEPT.advice
 

@@ -90,7 +90,7 @@ def _since_then(place: TraceMark, call: PaperCall, wrong: _WrongField) -> str:
         and now.log
         and any(term > call.term and now.log.has(at, term) for at, (term, _) in entries)
     ):
-        text += ". The request has what overwrote that"
+        text += ". The request contains the entries that later overwrote that log"
     return text
 
 
@@ -130,7 +130,7 @@ def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongF
     if (state := next(states, None)) is None:
         return _term_never_had(history, place, call)
     if not call.is_vote_request and history.names_term_never_led(place, call.term):
-        return _WrongField(TERM, f"it leads term {place.state.term}", _SEND_TERM)
+        return _WrongField(TERM, f"it is the leader of term {place.state.term}", _SEND_TERM)
     if call.term == 0 and state.role == FOLLOWER and place.state.role == CANDIDATE:
         # Every server has been in term 0, but never as a candidate. Go sends 0 for a field that is not set.
         return _term_never_had(history, place, call)
@@ -160,7 +160,7 @@ def _term_never_had(history: History, place: TraceMark, call: PaperCall) -> _Wro
     if place.state.term is None:
         return None
     advice = (
-        "raise current_term before the election, and send that"
+        "raise current_term before the election, and send the new term"
         if call.is_vote_request and call.term > place.state.term
         else _SEND_TERM
     )
@@ -171,7 +171,8 @@ def _wrong_entry_term(names: str, call: PaperCall, log: Log, advice: str) -> _Wr
     """Describe a request that names an entry with another term than it has in the sender's log."""
     index = call.named_index
     text = (
-        f"it names term {call.named_term} for index {index}, and its log {log.text_at(index, is_past=True)}"
+        f"the request gives term {call.named_term} for index {index}, and the sender's log "
+        f"{log.text_at(index, is_past=True)}"
     )
     return _WrongField(names, text, advice)
 
@@ -180,7 +181,10 @@ def _wrong_log_end(history: History, call: PaperCall, log: Log) -> _WrongField |
     """Check that a RequestVote names the index and the term of the candidate's last entry."""
     advice = "send the index and the term of the last entry of the log"
     if call.named_index + history.vote_index_shift != log.last:
-        text = f"it names {call.named_index} as its last index, and its log ended at index {log.last}"
+        text = (
+            f"the request gives {call.named_index} as the last log index, and the sender's log ended at index "
+            f"{log.last}"
+        )
         return _WrongField("^last.*index$", text, advice)
     has_term_for_empty_log = log.is_before_first(log.last) and call.named_term > 0
     if log.contradicts(log.last, call.named_term) or has_term_for_empty_log:
@@ -191,8 +195,8 @@ def _wrong_log_end(history: History, call: PaperCall, log: Log) -> _WrongField |
 def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
     """Check that the leader's log has the entry which an AppendEntries claims to follow."""
     if call.named_index > log.last:
-        text = f"the request follows index {call.named_index}, and its log ended at index {log.last}"
-        advice = "send as prev_log_index only an index that the log has"
+        text = f"the request's prev_log_index is {call.named_index}, and the sender's log ended at index {log.last}"
+        advice = "set prev_log_index only to an index that is in the log"
         return _WrongField(PREV_INDEX, text, advice, may_be_misread=True)
     # Index 0 has no entry. Any term will do for it, unless the follower has compared that term and refused.
     has_term_for_no_entry = log.is_before_first(call.named_index) and call.named_term > 0
@@ -207,11 +211,14 @@ def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
 def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField | None:
     """Check that each entry of an AppendEntries is the one that the leader has at that index."""
     advice = (
-        "copy the entries that follow prev_log_index into a new list, in the step in which that index is read: "
-        "a request that shares memory with the log changes with it"
+        "copy the entries that follow prev_log_index into a new list when you read that index. A request that shares "
+        "memory with the log changes when the log changes"
     )
     if call.covered_index > log.last:
-        text = f"its entries reach index {call.covered_index}, and its log ended at index {log.last}"
+        text = (
+            f"the request's entries end at index {call.covered_index}, and the sender's log ended at "
+            f"index {log.last}"
+        )
         entries = call.brought_entries.items()
         is_shifted = any(
             history.is_started_elsewhere(command, index, term) for index, (term, command) in entries
@@ -219,11 +226,14 @@ def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField |
         return _WrongField(ENTRIES, text, advice, may_be_misread=not is_shifted)
     for index, (term, command) in call.brought_entries.items():
         if not log.has(index, term):
-            text = f"it has an entry of term {term} for index {index}, and its log {log.text_at(index, is_past=True)}"
+            text = (
+                f"the request has an entry of term {term} for index {index}, and the sender's log "
+                f"{log.text_at(index, is_past=True)}"
+            )
             return _WrongField(ENTRIES, text, advice)
         if history.is_misplaced(command, index, term):
             return _WrongField(
-                ENTRIES, f"its entry for index {index} has the command of another index", advice
+                ENTRIES, f"the request's entry for index {index} has the command of another index", advice
             )
     return None
 
@@ -233,7 +243,10 @@ def _wrong_commit(history: History, place: TraceMark, call: PaperCall, state: St
     announced = call.leader_commit
     if announced is None or state.commit is None or announced <= state.commit:
         return None
-    text = f"it names index {announced} as committed, and its {history.name(Field.COMMIT)} was {state.commit}"
+    text = (
+        f"the request says that index {announced} is committed, and the sender's {history.name(Field.COMMIT)} was "
+        f"{state.commit}"
+    )
     is_due = history.quorum.is_majority(history.holders(announced, call.term, place.position))
     return _WrongField(COMMIT, text, "send commit_index as leader_commit", may_be_misread=is_due)
 
@@ -244,13 +257,17 @@ def _wrong_snapshot_end(history: History, call: PaperCall, log: Log) -> _WrongFi
     advice = "send the index and the term of the last entry that the snapshot contains"
     if history.layout.counts_commands and index not in history.snapshots:
         return _WrongField(
-            index_names, f"it names index {index}, and no service has made a snapshot there", advice
+            index_names,
+            f"the request's snapshot ends at index {index}, and no service has taken a snapshot there",
+            advice,
         )
     # TinyKV, whose servers count from 1, makes a new snapshot for each request, beyond the start of the log.
     is_made_anew = any(life.first_id for life in history.lives)
     if index > log.base and not is_made_anew:
         return _WrongField(
-            index_names, f"it names index {index}, and its snapshot ended at index {log.base}", advice
+            index_names,
+            f"the request's snapshot ends at index {index}, and the sender's snapshot ended at index {log.base}",
+            advice,
         )
     if log.contradicts(index, call.named_term):
         return _wrong_entry_term("(includ|snap).*term$", call, log, advice)
@@ -275,10 +292,10 @@ def after_unread_cut(history: History) -> Iterator[WrongStep]:
     for place in cut.life.emitted_between(cut.at_ns + IN_FLIGHT_NS, cut.life.end_ns):
         if (call := place.sent) and call.is_append and call.named_index < first_kept:
             text = (
-                f"{cut.who} cut its log for a snapshot up to index {snapshot_index} {cut.when}. Then it sent "
-                f"S{call.target} a request that follows index {call.named_index}, which lies in that snapshot"
+                f"{cut.who} trimmed its log for a snapshot up to index {snapshot_index} {cut.when}. Then it sent "
+                f"S{call.target} a request with prev_log_index {call.named_index}, which is inside that snapshot"
             )
-            advice = "count the entries of the snapshot in every index"
+            advice = "include the entries in the snapshot whenever you compute an index"
             yield WrongStep(Breach.WRONG_REQUEST, text, Taken(place, PREV_INDEX), advice=advice)
             return
 

@@ -60,8 +60,8 @@ def saved_before_cut(history: History) -> Iterator[WrongStep]:
             continue  # the snapshot was saved with the right log, and a later save has overwritten that
         if cuts_there or first.log.last < index:
             text = (
-                f"{save.who} saved a snapshot up to index {index} {save.when}, with a log that still began after "
-                f"index {first.log.base}. It restarted {restart.when} from these two, which do not belong together"
+                f"{save.who} saved a snapshot up to index {index} {save.when}, with a log that still began after index "
+                f"{first.log.base}. It restarted {restart.when} from that snapshot and that log, which do not match"
             )
             yield WrongStep(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
 
@@ -75,8 +75,9 @@ def torn_saves(history: History) -> Iterator[WrongStep]:
         if save is None or save.state.log is None or save.state.log.base != old.base:
             continue
         text = (
-            f"{save.who} saved a snapshot up to index {new.base} {save.when}, with a log that still began after "
-            f"index {old.base}. It cut the log only afterwards, so a restart could find two that do not belong together"
+            f"{save.who} saved a snapshot up to index {new.base} {save.when}, with a log that still began after index "
+            f"{old.base}. It trimmed the log only afterwards, so a restart could load a snapshot and a log that do not "
+            "match"
         )
         # A server that knows where its snapshot ends can finish the cut at a restart. Then its copy has that entry.
         promise = Promise(kind=PromiseKind.ENTRY, server=save.server, term=new.base_term or 0, index=new.base)
@@ -173,10 +174,13 @@ def _erasing_save(history: History, restart: TraceMark) -> TraceMark | None:
 
 def _snapshot_erased(restart: TraceMark, save: TraceMark, base: int) -> WrongStep:
     text = (
-        f"{save.who} saved an empty snapshot {save.when}, in place of the one that it had. "
-        f"It restarted {restart.when} without one, and with a log that begins after index {base}"
+        f"{save.who} saved an empty snapshot {save.when}, overwriting its snapshot. It restarted {restart.when} with "
+        f"no snapshot, and with a log that begins after index {base}"
     )
-    advice = "pass the present snapshot to each save; if a field keeps it, read it back at a restart"
+    advice = (
+        "pass the current snapshot to every save; if you keep the snapshot in a field, restore that field after a "
+        "restart"
+    )
     return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN), advice=advice)
 
 
@@ -200,9 +204,7 @@ def cut_without_saved_snapshot(history: History, write: Write, index: int) -> It
     around = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
     if any(mark.saves_snapshot for mark in around):
         return
-    text = (
-        f"{write.who} shortened its log up to index {index} {write.when}, and gave the persister no snapshot"
-    )
+    text = f"{write.who} trimmed its log up to index {index} {write.when}, and gave the persister no snapshot"
     save = next((mark for mark in around if mark.shows(Persisted) and mark.position > write.position), None)
     step = _call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
     yield WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)

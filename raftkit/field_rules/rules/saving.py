@@ -54,7 +54,10 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
         return  # it gets them in a way that the source does not show, such as ``vars(self)``
     for variable, harm in _HARMS.items():
         if variable in history.layout.paths and not _statements_saving(history, save, variable):
-            text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
+            text = (
+                f"{save.who} saved {save.when}, but the code that persists state does not read "
+                f"{history.name(variable)}"
+            )
             yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
 
 
@@ -160,7 +163,7 @@ def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write
         Field.LOG: f"the entry at index {_first_unsaved_index(place.state, saved)}",
     }[write.variable]
     left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
-    text = f"{write.who} wrote {what} {write.when}, and had not saved it when it {left}"
+    text = f"{write.who} wrote {what} {write.when}, but had not persisted it when it {left}"
     step = Omitted(write, SAVES, function=SAVES, shown_by=is_save, otherwise=write)
     return WrongStep(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
 
@@ -188,7 +191,7 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
     for variable, both_values in () if is_ahead else _differences(history, saved, now):
         if variable is Field.VOTE and _abstains_after_restart(history):
             continue
-        text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
+        text = f"{restart.who} restarted {restart.when} with {both_values} when it last persisted its state"
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
         promise = _broken_promise(history, before, restart.life, variable)
@@ -259,7 +262,10 @@ def _log_difference(old: Log, new: Log) -> tuple[Field, str] | None:
         base_term = None if new.base_term is None else old.term_at(new.base)
         old = Log(new.base, base_term, tuple(run for run in old.runs if run[0] > new.base))
     if old.base != new.base:
-        return Field.BASE, f"a log that begins after index {new.base}, but it began after index {old.base}"
+        return (
+            Field.BASE,
+            f"a log that begins after index {new.base}, but its log began after index {old.base}",
+        )
     if old.base > 0 and old.base_term != new.base_term:
         text = f"term {new.base_term} for the last entry of its snapshot, but it had term {old.base_term}"
         return Field.BASE_TERM, text

@@ -45,13 +45,15 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         )
     elif new.last > max(old.last, new.base) and not _may_have_got(history, write, new.last):
         # It has dropped too few entries, so the rest have higher indexes now.
-        text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
+        text = f"{did}, and shifted its entries too: its last index grew from {old.last} to {new.last}"
         moved = range(new.base + 1, new.last + 1)
         yield WrongStep(
             Breach.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG), entries=moved
         )
     elif true_term is not None and new.base_term not in (None, true_term):
-        text = f"{did}, and has {new.base_term} as the term of that entry. Its term is {true_term}"
+        text = (
+            f"{did}, and recorded {new.base_term} as the term of that entry. The correct term is {true_term}"
+        )
         keeps_term = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG
         step, got = _wrong_or_missing_write(change, keeps_term, "term$"), write.message_at_hand()
         is_installed = got and got.delivered and got.delivered.is_snapshot
@@ -94,7 +96,9 @@ def due_compactions(history: History) -> Iterator[WrongStep]:
         if type(got.event) is SnapshotTaken and _is_never_compacted(
             got, history.layout.index_in_log(got.event.index)
         ):
-            text = f"{got.who} got a snapshot up to index {got.event.index} {got.when}, and did not shorten its log"
+            text = (
+                f"{got.who} got a snapshot up to index {got.event.index} {got.when}, but did not trim its log"
+            )
             yield WrongStep(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
     for change, old, new in log_changes(history):
         if new.base > old.base:

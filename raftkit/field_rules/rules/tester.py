@@ -105,7 +105,7 @@ def _called_ns(history: History, answer: TraceMark) -> int:
 
 def _denies_leading(answer: _Answer) -> WrongStep:
     """Describe a leader that says it is none. That can only hold a test up."""
-    claim = f"it does not lead, but it is the leader of term {answer.place.state.term}"
+    claim = f"it is not the leader, but it is the leader of term {answer.place.state.term}"
     return replace(answer.as_wrong(claim, answer.blame_role(Flaw.REFUSAL)), delay_ns=ONCE_NS, only=DELAY)
 
 
@@ -114,9 +114,11 @@ def _wrong_term_or_role(answer: _Answer, states: list[State]) -> WrongStep | Non
     now = answer.place.state
     has_term = answer.leads or not answer.is_of_start  # a refusal of ``start`` may have any term, such as -1
     if has_term and all(state.term != answer.term for state in states):
-        return answer.as_wrong(f"its term is {answer.term}, but it is {now.term}", answer.blame_term())
+        return answer.as_wrong(
+            f"its term is {answer.term}, but its term is really {now.term}", answer.blame_term()
+        )
     if answer.leads and all(state.role not in (None, LEADER) for state in states):
-        return answer.as_wrong(f"it leads, but it is a {now.role}", answer.blame_role(Flaw.VALUE))
+        return answer.as_wrong(f"it is the leader, but it is a {now.role}", answer.blame_role(Flaw.VALUE))
     return None
 
 
@@ -128,7 +130,9 @@ def _wrong_index(answer: _Answer, index: int) -> Iterator[WrongStep]:
     write = place.life.last_write(Field.LOG, place.position, lambda each: each.position > born)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:
-            yield answer.as_wrong(f"{claim}, but it has put it at index {log.last}", Taken(place, 0), _INDEX)
+            yield answer.as_wrong(
+                f"{claim}, but it put the command at index {log.last}", Taken(place, 0), _INDEX
+            )
     elif answer.term != place.state.term:
         return  # the call was held up, and a later leader may have deleted the entry meanwhile
     elif delay_ns := overdue_ns(place, lambda state: state.log is None or state.log.last >= index):

@@ -60,7 +60,7 @@ class CopyWitness:
         if testimony.is_kept:
             self._cleared.add(code)
         elif testimony.is_kept is None and promise.is_plainly_unsaved:
-            return f"the trace has no save of S{promise.server} between the message that brought this and its own"
+            return f"S{promise.server} persisted nothing between receiving this change and sending its own message"
         return testimony.text
 
     def of_log(self, wrong: WrongStep) -> str:

@@ -17,7 +17,7 @@ _OF_A_TERM = (paper.TERMS, paper.ONE_VOTE, paper.UP_TO_DATE, paper.PERSISTENCE)
 def second_leader(trace: RunHistory, server: int, term: int) -> str:
     """Say that another server has claimed to lead a term, too; empty if none has."""
     others = sorted(first_claims(trace, term).keys() - {server})
-    return f"S{others[0]} has led term {term}, too" if others else ""
+    return f"S{others[0]} was also the leader of term {term}" if others else ""
 
 
 def harm_done(failure: Failure, wrong: WrongStep, history: History) -> str:

@@ -45,8 +45,8 @@ def too_few_votes(trace: RunHistory, server: int, term: int) -> str:
     if trace.quorum.is_majority(voters):
         return ""
     return (
-        f"when S{server} began to lead term {term}, the replies had granted it {pluralize(len(voters) - 1, 'vote')} "
-        f"beside its own, of {trace.quorum.size} servers"
+        f"when S{server} became the leader of term {term}, the replies had granted it "
+        f"{pluralize(len(voters) - 1, 'vote')} besides its own, out of {trace.quorum.size} servers"
     )
 
 
@@ -99,7 +99,7 @@ class MessageWitness:
                 start.index for start in starts if (start.term, start.command) == (entry.term, entry.command)
             ]
             if indexes and index not in indexes:
-                return f"start() has given index {indexes[0]} to the command that this request has at index {index}"
+                return f"start() returned index {indexes[0]} for the command that this request has at index {index}"
         return ""
 
     def _is_about(self, contradiction: Contradiction, wrong: WrongStep) -> bool:
@@ -113,10 +113,8 @@ class MessageWitness:
 
 
 def _sentence(contradiction: Contradiction, who: str) -> str:
-    text = (
-        f"the messages of {who} show it, too: at t={seconds(contradiction.step.at_ns)}, {contradiction.text}"
-    )
+    text = f"{who}'s messages confirm it: at t={seconds(contradiction.step.at_ns)}, {contradiction.text}"
     entry = contradiction.entry
     if entry is None:
         return text
-    return f"{text}, but it had shown term {entry.term} at index {entry.index}"
+    return f"{text}, but its earlier messages showed term {entry.term} at index {entry.index}"

@@ -25,11 +25,11 @@ _ALL_INDEXES = range(_NO_END)
 _SEND_LAST_TERM = "send the term of the log's last entry as last_log_term"
 _SEND_INCLUDED_TERM = "send the term of the entry at last_included_index as last_included_term"
 _SEND_PREV_TERM = "send the term of the entry at prev_log_index as prev_log_term, and 0 for index 0"
-_SEND_ENTRIES = "send the entries from prev_log_index + 1 on, each with the term that it has in the log"
+_SEND_ENTRIES = "send the entries from prev_log_index + 1 onward, each with the term that it has in the log"
 _REFUSE_OUTDATED = "refuse a candidate whose last entry has a lower term, or the same term and a lower index"
 _REFUSE_MISMATCH = "refuse an AppendEntries unless the log has an entry of prev_log_term at prev_log_index"
 _ACCEPT_MATCH = "accept an AppendEntries if the log has an entry of prev_log_term at prev_log_index"
-_ACCEPT_AT_ZERO = "let every log match an AppendEntries whose prev_log_index is 0, also an empty log"
+_ACCEPT_AT_ZERO = "treat prev_log_index 0 as matching every log, even an empty log"
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,9 +116,7 @@ def _in_ballot(call: Call, log: KnownLog, wanted_index: int) -> Contradiction | 
         wanted = log.entry(wanted_index) if wanted_index > last_index else None
         return Contradiction("entry_lost", call.request, text, wanted or log.highest, _from(last_index + 1))
     if log.max_length is not None and last_index > log.max_length:
-        text += (
-            f", but by the entries that it had accepted, its log ends at index {log.max_length} or earlier"
-        )
+        text += f", but the entries that it had accepted show that its log ends at index {log.max_length} or earlier"
         return Contradiction("entries_kept", call.request, text, None, _ALL_INDEXES)
     return None
 
@@ -134,7 +132,7 @@ def _in_sent_terms(history: RunHistory, call: Call, log: KnownLog) -> Contradict
         # A Raft that counts from 0 does have an entry there. And a placeholder may have any term, if all agree on it.
         is_refused_for_log = call.is_accepted is False and call.reply_term == call.term
         if index == 0 and term > 0 and is_refused_for_log and not history.has_own_indexes:
-            text += ", where no entry is"
+            text += ", which has no entry"
             return Contradiction("wrong_request", call.request, text, None, _ALL_INDEXES, advice, field)
         entry = log.entry(index)
         if entry and entry.term != term:
@@ -227,7 +225,9 @@ def _refused_match(
     name, reply, entry = "entries_refused", handling.last_event, log.entry(prev_index)
     text = f"it refused {_append_text(handling.call)}"
     if prev_index == 0 and prev_term == 0:
-        return Contradiction(name, reply, f"{text}, where every log matches", None, range(0), _ACCEPT_AT_ZERO)
+        return Contradiction(
+            name, reply, f"{text}, although every log matches at that index", None, range(0), _ACCEPT_AT_ZERO
+        )
     if entry and entry.term == prev_term:
         advice = _unless_only_acknowledged(entry, _ACCEPT_MATCH)
         return Contradiction(name, reply, text, entry, _only(prev_index), advice)

@@ -25,7 +25,7 @@ _ORDERS = (
     ("term", "leader_id", "prev_log_index", "prev_log_term", "entries", "leader_commit"),
 )
 """The fields of each message as Figures 2 and 13 list them."""
-_TYPE_NAMES = {str: "a text", float: "a float", bytes: "bytes", dict: "a record"}
+_TYPE_NAMES = {str: "a string", float: "a float", bytes: "bytes", dict: "a record"}
 SIMILAR = 0.75
 """``prv_log_idx`` is this similar to ``prev_log_index``, but ``leader_id`` is not to ``leader_commit``."""
 
@@ -152,7 +152,7 @@ def wrong_types(message: Any, fields: Iterable[str]) -> tuple[str, ...]:
     """Say which fields have the right name, but a value that cannot be read: ``term is a text, not a whole number``."""
     sentences = []
     for name in fields:
-        wanted = {int: "a whole number", bool: "true or false", list: "a list"}.get(_TYPES.get(name, int))
+        wanted = {int: "an integer", bool: "true or false", list: "a list"}.get(_TYPES.get(name, int))
         key = key_of(message, name)
         found = key and _TYPE_NAMES.get(type(message[key]))
         if wanted and found:

@@ -58,18 +58,23 @@ class UnclearBallots:
         elif (mark := pre_vote_mark(event)) is not None:
             self._doubt = f"RequestVote has a field {mark!s:.40}, which may mark it as a PreVote"
         elif number(event.args, "candidate") not in (None, event.source):
-            self._doubt = "the candidate in RequestVote is not the number of its sender"
+            self._doubt = "the candidate in RequestVote is not the sender's id"
 
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
         """What the oracles could not judge. Without a leader, there may really have been only PreVotes."""
         if self._lacking is None and self._doubt and self._has_leader and self._oracles:
-            what = "a RequestVote of its own candidate; for a PreVote, another method or a flag that is true"
+            what = (
+                "a RequestVote that names its sender as the candidate; a PreVote needs its own method, or a flag that "
+                "is true"
+            )
             return (NotJudged(what=what, instead=self._doubt, oracles=self._oracles),)
         # In 2A all logs are empty, so there is nothing to compare, and a lab need not have these fields yet.
         if self._lacking and self._has_entries and "up_to_date" in self._oracles:
             what = f"a RequestVote with {' and '.join(_LOG_END)}"
-            instead = f"RequestVote has no number that is known to be {' or '.join(self._lacking)}"
+            instead = (
+                f"RequestVote has no integer field that raftkit recognizes as {' or '.join(self._lacking)}"
+            )
             likely_names = likely_keys(self._last_ballot, REQUEST_FIELDS[MessageKind.REQUEST_VOTE])
             skipped = NotJudged(
                 what=what,

@@ -64,7 +64,7 @@ class UnreadableSnapshots:
         args, readers = self._last.args, {each for name in self._unread for each in _READERS[name]}
         skipped = NotJudged(
             what=f"an InstallSnapshot with {' and '.join(self._unread)}",
-            instead=f"InstallSnapshot has no number that is known to be {' or '.join(self._unread)}",
+            instead=f"InstallSnapshot has no integer field that raftkit recognizes as {' or '.join(self._unread)}",
             oracles=tuple(name for name in self._oracles if name in readers),
             missing=tuple(name for name in self._unread if type(args) is dict and key_of(args, name) is None),
             likely_names=tuple(likely_keys(args, REQUEST_FIELDS[MessageKind.INSTALL_SNAPSHOT]).items()),
@@ -96,6 +96,6 @@ class UnplacedPayloads:
         """What the oracles could not judge."""
         if self._key is None or not self._oracles:
             return ()
-        instead = f"an AppendEntries has {self._key!s:.40}, and so may bring a snapshot with its entries"
+        instead = f"an AppendEntries has {self._key!s:.40}, so it may carry a snapshot as well as entries"
         what = "an AppendEntries with only entries; or with a snapshot that ends at prev_log_index"
         return (NotJudged(what=what, instead=instead, oracles=self._oracles),)

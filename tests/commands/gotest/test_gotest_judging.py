@@ -183,7 +183,7 @@ def test_a_standstill_says_who_was_reachable_who_led_and_who_refused():
     end = TestEnded(5 * SECOND, "failed", "")
     quiet = who_stood_still(RunHistory([*links, end]))
     assert "S0 and S1 were connected since t=1.000s" in quiet
-    assert "none of them sent as a leader, and none asked for votes" in quiet
+    assert "none of them acted as leader, and none asked for votes" in quiet
     for success in (False, True):
         text = who_stood_still(RunHistory([*links, *append(1, [], success, 4 * SECOND), end]))
         assert ("S0 led term 1" in text, "S1 refused" in text) == (True, not success)

@@ -136,7 +136,7 @@ def test_a_hunt_holds_a_call_before_its_arguments_are_encoded(lab, tmp_path):
     (finding,) = report["findings"]
     assert (done.returncode, finding["condition"], finding["slow_places"]) == (0, "held-calls", False)
     assert (
-        "before the arguments of a call were encoded at mistakes.go:14" in finding["failure"]["pause"]["text"]
+        "before an RPC's arguments were serialized at mistakes.go:14" in finding["failure"]["pause"]["text"]
     )
     assert run_raftkit("replay", cwd=tmp_path).returncode == 0
 

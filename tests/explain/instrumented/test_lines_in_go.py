@@ -45,7 +45,7 @@ def test_a_placeholder_in_a_start_that_is_written_is_a_wrong_answer(tmp_path):
     old = "return rf.log.last(), rf.currentTerm, true"
     failure = blamed(tmp_path, "TestAgree", old, "term := -1\n\treturn rf.log.last(), term, true")
     assert (failure.code.basis, marked(failure)) == (CodeBasis.RULE, "term := -1")
-    assert "its term is -1, but it is 1" in failure.explanation.broken_by
+    assert "its term is -1, but its term is really 1" in failure.explanation.broken_by
 
 
 @pytest.mark.nightly

@@ -28,5 +28,5 @@ def test_an_applier_that_has_returned_is_shown_where_it_ended(tmp_path):
     edit = put, f"{put}            if self.last_applied == 2:\n                return\n"
     failure = watch(edited(tmp_path, edit), "TestAgree", tmp_path).blamed()
     assert failure.explanation.cause == "not_applied"
-    assert "The thread that did so last ended in _run_applier" in failure.explanation.broken_by
+    assert "The thread that last did this work ended in _run_applier" in failure.explanation.broken_by
     assert marked(failure) == "if self.last_applied == 2:"

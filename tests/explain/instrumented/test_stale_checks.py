@@ -161,5 +161,7 @@ def test_a_candidate_that_leads_after_a_gap_is_not_told_to_add_the_check_that_it
     assert [line.values for line in failure.code.lines[:3]] == ["t=4.528503s", "t=4.528503s", "t=4.875503s"]
     assert marked(failure) == "rf.lead()"
     assert (failure.fields[0].name, failure.fields[0].text) == ("currentTerm", "8 → 9 at t=4.849933s")
-    assert failure.explanation.broken_by.endswith("never stood in it and voted for S0. Nobody voted for S5")
+    assert failure.explanation.broken_by.endswith(
+        "it was never a candidate in that term, and voted for S0. Nobody voted for S5"
+    )
     assert "its own" not in failure.observed

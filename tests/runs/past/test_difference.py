@@ -180,7 +180,7 @@ def write(tmp_path: Path) -> Callable[..., Path]:
         ),
         pytest.param(
             [], [StateRead(50, 1, 4, True)], [StateRead(50, 1, 4, False)],
-            "S1 used to say that it leads term 4; now it says that it is in term 4, and does not lead",
+            "S1 used to say that it is the leader of term 4; now it says that it is in term 4, and is not the leader",
             id="another-answer-to-the-tester",
         ),
         pytest.param(

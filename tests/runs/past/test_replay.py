@@ -87,13 +87,13 @@ def test_a_mended_implementation_is_told_by_what_it_does_now(raftkit: Raftkit) -
     assert "\nfirst difference: at " in output.stdout
     assert "NOT REPEATED" not in output.stdout
     assert (
-        "used to say that it leads term 2; now it says that it is in term 2, and does not lead\n"
+        "used to say that it is the leader of term 2; now it says that it is in term 2, and is not the leader\n"
         in output.stdout
     )
 
     differing = raftkit("diff", "last", ".raftkit/runs/last/TestReElection2A-1/replay.jsonl")
     assert differing.returncode == 1
-    assert "used to say that it leads term 2" in differing.stdout
+    assert "used to say that it is the leader of term 2" in differing.stdout
     assert raftkit("diff", "last", "last").returncode == 0
 
 

@@ -77,7 +77,7 @@ def _majority_ignored(
     """Describe a leader that has had a majority for an index since the reply ``got``, and has not committed it."""
     text = (
         f"{got.who} knew {got.when} that {servers_text({got.server, *followers})} of {history.quorum.size} servers "
-        f"have index {index}, which is of its own term {got.state.term}, and did not commit it"
+        f"have index {index}, which is from its own term {got.state.term}, but did not commit it"
     )
     idle = got.at_ns, got.at_ns + delay_ns
     step = Omitted(got, (Field.COMMIT,), within_ns=STALL_NS, idle=idle, count=len(followers) + 1)
@@ -98,7 +98,7 @@ def commit_ignored(history: History) -> Iterator[WrongStep]:
         if index > 0 and (delay_ns := _commit_overdue_ns(place, index)):
             reported.add((place.life, call.term))
             text = (
-                f"{place.who} accepted {place.request_text} {place.when}, by which index {index} is committed, "
+                f"{place.who} accepted {place.request_text} {place.when}, which says that index {index} is committed, "
                 f"but did not raise {history.name(Field.COMMIT)} to it"
             )
             yield WrongStep(Breach.COMMIT_IGNORED, text, Omitted(reply.request, (Field.COMMIT,)), delay_ns)

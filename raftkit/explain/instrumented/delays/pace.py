@@ -18,9 +18,12 @@ MANY = 12
 LAST_STEP_NS = SECOND
 """A field that has not moved for this long before the end does not creep: it stands still."""
 _ADVICE = {
-    (Field.NEXT, -1): "after a refusal, go back by a whole term, or to the end of the follower's log",
-    (Field.NEXT, 1): "send all entries from next_index on in one request",
-    (Field.COMMIT, 1): "commit the highest index that may be committed, and not only the next one",
+    (
+        Field.NEXT,
+        -1,
+    ): "after a refusal, move next_index back by a whole term, or to the end of the follower's log",
+    (Field.NEXT, 1): "send all entries from next_index onward in one request",
+    (Field.COMMIT, 1): "commit the highest index that can be committed, not just the next index",
     (Field.APPLIED, 1): "apply all committed entries before waiting again",
 }
 """By field and direction."""

@@ -34,7 +34,7 @@ def _wrongly_refused(history: History, reply: Reply) -> WrongStep | None:
     place, call, state, life = reply.place, reply.call, reply.place.state, reply.place.life
     assert state.term is not None
     assert state.vote is not None
-    did = f"{place.who} refused S{call.source} its vote in term {call.term} {place.when}"
+    did = f"{place.who} refused to vote for S{call.source} in term {call.term} {place.when}"
     if state.term < call.term:
         text = f"{did}, and stayed in term {state.term}"
         return WrongStep(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)

@@ -96,7 +96,7 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> WrongStep:
     delay_ns = max(streak[-1].got.at_ns - streak[0].got.at_ns, STALL_NS if len(streak) >= MANY else 0)
     if reply and log and (hint := _useless_hint(call, log)):
         field, index = hint
-        text += f". Its refusal asks for index {index}, which leads no closer to where the logs agree"
+        text += f". Its refusal asks for index {index}, which is no closer to the point where the logs match"
         return WrongStep(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns)
     if (other := _last_other_reply(history, got, call.target)) is not None:
         # A leader that repairs a log by a snapshot may well let its heartbeats be refused meanwhile.
@@ -119,8 +119,8 @@ def _refusals_text(streak: list[_Refusal], lowest: int, followers_log: Log | Non
     """Say how often a follower has refused, how far back the leader went, and what the follower has there."""
     first, peer = streak[0].got, streak[0].call.target
     text = (
-        f"S{peer} refused {len(streak)} requests of {first.who} in a row, from t={seconds(first.at_ns)} on. "
-        f"They go back to index {lowest}"
+        f"S{peer} refused {len(streak)} requests from {first.who} in a row, starting at t={seconds(first.at_ns)}. The "
+        f"requests go back to index {lowest}"
     )
     if followers_log is None:
         return text

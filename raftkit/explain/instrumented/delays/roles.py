@@ -27,7 +27,7 @@ def win_ignored(history: History) -> Iterator[WrongStep]:
         ):
             text = (
                 f"{got.who} had the votes of {servers_text(voters)} in term {call.term} {got.when}, a majority of "
-                f"{history.quorum.size} servers, and did not become the leader"
+                f"{history.quorum.size} servers, but did not become the leader"
             )
             # A candidate may wait for all replies before it counts, as with ``gather``.
             asked = (each for each in history.trace.sent_by(got.server) if each.term == call.term)
@@ -60,8 +60,8 @@ def terms_in_replies(history: History) -> Iterator[WrongStep]:
         has_later_term = call.reply_term is not None and call.reply_term > call.term
         if has_later_term and got.state.role == LEADER and _leads_until_ns(got) > got.at_ns + ONCE_NS:
             text = (
-                f"{got.who} got a reply with term {call.reply_term} from S{call.target} {got.when}, "
-                f"and stayed the leader of term {call.term}"
+                f"{got.who} got a reply with term {call.reply_term} from S{call.target} {got.when}, but stayed the "
+                f"leader of term {call.term}"
             )
             yield WrongStep(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
 

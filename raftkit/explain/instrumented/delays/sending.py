@@ -67,7 +67,7 @@ def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: in
     if what == COMMIT:
         sent = f"no commit index above {sent_index}, although it has committed index {due_index}"
     else:
-        sent = f"nothing after index {sent_index}, although its log reaches index {due_index}"
+        sent = f"nothing after index {sent_index}, although its own log ends at index {due_index}"
     text = (
         f"{place.who}, the leader of term {term}, sent S{peer} {sent}, in all answered requests since {since}"
     )

@@ -161,9 +161,12 @@ def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tup
     )
     advice = "in each election, send RequestVote to every other server" if kind is VOTE else None
     if awaited and awaited.stack in serial:
-        text += f". The thread that calls one server after the other waits for a reply from t={seconds(awaited.at_ns)}"
+        text += (
+            ". One thread calls the servers in turn, and has been waiting for a reply since "
+            f"t={seconds(awaited.at_ns)}"
+        )
         step = Taken(awaited, flaw=Flaw.WAIT)
-        advice = "send to each server without waiting for the reply of another"
+        advice = "send to each server without waiting for another server's reply"
     return WrongStep(Breach.SILENT_LEADER, text, step, delay_ns, advice=advice)
 
 
@@ -186,8 +189,8 @@ def early_election(history: History) -> Iterator[WrongStep]:
             if request and not _may_be_told_to_campaign(election):
                 waited_ms = (election.at_ns - request.at_ns) // MS
                 text = (
-                    f"{election.who} began an election {election.when}, "
-                    f"only {waited_ms} ms after a request of its leader"
+                    f"{election.who} began an election {election.when}, only {waited_ms} ms after a request from its "
+                    "leader"
                 )
                 yield WrongStep(
                     Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=election), STALL_NS
@@ -252,7 +255,7 @@ def _no_election(history: History, reset: Place) -> WrongStep:
         f"{reset.who} began no election in the {seconds(end_ns - reset.at_ns)} after t={seconds(reset.at_ns)}"
     )
     if role != CANDIDATE:  # a candidate may have answered a leader, and failed to become its follower
-        text += ", in which it answered no leader of its term"
+        text += ", although it answered no leader of its term in that time"
     step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
     wrong = WrongStep(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
     if role == LEADER:
@@ -260,14 +263,22 @@ def _no_election(history: History, reset: Place) -> WrongStep:
         return replace(wrong, text=text, advice="")
     old = _steady_replies(reset, _answers_old_term)
     if restart := _last_timer_restart(history, old):
-        text += f". Requests of an old term kept coming, and one restarted its timer {restart.place.when}"
-        advice = "do not restart the election timer for a request of an old term"
+        text += (
+            ". Requests of an old term kept arriving, and one of them reset its election timer "
+            f"{restart.place.when}"
+        )
+        advice = "do not reset the election timer for a request from an old term"
         return replace(wrong, text=text, step=restart, advice=advice)
     if restart := _last_timer_restart(history, _steady_replies(reset, _refuses_vote)):
-        text += f". It kept refusing votes, and restarted its timer for a refused vote {restart.place.when}"
-        advice = "restart the election timer for a RequestVote only if the vote is granted, and not for its new term"
+        text += (
+            f". It kept refusing votes, and reset its election timer when it refused one {restart.place.when}"
+        )
+        advice = (
+            "on RequestVote, reset the election timer only if you grant the vote, not because the request has a "
+            "higher term"
+        )
         return replace(wrong, text=text, step=restart, advice=advice)
-    return replace(wrong, text=f"{text}. Requests of an old term kept coming") if old else wrong
+    return replace(wrong, text=f"{text}. Requests of an old term kept arriving") if old else wrong
 
 
 def _answers_old_term(place: TraceMark) -> bool:

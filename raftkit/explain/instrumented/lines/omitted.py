@@ -128,7 +128,10 @@ class _OmissionSearch:
                 each.number in self.targets for each in statements
             )
             if is_due_at_once and has_target:
-                remark = f". Line {start.site.line} leaves that to a new thread, which had not done it yet"
+                remark = (
+                    f". Line {start.site.line} starts a new thread for that work, but the thread had "
+                    "not done it yet"
+                )
                 taken = Taken(place, flaw=_flaw_of_write(self.history, place), remark=remark)
             elif step.variables and (
                 blocking := find_blocking_condition(self.program, self.distances, statements)

@@ -33,7 +33,7 @@ def cancelling(history: History, execution: Execution, step: Omitted) -> Taken |
     for at, record in history.records_of(life, Cancelled):
         is_while_due = place.at_ns - APART_NS <= at.at_ns <= step.idle[1] - APART_NS
         if record.thread == thread and is_while_due:
-            whose = "its own task" if at.thread == thread else "the task that should do so"
+            whose = "its own task" if at.thread == thread else "the task that should do this work"
             remark = f". It cancelled {whose} {at.when}"
             return Taken(replace(at, stack=record.stack), flaw=Flaw.EXACT, remark=remark)
     return None
@@ -59,9 +59,9 @@ def idle_thread(
             _long_wait(execution, step, turns[each], final_waits.get(each)) for each in _background(step)
         )
         wait = _nearest_wait(history.program, filter(None, waits), distances)
-        return _waiting(history, execution, step, wait, "A thread that can do so") if wait else None
+        return _waiting(history, execution, step, wait, "A thread that could do this work") if wait else None
     if wait := _long_wait(execution, step, turns[thread], final_waits.get(thread)):
-        return _waiting(history, execution, step, wait, "The thread that did so last")
+        return _waiting(history, execution, step, wait, "The thread that last did this work")
     # Only a recording that lists the waiting threads at its end can tell that one is gone.
     has_ended = history.recording.is_complete and final_waits and thread not in final_waits
     if has_ended and turns[thread][-1][1].at_ns < sum(step.idle) // 2:
@@ -197,7 +197,7 @@ def _waiting(history: History, execution: Execution, step: Omitted, wait: Place,
     """
     for at, failed in history.records_of(wait.life, ConnectFailed):
         if at.thread == wait.thread and at.position == wait.position + 1:  # the first record after the wait
-            remark = f". {who} waits for a connection from t={seconds(wait.at_ns)} on"
+            remark = f". {who} has been waiting for a connection since t={seconds(wait.at_ns)}"
             return Taken(replace(wait, stack=failed.stack), flaw=Flaw.WAIT, remark=remark)
     site = execution.unrecorded(wait.stack[0], wait).site
     last = next(iter(execution.recent(wait, wait.thread)), None)
@@ -206,7 +206,7 @@ def _waiting(history: History, execution: Execution, step: Omitted, wait: Place,
         reads_raft_variable = any(history.name(each) in last.site.reads for each in history.layout.paths)
         if has_tested_again and reads_raft_variable:
             return Taken(execution.place_of(last), flaw=Flaw.REFUSAL, also=wait.stack[:1])
-    remark = f". {who} waits in {site.function} from t={seconds(wait.at_ns)} on"
+    remark = f". {who} has been waiting in {site.function} since t={seconds(wait.at_ns)}"
     return Taken(wait, flaw=Flaw.WAIT, remark=remark)
 
 
@@ -217,6 +217,6 @@ def _ended(execution: Execution, turn: tuple[int, Turn]) -> Taken | None:
     if not statements:
         return None
     last = statements[-1]
-    remark = f". The thread that did so last ended in {last.site.function} at t={seconds(last.at_ns)}"
+    remark = f". The thread that last did this work ended in {last.site.function} at t={seconds(last.at_ns)}"
     is_decided = last.site.kind is SiteKind.CONDITION or last.site.kind is SiteKind.RETURN
     return Taken(execution.place_of(last), flaw=Flaw.REFUSAL if is_decided else Flaw.UNKNOWN, remark=remark)

@@ -83,7 +83,7 @@ def _lost(run: ServiceRun, write: ClerkOperation, lacking: _Value) -> Fate:
     had, facts = base.previous, []
     if skipped := _job_that_skipped(run, write, base, lacking):
         assert skipped.took is not None
-        text = f"stayed as it was at index {skipped.took.index}"
+        text = f"did not change at index {skipped.took.index}"
         facts = [FieldFact(server=skipped.turn.server, name=base.path, text=text)]
     # A restart rightly goes back to the last snapshot, and the command then comes again.
     is_replayed = skipped and had and had.change.turn.incarnation != base.change.turn.incarnation
@@ -91,7 +91,7 @@ def _lost(run: ServiceRun, write: ClerkOperation, lacking: _Value) -> Fate:
         while had.previous and had.previous.copies:
             had = had.previous
         lost = run.fact_of_change(base.path, base.change, "lost that write")
-        return Fate([lost, *facts, run.fact_of_change(had.path, had.change, "had got it")])
+        return Fate([lost, *facts, run.fact_of_change(had.path, had.change, "had received it")])
     if not skipped and base.line >= run.history.line(write.deliveries[0]):
         facts = [run.fact_of_change(base.path, base.change, "was set without that write")]
     return Fate(facts, skipped)

@@ -25,7 +25,7 @@ def shared_tables(run: ServiceRun) -> tuple[FieldFact, ...]:
                 frozenset(map(group_of, (server, other))),
             )
             if shared and len(groups) == 2:
-                text = f"has {pluralize(len(shared), 'key')} that {group_of(other)} has, too"
+                text = f"has {pluralize(len(shared), 'key')} that {group_of(other)} also has"
                 facts.setdefault((shared, groups), FieldFact(server=server, name=path, text=text))
     largest = sorted(facts, key=lambda each: -len(each[0]))
     return tuple(facts[each] for each in largest[:MOST_FIELD_FACTS])

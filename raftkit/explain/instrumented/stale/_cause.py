@@ -31,7 +31,11 @@ def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:
         f"{place.who} read {names} at {line(read.shown.site, read.shown.line)}, and {gap.opening.words} "
         f"{line(gap.opening.site)}. Another thread changed {'them' if fields[1:] else 'it'} before {went_on}"
     )
-    under_lock = ", under one lock with it" if gap.relock is None and gap.opening.has_released else ""
+    under_lock = (
+        (", and hold the lock from the check to that line")
+        if gap.relock is None and gap.opening.has_released
+        else ""
+    )
     # To read a mere value again may be wrong, too: an applier would skip entries.
     advice = f"check {names} again just before {line(marked)}{under_lock}" if read.is_check else ""
     cause = replace(
