@@ -65,7 +65,7 @@ SENTENCES = {
         "AppendEntries 4", "Exactly the missing entries are appended.",
         "wrong_entries wrong_successes", "log_matching", "TestLateMessagesStorm"),
     "follower_commit": FigureSentence(
-        "AppendEntries 5", "A follower commits neither past the leader's commit index nor past the request's last entry.",
+        "AppendEntries 5", "A follower never commits past the leader's commit index or the request's last entry.",
         "wrong_commits", "commit_safety", "TestRejoin2B"),
     "old_candidate": FigureSentence(
         "RequestVote 1", "Candidates from old terms get no vote.",

@@ -155,4 +155,4 @@ def test_a_vote_is_called_the_mistake_only_if_nothing_may_have_changed_the_log(r
 
 def test_a_term_that_went_back_gets_its_rule() -> None:
     failure = Story().in_term(1, 3).restart(1).in_term(1, 0).explained("TermWentBack", servers=(1,))
-    assert failure.advice.startswith("never let current_term fall")
+    assert failure.advice.startswith("never decrease current_term")

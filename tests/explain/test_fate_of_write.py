@@ -94,7 +94,7 @@ def test_a_lost_append_is_followed_to_the_old_snapshot_also_through_a_newer_one(
     assert "number 2>'), which was committed at index 2" in told.broken_by
     assert "and then a snapshot that ends at index 1" in told.broken_by
     assert ("a snapshot from S0" in told.broken_by) == (answering == 2)
-    assert facts(failure) == [f"S0 {PATH} lost that write by snapshot 1", f"S0 {PATH} had got it at index 2"]
+    assert facts(failure) == [f"S0 {PATH} lost that write by snapshot 1", f"S0 {PATH} had received it at index 2"]
     assert told.call.text.count("number 1><the Append") == 2  # in the result, and in the reply
 
 

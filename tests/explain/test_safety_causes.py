@@ -20,7 +20,7 @@ def test_a_term_that_went_back_has_all_that_could_have_lowered_it() -> None:
     failure = story.in_term(1, 1).explained("TermWentBack", servers=(1,))
     assert "It restarted" in failure.explanation.broken_by
     assert "a snapshot whose last entry has term 1" in failure.explanation.broken_by
-    assert failure.advice.startswith("never let current_term fall")  # whichever is the mistake
+    assert failure.advice.startswith("never decrease current_term")  # whichever is the mistake
 
 
 def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
@@ -226,7 +226,7 @@ def test_an_answer_is_called_unsaved_only_without_a_save(saves: bool) -> None:
         .explained("AnsweredBeforeSaving", servers=(1,), index=1)
     )
     assert (vote.cause == "answered_before_saving") is not saves
-    assert ("both in the log and saved" in entry.advice) is not saves
+    assert ("after appending and persisting" in entry.advice) is not saves
 
 
 def test_a_save_that_failed_is_named() -> None:

@@ -57,7 +57,7 @@ def test_an_answer_before_the_save_of_a_server_that_never_came_back(tmp_path):
 
     assert seen.result.failure.kind == "AnsweredBeforeSaving"
     assert seen.result.failure.where.step == "4"
-    in_order(seen, "saved nothing before this answer", "crashed; its last save was at t=")
+    in_order(seen, "persisted nothing before this reply", "crashed; its last save was at t=")
     assert "before it had persisted index 1" in seen.console
     sound = run_and_explain(
         RunRequest(
@@ -123,7 +123,7 @@ def test_two_leaders(tmp_path):
     seen = told(tmp_path, MUTANTS / "two_leaders.py", "TestReElection2A")
 
     assert re.search(
-        r"cause      S1 at t=\S+s: it said that it leads term 2, but had not asked for votes in that term\. ",
+        r"cause      S1 at t=\S+s: it said that it is the leader of term 2, but had not asked for votes in that term\. ",
         seen.console,
     )
     elected, led, said = in_order(
@@ -222,7 +222,7 @@ def test_a_snapshot_that_goes_back_in_time(tmp_path):
 
     in_order(
         seen,
-        "service made a snapshot up to index 9",
+        "service took a snapshot up to index 9",
         "at index 11",
         "gave its service a snapshot up to index 9",
     )

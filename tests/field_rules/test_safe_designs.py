@@ -230,7 +230,7 @@ def test_a_right_cut_is_not_blamed_for_the_loss_of_a_committed_entry(tmp_path):
     history = run_with_fields(raft_of(edits, tmp_path), "TestFailAgree2B", oracles=OracleSet.LAB).history()
     wrong = next(logs.wrong_entries(history))
     assert (wrong.may_be_safe, wrong.step.flaw) == (True, Flaw.UNKNOWN)
-    assert wrong.text.endswith("So the mistake came before this cut")
+    assert wrong.text.endswith("So the mistake happened before this deletion")
 
 
 @pytest.mark.parametrize(("term", "is_lost"), [(None, False), (0, True)])
@@ -245,7 +245,7 @@ def test_a_cleared_vote_that_is_saved_before_the_new_term_is_a_finding(tmp_path)
     }
     (step,) = run_with_fields(raft_of(edits, tmp_path), "TestRejoin2B").check().steps
     assert step.name == "vote_cleared"
-    assert "before it took the new term" in step.text
+    assert "before it adopted the new term" in step.text
 
 
 @pytest.mark.slow

@@ -15,4 +15,4 @@ def test_a_winner_is_said_not_to_have_stood_only_if_it_voted_for_another(monkeyp
     win = SimpleNamespace(
         server=2, who="S2", when="at t=1s", position=9, life=life, state=SimpleNamespace(vote=vote)
     )
-    assert ("never stood" in elections._elected_without_majority(history, win, 4).text) is says_never
+    assert ("never a candidate" in elections._elected_without_majority(history, win, 4).text) is says_never

@@ -34,7 +34,7 @@ slow = pytest.mark.slow
         ("does_not_save_its_vote", "TestMinorityStorm", "started from its persisted state, votes for S"),
         ("forgets_its_log", "TestPersist12C", "votes for a log without index"),
         ("keeps_a_tail", "TestRejoin2B", "votes for a log without index"),
-        ("checks_no_term_at_prev", "TestRejoin2B", "show it, too"),
+        ("checks_no_term_at_prev", "TestRejoin2B", "messages confirm it"),
         ("counts_old_votes", "TestOldVotesChaos", "the replies had granted it"),
     ],
 )

@@ -289,7 +289,7 @@ def test_a_hint_has_the_real_method_if_only_one_fits() -> None:
     assert likely_method(methods, "append_entries") == {}
 
 
-@pytest.mark.parametrize(("term", "words"), [("1", "term is a text"), (1.0, "term is a float"), (1, "")])
+@pytest.mark.parametrize(("term", "words"), [("1", "term is a string"), (1.0, "term is a float"), (1, "")])
 def test_a_number_of_another_type_is_named(term: object, words: str) -> None:
     sight = UnreadableMessages(NEEDS)
     sight(RpcSent(0, 1, 0, 1, "request_vote", 9, {"term": term}))

@@ -29,7 +29,7 @@ def test_a_thread_has_the_same_warning_in_every_test() -> None:
         ran_on(0, "Thread-12 (_tick)", "raft.py:25 in _tick"),
     )
     assert warning.startswith(
-        "thread 'Thread-N (_tick)' still runs after kill(), in raft.py in _begin: a long loop"
+        "thread 'Thread-N (_tick)' still runs after kill(), in raft.py in _begin: a long-running loop"
     )
     assert told(ran_on(4, "Thread-1 (_tick)", "raft.py:90 in _send")) == [warning]
 

@@ -20,7 +20,7 @@ def test_a_loop_that_never_asks_whether_it_was_killed(tmp_path: Path, mode: RunM
     assert result.verdict is Verdict.PASSED
     (warning,) = result.warnings[:1]
     assert warning.startswith("thread 'ticker' still runs after kill(), in ")
-    assert "in _run_ticker: a long loop must test" in warning
+    assert "in _run_ticker: a long-running loop must check" in warning
     ran_on = [event for event in read_trace(tmp_path / "trace.jsonl") if type(event) is RanOn]
     assert {event.server for event in ran_on} == {0, 1, 2}
     assert all("self._ticker_wakes.wait(" in event.stack for event in ran_on)

@@ -104,7 +104,7 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert line_at(lab, failure["where"]["suite"], failure["where"]["line"]).startswith("cfg.agree(104")
     assert done.stdout.count("apply error") == 1
     assert re.findall(r"(?m)^  (cause|code|try)  ", done.stdout)[-3:] == ["cause", "code", "try"]
-    assert failure["advice"].startswith("cut the log only")
+    assert failure["advice"].startswith("requests can arrive late, so truncate the log only")
     assert any(not fact["is_background"] for fact in failure["fields"])
     place = f"replication.go:{failure['code']['line']}"
     assert place in said(lab, "why")[1]
@@ -217,7 +217,7 @@ def test_a_start_that_leaves_the_entry_to_a_goroutine_is_not_blamed(lab, tmp_pat
     file.write_text(file.read_text().replace(append, f"{first}; {append}"))
     failure = results(tmp_path, TEST, *ONCE)[TEST]["failure"]
     assert line_at(tmp_path, failure["code"]["file"], failure["code"]["line"]) == KEEPS
-    assert "has put it at" not in str(failure["explanation"])
+    assert "put the command at" not in str(failure["explanation"])
 
 
 @pytest.mark.nightly

@@ -150,7 +150,7 @@ _WRONG_WRITES: dict[str, _Fits] = {
     ),
     r"deleted index \d+ from its log": lambda write, _: write.deletes_entries,
     r"put an entry of term (\d+) at index \d+": lambda write, said: int(said[2]) in write.added_terms,
-    r"replaced index \d+ by an entry of term (\d+)": lambda write, said: int(said[2]) in write.added_terms,
+    r"replaced index \d+ with an entry of term (\d+)": lambda write, said: int(said[2]) in write.added_terms,
     r"appended index \d+": lambda write, _: bool(write.added_terms),
 }
 """Sentences that object to a write, each with a test of whether a record is that write."""
@@ -158,7 +158,7 @@ _OTHER_WRITES: dict[str, _Fits] = {
     r"(?:wrote|moved to) term (\d+)": lambda write, said: write.new == int(said[2]),
     r"wrote its vote for S(\d+) in term \d+": lambda write, said: write.new == int(said[2]),
     r"wrote the entry at index \d+": lambda write, _: bool(write.added_terms),
-    r"cut its log for a snapshot up to index \d+": lambda write, _: write.deletes_entries,
+    r"trimmed its log for a snapshot up to index \d+": lambda write, _: write.deletes_entries,
     r"moved the start of its log (?:from index \d+ to|to index) (\d+)": lambda write, said: (
         write.new == int(said[2])
     ),

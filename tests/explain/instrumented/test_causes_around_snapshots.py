@@ -56,7 +56,7 @@ def test_a_cut_for_a_snapshot_in_another_thread_gets_the_advice_for_snapshots(tm
     run = watch(edited(tmp_path, (install, in_thread), drops_tail, sends_again), "TestTwoSnapshots", tmp_path)
     cut = next(each for each in wrong_entries(run.history()) if each.breach is Breach.ENTRY_DELETED)
     assert cut.step.place.message_at_hand() is None
-    assert "keep the entries behind it" in cut.advice
+    assert "keep the later entries" in cut.advice
 
 
 def without_install_snapshot(*edits: tuple[str, str]) -> list[tuple[str, str]]:

@@ -55,7 +55,7 @@ def test_a_term_that_a_request_lacks_is_not_the_leaders_term(tmp_path: Path) -> 
         assert (each.kind, each.explanation.cause) == ("ElectedWithoutMajority", "wrong_request")
         assert "sends AppendEntries with Term = 0, which would mean that" in each.summary
         assert each.summary.count("would mean") == 1
-    assert "it leads term 1" in failure.explanation.broken_by
+    assert "is the leader of term 1" in failure.explanation.broken_by
     assert (marked(failure), failure.explanation.also_seen) == ("return AppendEntriesArgs{", ())
     assert "leads term 0" in run.events[-1].reason  # the trace is that of earlier releases
 
@@ -201,14 +201,14 @@ def test_the_cause_of_a_crash_says_what_was_raised_before_it_lists_values(tmp_pa
 def test_a_save_in_a_new_goroutine_is_shown_with_the_rule_that_it_breaks(save: str, tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", (SAVES_VOTE, save))
     assert save in shown(failure)
-    assert "before any reply or request leaves" in failure.advice
+    assert "before sending any reply or request" in failure.advice
 
 
 @pytest.mark.nightly
 @slow
 def test_a_missing_save_is_asked_for_in_the_term_that_the_check_names(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", (SAVES_VOTE, ""))
-    assert failure.advice.startswith("save after this change is complete")
+    assert failure.advice.startswith("complete this change and persist it")
     assert failure.explanation.servers == failure.servers[:1]
     assert failure.term > 1
     assert f"in term {failure.term} " in failure.explanation.broken_by
@@ -313,7 +313,7 @@ def test_an_entry_with_the_snapshots_index_is_the_dummy(own_index: int | None, l
 def test_a_request_that_alone_counts_from_zero_is_suspected(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "TestAgree", ("LastLogIndex: last,", "LastLogIndex: last - 1,"))
     assert (failure.explanation.cause, failure.explanation.is_proved) == ("vote_refused", False)
-    assert any("names -1 as its last index" in text for text in failure.explanation.hints)
+    assert any("gives -1 as the last log index" in text for text in failure.explanation.hints)
 
 
 # -- a field that a Raft does not use is not to blame ------------------------------

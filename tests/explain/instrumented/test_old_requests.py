@@ -56,7 +56,7 @@ def test_requests_of_a_deposed_leader_are_named(tmp_path: Path) -> None:
     failure = run.blamed()
     assert failure.explanation.cause == "no_election"
     assert "Requests of an old term" in failure.explanation.broken_by
-    assert "do not restart the election timer" in failure.advice
+    assert "do not reset the election timer" in failure.advice
 
 
 def test_a_server_that_gets_none_is_not_told_of_them(tmp_path: Path) -> None:
@@ -81,7 +81,7 @@ def test_a_timer_that_each_new_term_restarts_is_marked_beside_servers_with_fast_
     raft = edited(tmp_path, (ADOPTS_TERM, f"{ADOPTS_TERM}            self._postpone_election()\n"))
     failure = watch(raft, "chaos/partitions::TestRefusedCandidatesChaos", tmp_path).blamed()
     assert failure.explanation.cause == "no_election"
-    assert "restarted its timer for a refused vote" in failure.explanation.broken_by
+    assert "reset its election timer when it refused one" in failure.explanation.broken_by
     assert (marked(failure), failure.code.function) == ("self._postpone_election()", "_observe_term")
 
 

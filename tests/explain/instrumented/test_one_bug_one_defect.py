@@ -135,7 +135,7 @@ def test_a_cut_on_one_server_is_not_the_cause_of_a_gap_on_another(tmp_path: Path
     told = failure.explanation
     assert (told.cause, told.servers) == ("snapshot_overtaken", failure.servers)
     assert (told.unrelated.cause, told.unrelated.code.function) == ("entry_deleted", "_install")
-    assert "keep the entries behind it" in told.unrelated.advice
+    assert "keep the later entries" in told.unrelated.advice
     assert [each.failure.code for each in findings_in(defects(failure))] == [told.unrelated.code]
 
 

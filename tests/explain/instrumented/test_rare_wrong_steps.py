@@ -20,7 +20,7 @@ def test_a_log_that_is_cut_without_a_new_start_is_not_said_to_be_uncut(tmp_path)
     run = watch(edited(tmp_path, edit), "TestSnapshot", tmp_path)
     failure = run.blamed()
     assert any("and did not change base_index" in text for text in failure.explanation.hints)
-    assert not [text for text in accusations(run.history()) if "did not shorten" in text]
+    assert not [text for text in accusations(run.history()) if "did not trim" in text]
 
 
 def test_an_applier_that_has_returned_is_shown_where_it_ended(tmp_path):

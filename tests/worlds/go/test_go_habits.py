@@ -91,7 +91,7 @@ def test_three_habits_are_named_and_leave_the_trace_alone(
         r"server [01]: goroutine sendEntries holds a lock, taken at replication.go:123, while it waits for the reply of "
         r"S[01] to AppendEntries \(replication.go:125 in sendEntries\)\. Goroutine sendEntries\S* has waited \d+ ms for "
         r"this lock \(replication.go:12[34] in sendEntries\S*\)\. Release the lock before the call, "
-        "and check the term again after it",
+        "and check the term again afterwards",
         locks[0],
     )
     (running,) = [text for text in result.warnings if text not in locks]
