@@ -94,7 +94,10 @@ def test_a_lost_append_is_followed_to_the_old_snapshot_also_through_a_newer_one(
     assert "number 2>'), which was committed at index 2" in told.broken_by
     assert "and then a snapshot that ends at index 1" in told.broken_by
     assert ("a snapshot from S0" in told.broken_by) == (answering == 2)
-    assert facts(failure) == [f"S0 {PATH} lost that write by snapshot 1", f"S0 {PATH} had received it at index 2"]
+    assert facts(failure) == [
+        f"S0 {PATH} lost that write by snapshot 1",
+        f"S0 {PATH} had received it at index 2",
+    ]
     assert told.call.text.count("number 1><the Append") == 2  # in the result, and in the reply
 
 
@@ -157,7 +160,7 @@ def test_too_large_snapshots_get_their_sizes_and_the_keys_that_two_groups_hold(i
     label, told = cause_of(failure)
     assert label == "seen"
     assert "9,000 to 9,100 bytes on S0 and S1 of old; 50 on S2 and S3 of new" in told
-    assert facts(failure) == ["S0 values has 1 key that new has, too"] * (not is_deleted)
+    assert facts(failure) == ["S0 values has 1 key that new also has"] * (not is_deleted)
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,10 @@ RETRIES_AT_ONCE = (
 @pytest.mark.nightly
 @pytest.mark.parametrize(
     ("edit", "file", "advice"),
-    [(KEEPS_A_TORN_RECORD, "wal", "remove an incomplete"), (APPENDS_TO_A_LEFTOVER, "wal.new", "temporary file")],
+    [
+        (KEEPS_A_TORN_RECORD, "wal", "remove an incomplete"),
+        (APPENDS_TO_A_LEFTOVER, "wal.new", "temporary file"),
+    ],
     ids=["log", "temporary file"],
 )
 def test_a_record_behind_a_part_of_another_is_convicted(
