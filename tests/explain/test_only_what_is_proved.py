@@ -58,5 +58,5 @@ def test_a_refused_vote_is_told_with_the_configuration_and_without_a_reason() ->
     story.add(MembersRead(story.now, 2, Configuration((0, 1)), 0, True))
     failure = story.ask(0, 2, 2, (3, 1), vote_granted=False).explained("NoLeader")
     assert failure.explanation.cause == "non_voter_refuses_vote"
-    assert failure.explanation.broken_by.endswith("to S0, whose log is up to date. It uses voters 0 1")
+    assert failure.explanation.broken_by.endswith("for S0, whose log is up to date. It uses voters 0 1")
     assert "configuration" not in failure.advice

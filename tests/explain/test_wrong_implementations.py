@@ -17,7 +17,7 @@ def test_an_answer_before_the_save(tmp_path):
     assert seen.result.failure.kind == "AnsweredBeforeSaving"
     assert "rule       Raft §5.1, Figure 2 (persistent state): " in seen.console
     assert re.search(
-        r"cause      S1 at t=0\.\d+s: it answered AppendEntries from S0 before it had saved index 1\n",
+        r"cause      S1 at t=0\.\d+s: it answered AppendEntries from S0 before it had persisted index 1\n",
         seen.console,
     )
     story = in_order(

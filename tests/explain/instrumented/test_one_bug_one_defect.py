@@ -155,7 +155,7 @@ def test_a_late_request_is_held_against_the_log_of_its_term_in_the_past_tense(tm
     run = watch(edited(tmp_path, (call, late + call)), "TestOverwrittenRequest", tmp_path)
     text = next(wrong_request(run.history())).text
     assert text.endswith(
-        "its log had term 1 at index 2 while in term 1. The request contains the entries that later overwrote that log"
+        "the sender's log had term 1 at index 2 while in term 1. The request contains the entries that later overwrote that log"
     )
 
 

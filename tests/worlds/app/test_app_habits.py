@@ -314,5 +314,5 @@ def test_a_connection_that_hangs_is_the_line_of_the_failure(child, tmp_path):
     }  # fmt: skip
     changed_example(tmp_path, "with_tcp", one_sender)
     done = run_raftkit("test", "TestReElection2A", "--seed", "1", "-j1", cwd=tmp_path)
-    assert "waits for a connection" in " ".join(done.stdout.split())
+    assert "waiting for a connection" in " ".join(done.stdout.split())
     assert any(line.split()[:1] == ["!"] and "target=call" in line for line in done.stdout.splitlines())
