@@ -164,4 +164,4 @@ class CopyTrial:
 
 
 def _broken(promise: Promise, deed: str) -> Testimony:
-    return Testimony(False, f"a clone of S{promise.server}, started from its persisted state, {deed}")
+    return Testimony(False, f"a clone of S{promise.server}, started from its saved state, {deed}")

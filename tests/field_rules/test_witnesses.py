@@ -31,7 +31,7 @@ slow = pytest.mark.slow
 @pytest.mark.parametrize(
     ("mutant", "test", "witness"),
     [
-        ("does_not_save_its_vote", "TestMinorityStorm", "started from its persisted state, votes for S"),
+        ("does_not_save_its_vote", "TestMinorityStorm", "started from its saved state, votes for S"),
         ("forgets_its_log", "TestPersist12C", "votes for a log without index"),
         ("keeps_a_tail", "TestRejoin2B", "votes for a log without index"),
         ("checks_no_term_at_prev", "TestRejoin2B", "messages confirm it"),

@@ -547,9 +547,9 @@ def test_the_top_counts_as_the_last_line_does_if_a_test_fails_with_two_seeds() -
 def test_the_total_limit_is_no_defect_and_comes_last() -> None:
     limit = failed("TestB2B", "TotalLimit", Verdict.TIMED_OUT, explanation=None)
     rows = printed([limit, failed("TestC2C", code=code(9))])
-    assert "1 defect, 2 failed tests; the total time limit was reached" in rows
+    assert "1 defect, 2 failed tests; total time limit reached" in rows
     assert "  TotalLimit was seen  TestB2B  raftkit why testb" in rows
-    assert "no defect found; the total time limit was reached" in printed([limit])
+    assert "no defect found; total time limit reached" in printed([limit])
 
 
 @pytest.mark.parametrize(

@@ -60,7 +60,7 @@ PLAIN_WIDTH = 100
 """Characters of a line where there is no terminal."""
 NARROWEST = 40
 LABEL_WIDTH = 7
-DEFERRED = "to save time, this run was not analyzed; `raftkit why` analyzes it"
+DEFERRED = "not analyzed yet, to save time: `raftkit why` reruns this seed"
 NO_CAUSE = "no cause found"
 NOT_THE_CAUSE = "possibly unrelated"
 LAST_WORDS = 2

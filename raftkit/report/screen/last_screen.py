@@ -165,7 +165,7 @@ def _counts_text(defects: Sequence[Defect], counts: Counts, noun: str, *, has_co
     if inconclusive and has_counts:
         text += f", {inconclusive:,} inconclusive"
     if counts.over_limit or any(defect.is_total_limit for defect in defects):
-        text += "; the total time limit was reached"
+        text += "; total time limit reached"
     return text
 
 

@@ -72,8 +72,8 @@ def test_a_timeout_that_cannot_end_or_is_the_first_is_left_alone(events):
 
 def test_the_last_line_says_how_many_were_changed():
     assert "later" not in str(Bounds())
-    assert str(Bounds(later_timeouts=2)).endswith("middle and longest, at most 2 changed in each run")
-    assert str(Bounds(later_timeouts=ALL)).endswith("middle and longest, in all combinations")
+    assert str(Bounds(later_timeouts=2)).endswith("middle and longest values, at most 2 changed in each run")
+    assert str(Bounds(later_timeouts=ALL)).endswith("middle and longest values, in all combinations")
 
 
 @pytest.mark.nightly

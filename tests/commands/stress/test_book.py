@@ -247,7 +247,7 @@ def test_each_test_has_its_own_rate(progress):
     put(progress, *(entry(seed, test="Test0") for seed in range(100, 108)))
     put(progress, *(entry(seed, Verdict.FAILED, "Test1") for seed in range(100, 108)))
     rates = [line.split() for line, _ in summary_lines(progress) if "%" in line]
-    assert [" ".join([*row[:3], *row[-3:]]) for row in rates] == [
+    assert [" ".join([*row[:3], *row[-2:]]) for row in rates] == [
         "Test0 8 0 below 31%",
         "Test1 8 8 above 69%",
     ]
