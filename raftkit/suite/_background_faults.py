@@ -21,11 +21,9 @@ PAUSE = ExpressionSpec(
 )
 FOLLOWER_EVENT = "rare_follower_event"
 AT = WordSpec(
-    doc="With `rare_event`, the fault waits after each pause for a kind of event that has been rare in this "
-    "run, and begins just before or just after it. In the fault's fields, `target` then means the server "
-    "on which that event happens. With `rare_follower_event`, only events on followers count. After a "
-    "targeted fault, the next pause begins as soon as a command is committed, but at the latest after 1.5 "
-    "s.",
+    doc="With `rare_event`, the fault begins just before or after the next event of a kind that has been rare "
+    "in this run, and `target` names that event's server. `rare_follower_event` counts only events on "
+    "followers. The next pause begins when a command is committed, or after 1.5 s at the latest.",
     words=("rare_event", FOLLOWER_EVENT),
 )
 TARGET = "target"

@@ -17,7 +17,7 @@ def describe_test(test: Test) -> str:
     title = "" if test.title == test.id else f": {test.title}"
     lines = [f"{test.id}{title}", f"  {test.suite}:{test.line}, {_cluster(test)}", ""]
     if test.drawn:
-        lines[-1:] = [f"  each seed draws another test; seed {LISTED_SEED} draws {test.drawn}", ""]
+        lines[-1:] = [f"  each seed generates a different test; seed {LISTED_SEED} picks {test.drawn}", ""]
     for number, line in enumerate(_steps(test.steps, "", 1, test.servers)):
         if number >= MAX_LINES:
             lines.append("  ...")
@@ -27,7 +27,7 @@ def describe_test(test: Test) -> str:
         lines += ["", "  faults while these steps run"]
         lines += [f"    {plague.words(test.servers)}" for plague in test.background]
     if test.must_bite == "any":
-        lines += ["", "  a pass counts only if at least one of the faults had an effect"]
+        lines += ["", "  a pass counts only if at least one of the faults takes effect"]
     if test.must_happen:
         lines += ["", "  a pass counts only if"]
         lines += [f"    {describe_fact(name)}" for name in test.must_happen]
@@ -61,7 +61,7 @@ def _cluster(test: Test) -> str:
     if test.deviations is not None:
         parts.append(f"the order of threads is random only for the first {test.deviations} choices")
     if test.schedule is not None:
-        parts.append(f"schedule {test.schedule}")
+        parts.append(f"simulator version {test.schedule}")
     if test.source:
         parts.append(test.source)
     return ", ".join(parts)

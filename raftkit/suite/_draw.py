@@ -60,7 +60,7 @@ def draw_tests(document: YamlNode, seed: int) -> tuple[YamlNode, dict[str, str]]
 def _deal(node: YamlNode, stream: str) -> list[dict[str, _Value]]:
     if not isinstance(node, Mapping) or not node.entries:
         raise node.place.error(
-            f"expected dimensions, each with its values, found {describe(node)}",
+            f"expected settings, each with its choices, found {describe(node)}",
             advice="draw: {servers: [3, 5, 7]}",
         )
     dimensions = {name: _values(key, values) for name, (key, values) in node.entries.items()}
@@ -76,7 +76,7 @@ def _deal(node: YamlNode, stream: str) -> list[dict[str, _Value]]:
 
 def _values(key: Scalar, node: YamlNode) -> list[_Value]:
     if not _NAME.fullmatch(key.text):
-        raise key.place.error(f"expected the name of a dimension, such as `servers`, found {describe(key)}")
+        raise key.place.error(f"expected the name of a setting, such as `servers`, found {describe(key)}")
     if (
         isinstance(node, Scalar)
         or not 0 < len(node.items if isinstance(node, Sequence) else node.entries) <= MAX_VALUES
@@ -112,7 +112,9 @@ class _Filler:
     def _fill(self, node: YamlNode, known: dict[str, YamlNode]) -> YamlNode:
         self._left -= 1
         if self._left < 0:
-            raise node.place.error(f"the drawn tests of this file have more than {MAX_NODES:,} values")
+            raise node.place.error(
+                f"the tests that `draw` generates from this file have more than {MAX_NODES:,} values"
+            )
         if isinstance(node, Mapping):
             filled = {name: (key, self._fill(item, known)) for name, (key, item) in node.entries.items()}
             if isinstance(faults := filled.get("background", (node, node))[1], Sequence) and not faults.items:
@@ -130,5 +132,7 @@ class _Filler:
             return node
         if (value := known.get(node.text[1:])) is None:
             advice = suggest(node.text, (f"${name}" for name in known))
-            raise node.place.error(f"`{node.text}` is no dimension that can be used here", advice=advice)
+            raise node.place.error(
+                f"`{node.text}` is not a `draw` setting that can be used here", advice=advice
+            )
         return self._fill(value, {})

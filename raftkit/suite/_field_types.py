@@ -113,7 +113,7 @@ class SavedSpec(Spec):
         return {"type": "string", "pattern": f"^{_IDENTIFIER.pattern}$"}
 
     def takes(self) -> str:
-        return "a variable's name"
+        return "a variable name"
 
 
 def identifier(node: YamlNode) -> str:
@@ -185,7 +185,7 @@ class TextSpec(Spec):
         return {"type": "string", "maxLength": MAX_TEXT}
 
     def takes(self) -> str:
-        return "a text"
+        return "a string"
 
 
 _WITHOUT_JOINERS = {0x200C: None, 0x200D: None}
@@ -195,14 +195,14 @@ _WITHOUT_JOINERS = {0x200C: None, 0x200D: None}
 def text(node: YamlNode, most: int = MAX_TEXT) -> str:
     """Read free text; quotation marks are optional."""
     if not isinstance(node, Scalar) or not node.text.strip():
-        raise node.place.error(f"expected a text, found {describe(node)}")
+        raise node.place.error(f"expected a string, found {describe(node)}")
     if len(node.text) > most:
-        raise node.place.error(f"a text of {len(node.text)} characters: at most {most} are allowed")
+        raise node.place.error(f"a string of {len(node.text)} characters: at most {most} are allowed")
     if not all(
         sign.isprintable() or unicodedata.category(sign) == "Zs"
         for sign in node.text.translate(_WITHOUT_JOINERS)
     ):
-        raise node.place.error("a text with control characters or line breaks: write it on one line")
+        raise node.place.error("a string with control characters or line breaks: write it on one line")
     return node.text
 
 

@@ -81,8 +81,8 @@ def schema() -> dict[str, Any]:
                             {"type": "array", "minItems": 1, "items": {"type": "string"}},
                         ]
                     },
-                    "The tests that have slow places: `true` for all, or a list of their names. A test's own "
-                    "field `slow_places` overrides this. Default: `false`.",
+                    "The tests that get injected pauses: `true` for all, or a list of names. A test's own "
+                    "`slow_places` overrides this. Default: `false`.",
                 ),
                 "other_sizes": _described(
                     {
@@ -91,8 +91,8 @@ def schema() -> dict[str, Any]:
                             {"servers": _SIZES, "steps": _STEPS}, required=["servers"]
                         ),
                     },
-                    "By the name of a test, other numbers of `servers` with which it runs on an app that has a "
-                    "`cluster_size`, and its `steps` for them, if they differ.",
+                    "For apps with a fixed `cluster_size`: each test's other allowed numbers of `servers`, and "
+                    "its `steps` for those sizes if they differ.",
                 ),
             },
             required=["part", "tests"],
@@ -123,65 +123,57 @@ def _test() -> Schema:
     cost = {"type": "number", "exclusiveMinimum": 0, "maximum": MAX_COST}
     return _object(
         {
-            "title": _described(_TEXT, "The title that reports show."),
+            "title": _described(_TEXT, "The title in reports."),
             "source": _described(_TEXT, "The section of the Raft paper that this test checks."),
             "draw": _described(
                 _DRAW,
-                "Settings that the seed chooses at random, such as `size: [3, 5, 7]`. To use a setting, "
-                "write its name in place of a whole value, as in `servers: $size`. A setting has up to "
-                f"{MAX_VALUES} choices: either a list of single words, or a mapping from names to any "
-                "values. If `$name` is an item of a list and the chosen value is a list, too, its items "
-                "are inserted there. A choice may refer to an earlier setting whose choices are single "
-                "words. raftkit makes numbered copies of the test, as many as the longest setting has "
-                "choices, and the seed distributes the choices among these copies. Reports list the "
-                "chosen settings, except choices that are named `none`.",
+                "Settings that the seed picks at random, such as `size: [3, 5, 7]`. Use a setting in place of a "
+                f"whole value: `servers: $size`. Each setting has up to {MAX_VALUES} choices: a list of words, "
+                "or a mapping from names to any values. If `$name` is a list item and its value is a list, the "
+                "value's items are inserted there. A choice may refer to an earlier setting whose choices are "
+                "words. raftkit makes as many numbered variants of the test as the longest setting has choices, "
+                "and the seed distributes the choices among them. Reports list all choices except `none`.",
             ),
             "servers": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_SERVERS},
-                f"The size of the cluster, 1 to {MAX_SERVERS}.",
+                f"The cluster size, 1 to {MAX_SERVERS}.",
             ),
             "network": _described(
                 {"enum": list(get_args(NetworkKind))},
-                "The network at the beginning: reliable, unreliable or steady. The step `network` "
-                "explains the first two. A steady network is reliable, and each message takes 275 "
-                "µs. Default: reliable.",
+                "The initial network: `reliable` (default), `unreliable`, or `steady` (reliable, with 275 µs "
+                "per message).",
             ),
             "service": _described(
                 {"enum": list(get_args(ServiceKind))},
-                "What the service does. With `plain`, it takes no snapshots. With `snapshotting`, "
-                "it takes a snapshot every ten entries. With `staggered`, it also takes a snapshot "
-                "every ten entries, but at different indexes on each server. `slow` is like "
-                "`staggered`, but the service of one server waits 250 ms after some entries. The "
-                "slow server changes during the test. Default: plain.",
+                "The service's snapshots: `plain` (none; default), `snapshotting` (every ten entries), "
+                "`staggered` (the same, at different indexes on each server), or `slow` (staggered, and one "
+                "server at a time waits 250 ms after some entries).",
             ),
             "snapshot_every": _described(
                 {"anyOf": [{"type": "integer", "minimum": 1}, {"const": "never"}]},
-                "The service takes a snapshot after this many entries, instead of ten. With a number, the default "
-                "of `service` is `staggered`.",
+                "Entries between snapshots, instead of ten. With a number, `service` defaults to `staggered`.",
             ),
             "largest_snapshot": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_SNAPSHOT_BYTES},
-                "The service pads each snapshot to a random size, up to about this many bytes. Each order "
-                "of magnitude is equally likely, so a snapshot may be much smaller than the one before "
-                "it. Default: no padding.",
+                "Pads each snapshot to a random size, up to about this many bytes. Each order of magnitude is "
+                "equally likely. Default: no padding.",
             ),
             "clerks": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_CLERKS},
-                f"Makes this a test of a key/value service, with 1 to {MAX_CLERKS} clerks. Only the service gives "
-                "commands to its Raft, so steps such as `agree` are not allowed. An RPC to a server that cannot be "
-                "reached fails within 100 ms.",
+                f"Tests a key/value service, with 1 to {MAX_CLERKS} clerks (clients). Steps that send commands "
+                "to Raft, such as `agree`, are then not allowed. An RPC to an unreachable server fails within "
+                "100 ms.",
             ),
             "max_raft_state": _described(
                 {"type": "integer", "minimum": -1, "not": {"const": 0}},
-                "In a test with `clerks`: the service takes a snapshot when the saved Raft state nears this many "
-                "bytes. Default: -1, which means never.",
+                "With `clerks`: the service takes a snapshot when the persisted Raft state nears this many "
+                "bytes. Default: -1 (never).",
             ),
             "handlers": _described(
                 {"enum": list(get_args(HandlerPace))},
-                "In a test with `clerks`: with `slow`, every third call of `start()` that a server's Raft "
-                "accepts returns 40 ms late. The calling thread is delayed by another 40 ms before it "
-                "takes its next lock. So a command can be applied before its handler waits for it. "
-                "Default: usual.",
+                "With `clerks`: `slow` makes every third accepted `start()` return 40 ms late, and delays the "
+                "caller's next lock by another 40 ms. A command can then be applied before its handler waits. "
+                "Default: `usual`.",
             ),
             "voters": _described(
                 {
@@ -190,28 +182,24 @@ def _test() -> Schema:
                     "uniqueItems": True,
                     "items": {"type": "integer", "minimum": 0},
                 },
-                "The voters of the initial configuration, in a test of membership changes. The other "
-                "servers run, but are not members until the test adds them. The Raft must support "
-                "`members` (see `needs`). A step that waits for a number of servers counts only current "
-                "members, so `agree` with `servers: all` waits for all members.",
+                "The initial voters, for tests of membership changes (needs `members`). The other servers run "
+                "as non-members. Steps that wait for servers count only current members.",
             ),
             "needs": _described(
                 {"type": "array", "minItems": 1, "items": {"enum": list(NEEDS)}},
-                "The optional features that the test needs. For a Raft that lacks one of them, the test "
-                "is *not applicable*. A step that calls `read_index` or `transfer_leadership` needs that "
-                "feature even if it is not listed here. "
+                "Optional features that the test needs; without one, it is *not applicable*. Steps that call "
+                "`read_index` or `transfer_leadership` imply their feature. "
                 + " ".join(f"`{name}`: {text}." for name, (text, _) in NEEDS.items()),
             ),
             "cost": _described(
                 cost,
-                "How much processor time the test needs: 2 means twice as much as an ordinary test. "
-                "If three or more tests run at the same time, one with a high cost may start before its turn. "
-                "Default: 1.",
+                "CPU time relative to an ordinary test. With three or more parallel jobs, costly tests may "
+                "start earlier. Default: 1.",
             ),
             "deviations": _described(
                 {"type": "integer", "minimum": 0},
-                "How many times the seed decides which thread runs next. After these decisions, "
-                "threads run in the order in which they become ready. Default: no limit.",
+                "How many times the seed picks the next thread. Afterwards, threads run in the order in which "
+                "they become ready. Default: no limit.",
             ),
             "timeouts": _described(
                 _object(
@@ -232,8 +220,8 @@ def _test() -> Schema:
                         ),
                         "later": _described(
                             {"type": "array", "items": _CHOSEN_TIMEOUT},
-                            "Exceptions to `order`: the length of the timeout that a server draws in "
-                            "the millisecond `at`.",
+                            "Exceptions to `order`: the length of the timeout that a server picks in the "
+                            "millisecond `at`.",
                         ),
                         "for": _described(
                             _TEXT,
@@ -243,58 +231,49 @@ def _test() -> Schema:
                     },
                     required=["order", "for"],
                 ),
-                "The order in which servers time out, such as {order: [2, 0, 1], for: 3s}. To get "
-                "this order, raftkit always gives the lowest random numbers to the first server in "
-                "the list. The last server gets the highest numbers. With `first` and `later`, single "
-                "timeouts get their shortest, middle or longest length. Default: random.",
+                "The order in which servers time out, such as `{order: [2, 0, 1], for: 3s}`: earlier servers "
+                "get lower random numbers. `first` and `later` set single timeouts to their shortest, middle or "
+                "longest length. Default: random.",
             ),
             "schedule": _described(
                 {"type": "integer", "minimum": 1, "maximum": SCHEDULE},
-                "The version of raftkit's scheduler, which decides when threads run. In version 1, code "
-                "takes no time. In version 2, threads are sometimes late. Default: the value of the "
-                "option --schedule. If the test has the field `deviations`, the default is 1.",
+                "The simulator version. In version 1, code takes no time. Default: the option --schedule, or 1 "
+                "in a test with `deviations`.",
             ),
             "slow_places": _described(
                 {"type": "boolean"},
-                "With `true`, three seeds in four make some places in the implementation's code slow, until "
-                "the step `heal`, and for at most 10 s. This needs schedule 4, and a Raft in Go or Python. "
-                "Default: the suite's field `slow_places`.",
+                "With `true`, three seeds in four inject pauses into Go or Python code, until `heal` and for at "
+                "most 10 s. Needs simulator version 4 or later. Default: the suite's `slow_places`.",
             ),
             "background": _described(
                 {"type": "array", "minItems": 1, "items": {"$ref": "#/$defs/fault"}},
-                "Faults that happen while the steps run, until the step `heal`. Faults with `for:` happen "
-                "again and again, each after its `pause`. To target a fault at an unusual moment, give "
-                f"it the field `at`. {AT.doc}",
+                "Faults that happen while the steps run, until `heal`. Faults with `for` repeat, each after its "
+                f"`pause`. A fault's field `at` targets unusual moments. {AT.doc}",
             ),
             "must_bite": _described(
                 {"enum": list(get_args(Share))},
-                "With `each`, every fault must have an effect. With `any`, at least one fault must "
-                "have an effect. Otherwise the test proves nothing: it is vacuous. Default: `each`.",
+                "With `each` (default), every fault must take effect; with `any`, at least one. Otherwise the "
+                "run is *vacuous*: it proves nothing.",
             ),
             "must_happen": _described(
                 {"type": "array", "minItems": 1, "items": _facts()},
-                "Facts that must happen during the test. If one of them does not happen, the test "
-                "proves nothing: it is vacuous.",
+                "Facts that must happen, or the run is vacuous.",
             ),
             "ruled_out_by": _described(
                 {"type": "array", "minItems": 1, "items": _facts()},
-                "If one of these facts happens, the result is *not applicable* instead of *vacuous*. Such a fact "
-                "shows that the implementation's design avoids the situation that the test is about. This design can "
-                "be correct.",
+                "If one of these facts happens, a vacuous run is reported as *not applicable*: the Raft's "
+                "design avoids the tested situation.",
             ),
             "not_judged_by": _described(
                 {"type": "array", "minItems": 1, "items": _oracles()},
-                "Oracles that do not check this test, because even a correct implementation breaks "
-                "their rules in this test.",
+                "Oracles to turn off, because even a correct Raft violates them in this test.",
             ),
             "judged_by": _described(
                 {"enum": list(get_args(Judgement))},
-                "What can make the test fail. With `all`, every check can make it fail. With "
-                "`safety`, it fails only if a safety rule of Raft is broken, or if the code itself "
-                "has an error, such as an exception or a deadlock. If any other check fails, the "
-                "result is then *vacuous* instead of *failed*. Default: `all`.",
+                "With `all` (default), any check can fail the test. With `safety`, only safety violations and "
+                "errors in the code (exceptions, deadlocks) can; other failed checks make the run vacuous.",
             ),
-            "steps": _described(_STEPS, "The steps of the test, in order."),
+            "steps": _described(_STEPS, "The steps, in order."),
         },
         required=["servers", "steps"],
     )

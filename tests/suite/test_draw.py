@@ -69,15 +69,15 @@ def test_shrinking_begins_with_what_the_seed_has_drawn(path):
 @pytest.mark.parametrize(
     ("old", "new", "line", "words"),
     [
-        ("servers: $servers", "servers: $server", 12, "no dimension"),
+        ("servers: $servers", "servers: $server", 12, "not a `draw` setting"),
         ("[3, 3, 5, 7]", "[3, 100]", 7, "1 to 99"),
         ("[3, 3, 5, 7]", "[]", 7, "1 to 32 values"),
         ("[3, 3, 5, 7]", str([3] * 33), 7, "1 to 32 values"),
         ("[3, 3, 5, 7]", "3", 7, "1 to 32 values"),
         ("[3, 3, 5, 7]", "[[3]]", 7, "short name"),
         ("[3, 3, 5, 7]", '["\\e[2J"]', 7, "short name"),
-        ("      lasts:", "      Lasts:", 8, "name of a dimension"),
-        ("for: $lasts", "for: $fault", 11, "no dimension"),
+        ("      lasts:", "      Lasts:", 8, "name of a setting"),
+        ("for: $lasts", "for: $fault", 11, "not a `draw` setting"),
         ("TestPlain", "TestDrawn2", 5, "another test"),
     ],
 )

@@ -75,7 +75,7 @@ def test_a_malformed_file_is_refused_at_its_place(text: bytes, line: int, column
         pytest.param("servers: 100", "1 to 99 are allowed", id="too-many"),
         pytest.param("servers: 3.5", "expected a number of servers", id="half-a-server"),
         pytest.param("servers: three", "expected a number of servers", id="word"),
-        pytest.param('servers: "3"', "expected a number of servers, found the text '3'", id="quoted"),
+        pytest.param('servers: "3"', "expected a number of servers, found the string '3'", id="quoted"),
         pytest.param(
             "servers: 3\n    network: bad", "expected `reliable` or `unreliable` or `steady`", id="network"
         ),
@@ -106,7 +106,7 @@ def test_a_malformed_file_is_refused_at_its_place(text: bytes, line: int, column
         pytest.param("servers: 3\n    service: snapshoting", "did you mean `snapshotting`?", id="service"),
         pytest.param("servers: 3\n    cost: -1", "expected a cost", id="negative-cost"),
         pytest.param("servers: 3\n    cost: 0", "it must be above 0", id="no-cost"),
-        pytest.param("servers: 3\n    title: []", "expected a text, found a list", id="title"),
+        pytest.param("servers: 3\n    title: []", "expected a string, found a list", id="title"),
         pytest.param("servers: 3\n    tite: x", "did you mean `title`?", id="unknown-field"),
         pytest.param("servers: 3\n    servers: 4", "is already in line 4", id="twice"),
     ],
@@ -130,7 +130,7 @@ STEPS = [
     ("- drop: {duration: 1s}", 10, "did you mean `for`?"),
     ("- kill: 0", 3, "did you mean `crash`?"),
     ("- partition: [[0, 1], [2]]", 14, "cut: {from: [0, 1], to: [2, 3, 4]}"),
-    ("- start: {server: 0, command: lost}", 31, 'for a text, write "lost"'),
+    ("- start: {server: 0, command: lost}", 31, 'for a string, write "lost"'),
     ("- start: {server: 0, command: randon}", 31, "did you mean `random`?"),
     ("- agree: {command: 1}", 3, "`agree` is missing its field `servers`"),
     ("- agree: {command: 1, servers: all, retires: true}", 37, "did you mean `retry`?"),

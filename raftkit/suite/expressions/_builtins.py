@@ -77,17 +77,14 @@ def _constant(kind: ValueKind, doc: str, of_n: Callable[[int], Value]) -> KnownN
     return KnownName(kind, doc, lambda cluster, _: of_n(cluster.n), of_n)
 
 
-_ALIVE = KnownName(ValueKind.LIST, "the servers that run", lambda c, _: _servers(c, c.is_alive))
-_CONNECTED = KnownName(
-    ValueKind.LIST, "the servers that are connected", lambda c, _: _servers(c, c.is_connected)
-)
+_ALIVE = KnownName(ValueKind.LIST, "the running servers", lambda c, _: _servers(c, c.is_alive))
+_CONNECTED = KnownName(ValueKind.LIST, "the connected servers", lambda c, _: _servers(c, c.is_connected))
 
 NAMES: dict[str, KnownName] = {
     "n": _constant(ValueKind.NUMBER, "the number of servers", lambda n: n),
     "majority": KnownName(
         ValueKind.NUMBER,
-        "how many servers are a majority: `n / 2 + 1`; in a test with `voters`, a majority of the present "
-        "voters, or, during a joint change, of the old voters if there are more of those",
+        "`n / 2 + 1`; with `voters`, a majority of the current voters (during a joint change, of the larger set)",
         _majority,
         lambda n: Quorum.of_size(n).majority,
     ),
@@ -96,14 +93,14 @@ NAMES: dict[str, KnownName] = {
     "each_alive": replace(_ALIVE, doc="the same as `alive`"),
     "crashed": KnownName(
         ValueKind.LIST,
-        "the servers that have crashed and have not restarted",
+        "the servers that are down",
         lambda c, _: _servers(c, lambda s: not c.is_alive(s)),
     ),
     "connected": _CONNECTED,
     "each_connected": replace(_CONNECTED, doc="the same as `connected`"),
     "disconnected": KnownName(
         ValueKind.LIST,
-        "the servers that are not connected",
+        "the disconnected servers",
         lambda c, _: _servers(c, lambda s: not c.is_connected(s)),
     ),
     "election_timeout": _constant(
@@ -113,7 +110,7 @@ NAMES: dict[str, KnownName] = {
     ),
     "lease_drift": KnownName(
         ValueKind.PERCENTAGE,
-        "by how much the Raft's lease allows a clock to be fast or slow; 0% without a lease",
+        "the clock drift that the Raft's lease allows; 0% without a lease",
         lambda c, _: Percentage(Fraction(c.parts.lease_drift_ppm or 0, PPM)),
     ),
     "now": KnownName(
@@ -121,25 +118,21 @@ NAMES: dict[str, KnownName] = {
     ),
     "rpcs": KnownName(
         ValueKind.NUMBER,
-        "how many RPCs have reached servers so far; when a server restarts, the count for that "
-        "server starts again at 0",
+        "the RPCs that have reached servers so far; a restart resets that server's count",
         lambda c, _: c.rpcs_received(),
     ),
-    "bytes_sent": KnownName(
-        ValueKind.NUMBER, "how many bytes of RPCs were sent so far", lambda c, _: c.bytes_sent()
-    ),
+    "bytes_sent": KnownName(ValueKind.NUMBER, "the bytes of RPCs sent so far", lambda c, _: c.bytes_sent()),
     "snapshots_saved": KnownName(
         ValueKind.NUMBER,
-        "how many new snapshots the servers have saved so far",
+        "the number of new snapshots saved so far",
         lambda c, _: c.snapshots_saved(),
     ),
     "current_leader": KnownName(
         ValueKind.SERVER,
-        "the running server that says that it leads. If several servers say so, it is the server "
-        "with the highest term. If no server says so, it is `none`",
+        "the running server that claims leadership in the highest term, or `none`",
         _current_leader,
     ),
-    "terms": KnownName(ValueKind.LIST, "the terms of the running servers; each term is listed once", _terms),
+    "terms": KnownName(ValueKind.LIST, "the distinct terms of the running servers", _terms),
     "random": KnownName(
         ValueKind.NUMBER, "a new random number each time", lambda c, _: c.rng.randrange(RANDOM_BELOW)
     ),
@@ -163,6 +156,6 @@ class KnownFunction(msgspec.Struct, frozen=True):
 
 FUNCTIONS: dict[str, KnownFunction] = {
     "random_string": KnownFunction(
-        ValueKind.TEXT, "a new random text of `k` letters and digits", MAX_TEXT, _random_string
+        ValueKind.TEXT, "a new random string of `k` letters and digits", MAX_TEXT, _random_string
     ),
 }

@@ -40,8 +40,8 @@ _INSTEAD = {
     "&": "write `and`",
     "|": "write `or`",
     ".": "there are no attributes; write a digit before the decimal point, as in 0.5",
-    "'": 'write a text in double quotation marks: "text"',
-    '"': "close the text with a double quotation mark; a text cannot contain backslashes",
+    "'": 'write a string in double quotation marks: "text"',
+    '"': "close the string with a double quotation mark; a string cannot contain backslashes",
 }
 
 
@@ -123,7 +123,7 @@ def parse(source: str, place: SourceLocation) -> Node:
     """Parse one expression; raise SuiteError at the character where it goes wrong."""
     found = list(tokens(source, place))
     if len(found) > MAX_TOKENS:
-        raise place.error(f"an expression of {len(found)} words and signs: at most {MAX_TOKENS} are allowed")
+        raise place.error(f"an expression of {len(found)} tokens: at most {MAX_TOKENS} are allowed")
     if found[0].what == "end":
         raise place.error("an empty expression")
     parser = _Parser(found)

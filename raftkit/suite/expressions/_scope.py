@@ -125,7 +125,7 @@ class Scope:
         elif name in BOOLEANS:
             advice = f"write `{str(BOOLEANS[name]).lower()}`"
         elif may_be_text and not close_words(name, [*self.variables, *NAMES]):
-            advice = f'for a text, write "{name}"'
+            advice = f'for a string, write "{name}"'
         raise place.error(f"`{name}` is unknown here", advice=advice)
 
     def define(self, name: str, kind: ValueKind, place: SourceLocation) -> None:

@@ -73,7 +73,7 @@ DURATIONS = _want(
 TRUTH = _want("a condition, `true` or `false`", ValueKind.TRUTH, schema=("boolean", "string"))
 CHANCE = _want("a percentage, such as `10%`", ValueKind.PERCENTAGE, schema=("string",))
 COMMAND = _want(
-    "a command: a number, a range of numbers, `random`, or a text in quotation marks",
+    "a command: a number, a range of numbers, `random`, or a quoted string",
     *(ValueKind.NUMBER, ValueKind.TEXT, ValueKind.NUMBERS),
 )
 NUMBERS = _want(
@@ -172,7 +172,7 @@ class Expression:
     def _unwanted(self, found: str, kind: ValueKind) -> Exception:
         advice = ""
         if kind is ValueKind.TEXT:
-            advice = "remove the quotation marks: they make this a text, not an expression"
+            advice = "remove the quotation marks: they make this a string, not an expression"
         elif kind is ValueKind.NUMBER and ValueKind.DURATION in self.want.kinds:
             advice = "write the unit: 50ms, 2s"
         elif kind is ValueKind.NUMBER and ValueKind.PERCENTAGE in self.want.kinds:

@@ -18,7 +18,7 @@ class ValueKind(StrEnum):
     DURATION = "a duration"
     PERCENTAGE = "a percentage"
     TRUTH = "true or false"
-    TEXT = "a text"
+    TEXT = "a string"
     SERVER = "a server"
     LIST = "a list"
     NUMBERS = "a range of numbers"

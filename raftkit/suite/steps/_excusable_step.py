@@ -5,8 +5,8 @@ from raftkit.suite._field_types import WordSpec
 from raftkit.suite._step import Step
 
 UNLESS = WordSpec(
-    doc="A fact. If the step fails after this fact has happened, the result is *not applicable* instead of "
-    "*failed*. Name a fact after which even a correct implementation can fail this step.",
+    doc="A fact after which even a correct Raft can fail this step. The result is then *not applicable* instead "
+    "of *failed*.",
     words=tuple(FACTS),
 )
 

@@ -26,7 +26,7 @@ class FaultStep(Step):
 
     for_: Expression | None = value(
         DURATION,
-        "How long the fault lasts. Default: until `heal`, or until the end of the test.",
+        "How long the fault lasts. Default: until `heal` or the end of the test.",
         optional=True,
     )
 

@@ -17,10 +17,11 @@ from raftkit.suite.steps.commands import servers_words
 @step("check_one_leader")
 @dataclass(frozen=True, kw_only=True)
 class CheckOneLeader(Step):
-    """Wait until a connected server says that it leads. The test fails if there is no leader within about 5 s,
-    or if two servers lead in the same term."""
+    """Wait for a connected leader. The test fails if there is none within about 5 s, or if two servers lead in the same
+    term.
+    """
 
-    save: Saved | None = saves(ValueKind.SERVER, "Variable for the leader.")
+    save: Saved | None = saves(ValueKind.SERVER, "Receives the leader.")
 
     def run(self, context: Context) -> None:
         context.save_server(self.save, context.group.check_one_leader())
@@ -32,7 +33,7 @@ class CheckOneLeader(Step):
 @step("check_no_leader", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class CheckNoLeader(Step):
-    """Check that no connected server says that it leads."""
+    """Check that no connected server claims leadership."""
 
     def run(self, context: Context) -> None:
         context.group.check_no_leader()
@@ -46,8 +47,8 @@ class CheckNoLeader(Step):
 class CheckTerms(Step):
     """Check that all connected servers are in the same term."""
 
-    at_least: Expression = value(NUMBER, "The lowest term that is allowed.", default="0")
-    save: Saved | None = saves(ValueKind.NUMBER, "Variable for the term.")
+    at_least: Expression = value(NUMBER, "The lowest allowed term.", default="0")
+    save: Saved | None = saves(ValueKind.NUMBER, "Receives the term.")
 
     def run(self, context: Context) -> None:
         term, least = context.group.check_terms(), context.number(self.at_least)
@@ -109,8 +110,8 @@ class CheckCommitted(Step):
     """Check that enough servers have already applied the entry at a log index."""
 
     index: Expression = value(NUMBER, "The log index.")
-    servers: Expression = value(NUMBER, "How many servers must have applied the entry.", default="majority")
-    command: Expression | None = value(COMMAND, "The command that must be at this index.", optional=True)
+    servers: Expression = value(NUMBER, "How many servers must have applied it.", default="majority")
+    command: Expression | None = value(COMMAND, "The expected command.", optional=True)
 
     def run(self, context: Context) -> None:
         index, servers = context.number(self.index), context.number(self.servers)
@@ -149,18 +150,17 @@ def refuse_faults(check: Step, context: Context) -> None:
 @step("check_liveness", main="within", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckLiveness(Step):
-    """Check that the cluster works after all faults have ended. It must elect a leader and commit a command, and
-    all servers must catch up."""
+    """After all faults have ended, check that the cluster elects a leader and commits a command, and that all servers
+    catch up.
+    """
 
     within: Expression = value(
         DURATION,
-        "How long the cluster may take to elect a leader and commit the command. If there are still "
-        "elections at the end of this time, the limit is doubled. After the limit, the other "
-        "servers have 7 more seconds to catch up. They need this time because an RPC to a "
-        "disconnected server can take 7 s to fail.",
+        "The limit for the election and the commit, doubled if elections are still going on. Catching up may "
+        "take 7 s more, the longest time for an RPC to fail.",
         default="5s",
     )
-    command: Expression = value(COMMAND, "The command to commit.", default="random")
+    command: Expression = value(COMMAND, "The command.", default="random")
 
     def run(self, context: Context) -> None:
         """Refuse a cluster that still has faults, then run the check."""
@@ -174,22 +174,19 @@ class CheckLiveness(Step):
 @step("check_majority", main="servers", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckMajority(Step):
-    """Check that a majority of the servers has a leader and commits a command. The majority must do so even if its
-    links to the other servers are cut."""
+    """Check that a majority elects a leader and commits a command, even if cut off from the others."""
 
     servers: Expression = value(
         SERVERS,
-        "The servers of the majority. The links between these servers must not be cut. If the test "
-        "changes members, they must be a majority of the configuration after the last completed change, "
-        "and also of every configuration that has been proposed since.",
+        "The majority, with no cut links inside. With membership changes, it must be a majority of the last "
+        "completed configuration and of each one proposed since.",
     )
     within: Expression = value(
         DURATION,
-        "How long the majority may take to elect a leader and commit the command. If there are "
-        "still elections at the end of this time, the limit is multiplied by six.",
+        "The time limit, multiplied by six if elections are still going on.",
         default="10s",
     )
-    command: Expression = value(COMMAND, "The command to commit.", default="random")
+    command: Expression = value(COMMAND, "The command.", default="random")
 
     def run(self, context: Context) -> None:
         """Refuse servers that are not a fully connected majority, then run the check."""
@@ -230,8 +227,8 @@ def _hears(context: Context) -> dict[int, list[int]]:
 class CheckStep(ExcusableStep):
     """Check that a condition holds."""
 
-    that: Expression = value(TRUTH, "The condition that must hold.")
-    text: str | None = declared(TextSpec(doc="The message that is shown if the check fails."), optional=True)
+    that: Expression = value(TRUTH, "The condition.")
+    text: str | None = declared(TextSpec(doc="The failure message."), optional=True)
     unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
@@ -253,7 +250,9 @@ class CheckStep(ExcusableStep):
 @step("warn", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class Warn(Step):
-    """Show a warning if a condition holds. The test does not fail."""
+    """If a condition holds, show a warning. Unlike `remark`, this step never fails the test, even with
+    `--fail-on-warnings`.
+    """
 
     when: Expression = value(TRUTH, "The condition.")
     text: str = declared(TextSpec(doc="The warning."))
@@ -269,12 +268,10 @@ class Warn(Step):
 @step("remark", traits=StepTrait.ONLY_CHECKS)
 @dataclass(frozen=True, kw_only=True)
 class RemarkStep(Step):
-    """If a condition holds, add a remark: a warning about behaviour that Raft allows, but that could be better. The
-    test still passes, unless you use `--fail-on-remarks`.
-    """
+    """If a condition holds, warn about legal but poor behaviour. This fails the test only with `--fail-on-warnings`."""
 
     when: Expression = value(TRUTH, "The condition.")
-    text: str = declared(TextSpec(doc="The remark: what the implementation could do better."))
+    text: str = declared(TextSpec(doc="The warning."))
     advice: str | None = declared(TextSpec(doc="What to change."), optional=True)
 
     def run(self, context: Context) -> None:

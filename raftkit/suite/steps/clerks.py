@@ -42,20 +42,19 @@ class ClerkCallStep(ClerkStep):
 
     kind: str = declared(
         WordSpec(
-            doc="Which call. If keys have versions, `put` and `append` are a Put with the highest known version; if "
-            "that does not return OK, a Get follows. `refused` changes nothing: it is a Put with a wrong version, or "
-            "a Get of a missing key.",
+            doc="With versioned keys, `put` and `append` are a Put with the highest known version, then a Get "
+            "unless the Put returns OK. `refused` is a Put with a wrong version, or a Get of a missing key.",
             words=tuple(CallKind),
         )
     )
-    clerk: Expression = value(NUMBER, "Which clerk, from 0. It must not be making another call.", default="0")
+    clerk: Expression = value(NUMBER, "An idle clerk, numbered from 0.", default="0")
     key: Expression = value(NUMBER, "Which key: 0 means `k0`.", default="0")
     bytes: Expression = value(
-        NUMBER, "Pads the value, or the missing key, to this length; at most 10000.", default="0"
+        NUMBER, "Pads the value or missing key to this length, at most 10000.", default="0"
     )
     wait: Expression = value(
         TRUTH,
-        "Whether to wait for the answer. If it does not come within 20 s, the test fails.",
+        "Wait for the answer, and fail after 20 s.",
         default="true",
     )
 
@@ -78,9 +77,9 @@ class ClerkCallStep(ClerkStep):
 class StartClerks(ClerkStep):
     """Let all idle clerks make random calls in the background, until `check_service`."""
 
-    keys: Expression = value(NUMBER, "How many keys the clerks share, 1 to 100.", default="3")
+    keys: Expression = value(NUMBER, "Shared keys, 1 to 100.", default="3")
     pause: Expression = value(
-        DURATIONS, "How long each clerk waits before its next one to three calls.", default="10ms..100ms"
+        DURATIONS, "Each clerk's wait before its next one to three calls.", default="10ms..100ms"
     )
 
     def check(self, scope: Scope) -> None:
@@ -104,7 +103,7 @@ class LimitClerk(ClerkStep):
     also across a `partition`."""
 
     clerk: Expression = value(NUMBER, "Which clerk, from 0.")
-    to: Expression = value(SERVERS, "The servers that it can reach.")
+    to: Expression = value(SERVERS, "Reachable servers.")
 
     def run(self, context: Context) -> None:
         self.clerks(context).limit(self.clerk_number(self.clerk, context), context.servers(self.to))
@@ -117,17 +116,16 @@ class LimitClerk(ClerkStep):
 @step("check_service")
 @dataclass(frozen=True, kw_only=True)
 class CheckService(ClerkStep):
-    """Stop the clerks after all faults have ended, and check the service. Each open call must return within 20 s. No
-    saved Raft state may exceed 8 times `max_raft_state`. Then one more clerk reads each key, and the history of all
-    calls must be linearizable."""
+    """After all faults have ended, stop the clerks and read each key. Open calls must return within 20 s, persisted
+    Raft state must not exceed 8 times `max_raft_state`, and the history must be linearizable.
+    """
 
     snapshot_bytes: Expression | None = value(
-        NUMBER, "The largest size that a saved snapshot may have. Default: no limit.", optional=True
+        NUMBER, "The maximum snapshot size. Default: no limit.", optional=True
     )
     every_server: Expression = value(
         TRUTH,
-        "Whether to read each key at each server. For that, the step disconnects servers so that each is elected in "
-        "turn.",
+        "Read each key at each server, by making each server leader in turn.",
         default="false",
     )
 

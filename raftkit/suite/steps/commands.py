@@ -76,22 +76,20 @@ class _Answer(msgspec.Struct, frozen=True):
 @step("agree", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class Agree(Step):
-    """Send a command to the connected servers, one by one, until a server accepts it. Then wait until enough
-    servers have applied the command."""
+    """Offer a command to the connected servers until one accepts it. Then wait until enough servers have applied it."""
 
     command: Expression = value(COMMAND, "The command.")
     servers: Expression = value(
         NUMBER,
-        "How many servers must apply the command: a number, or a list of servers, such as `all`.",
+        "How many servers must apply it: a number, or a list such as `all`.",
     )
     retry: Expression = value(
         TRUTH,
-        "What happens if the command is not applied within 2 s. With `false`, the test fails. With `true`, "
-        "the command is sent again, for up to 10 s.",
+        "If the command is not applied within 2 s, resend it for up to 10 s instead of failing.",
         default="false",
     )
     index: Expression | None = value(NUMBERS, "The log index that the command must get.", optional=True)
-    save: Saved | None = saves(ValueKind.NUMBER, "Variable for the log index.")
+    save: Saved | None = saves(ValueKind.NUMBER, "The log index.")
 
     def run(self, context: Context) -> None:
         command = context.command(self.command)
@@ -121,18 +119,14 @@ class Agree(Step):
 @step("start", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class StartStep(ExcusableStep):
-    """Give a command to servers by calling `start()`. Do not wait until the command is committed. Only a leader
-    accepts the command."""
+    """Call `start()` on servers, without waiting for the commit."""
 
-    server: Expression = value(SERVERS, "One server, or several, such as `each_alive`.")
-    command: Expression = value(
-        COMMAND, "The command. With `random` or with a range, each call gets a new command."
-    )
-    times: Expression = value(NUMBER, "How many commands each server gets.", default="1")
+    server: Expression = value(SERVERS, "Which servers.")
+    command: Expression = value(COMMAND, "With `random` or a range, each call gets a new command.")
+    times: Expression = value(NUMBER, "Commands per server.", default="1")
     expect: Expected | None = declared(
         GroupSpec(
-            doc="What each call of `start()` must return. `accepted: true` means that the server must "
-            "accept the command. `index: 4` means that the command must get the log index 4.",
+            doc="What each call must return, such as `{accepted: true, index: 4}`.",
             of=Expected,
         ),
         optional=True,
@@ -142,23 +136,19 @@ class StartStep(ExcusableStep):
     )
     save_index: Saved | None = saves(
         ValueKind.NUMBER,
-        "Variable for the log index that `start()` returned. With several servers, this is the "
-        "index from the last server that accepted the command. If no server accepted the command, "
-        "the variable gets the index from the last server that was called.",
+        "The index from the last server that accepted, or else from the last server called.",
     )
     save_term: Saved | None = saves(
         ValueKind.NUMBER,
-        "Variable for the term that `start()` returned. The term comes from the same call as the "
-        "index in `save_index`.",
+        "The term from the same call as `save_index`.",
     )
     save_accepted: Saved | None = saves(
         ValueKind.TRUTH,
-        "Variable for the result: `true` if a server accepted the command, otherwise `false`.",
+        "Whether any server accepted.",
     )
     save_accepted_by: Saved | None = saves(
         ValueKind.SERVER,
-        "Variable for the last server that accepted the command. If no server accepted it, the "
-        "variable gets `none`.",
+        "The last server that accepted, or `none`.",
     )
     unless: str | None = declared(UNLESS, optional=True)
 
@@ -239,21 +229,19 @@ class StartStep(ExcusableStep):
 @step("wait_committed", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class WaitCommitted(ExcusableStep):
-    """Wait until enough servers have applied the entry at a log index. If this takes more than about 30 s, the
-    test fails."""
+    """Wait until enough servers have applied the entry at a log index. The test fails after about 30 s."""
 
     index: Expression = value(NUMBER, "The log index.")
-    servers: Expression = value(NUMBER, "How many servers must have applied the entry.")
+    servers: Expression = value(NUMBER, "How many servers must have applied it.")
     start_term: Expression | None = value(
         NUMBER,
-        "If any server is in a later term than this one, the step stops waiting and saves `none`.",
+        "If any server is in a later term, stop waiting and save `none`.",
         optional=True,
     )
-    command: Expression | None = value(COMMAND, "The command that must be at this index.", optional=True)
+    command: Expression | None = value(COMMAND, "The expected command.", optional=True)
     save: Saved | None = saves(
         ValueKind.ANY,
-        "Variable for the command at this index. If a server is in a later term than `start_term`, the "
-        "variable gets `none`.",
+        "The applied command.",
     )
     unless: str | None = declared(UNLESS, optional=True)
 

@@ -18,13 +18,11 @@ from raftkit.suite.steps._counts import share_of, steps_field
 @step("if", main="condition", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class If(Step):
-    """Run steps if a condition holds. Otherwise, run other steps."""
+    """Run `steps` if a condition holds, otherwise `else`."""
 
     condition: Expression = value(TRUTH, "The condition.")
-    steps: tuple[Step, ...] = steps_field("The steps to run if the condition holds.")
-    else_: tuple[Step, ...] | None = steps_field(
-        "The steps to run if the condition does not hold.", optional=True
-    )
+    steps: tuple[Step, ...] = steps_field("The steps.")
+    else_: tuple[Step, ...] | None = steps_field("The alternative.", optional=True)
 
     def check(self, scope: Scope) -> None:
         """Check both branches; a variable is certainly set only if both set it."""
@@ -44,11 +42,9 @@ class If(Step):
 @step("if_offered", main="part", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class IfOffered(Step):
-    """Run steps if the Raft supports an optional feature. For a Raft without it, these steps are skipped, and the rest
-    of the test still runs.
-    """
+    """Run steps only if the Raft supports an optional feature."""
 
-    part: str = declared(WordSpec(doc="The part, as in the test's field `needs`.", words=tuple(NEEDS)))
+    part: str = declared(WordSpec(doc="The feature.", words=tuple(NEEDS)))
     steps: tuple[Step, ...] = steps_field("The steps.")
 
     def check(self, scope: Scope) -> None:
@@ -68,11 +64,11 @@ class IfOffered(Step):
 @step("chance", main="chance", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Chance(Step):
-    """Run steps with a given probability. Otherwise, run other steps."""
+    """Run `steps` with a given probability, otherwise `else`."""
 
-    chance: Expression = value(CHANCE, "The probability. The seed decides which steps run.")
-    steps: tuple[Step, ...] = steps_field("The steps to run with this probability.")
-    else_: tuple[Step, ...] | None = steps_field("The steps to run otherwise.", optional=True)
+    chance: Expression = value(CHANCE, "The probability.")
+    steps: tuple[Step, ...] = steps_field("The steps.")
+    else_: tuple[Step, ...] | None = steps_field("The alternative.", optional=True)
 
     def check(self, scope: Scope) -> None:
         """Check both branches; a variable is certainly set only if both set it."""
@@ -127,11 +123,11 @@ class Option(Fielded):
 @step("choose", main="options")
 @dataclass(frozen=True, kw_only=True)
 class Choose(Step):
-    """Run one of several lists of steps, chosen at random. The probabilities add up to 100%."""
+    """Run one option, picked at random. The chances must add up to 100%."""
 
     options: tuple[Option, ...] = declared(
         GroupSpec(
-            doc="The options. Each option has a list of `steps`, and its probability in the field `chance`.",
+            doc="Each option has `chance` and `steps`.",
             of=Option,
             many=True,
         )
@@ -174,13 +170,12 @@ class Choose(Step):
 @step("use", main="shared", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Use(Step):
-    """Run steps that are written under `shared:`, with values for their parameters."""
+    """Run steps defined under `shared:`."""
 
-    shared: Shared = declared(SharedSpec(doc="The name of the shared steps."))
+    shared: Shared = declared(SharedSpec(doc="Their name."))
     with_: tuple[tuple[Saved, Expression], ...] | None = declared(
         AssignmentsSpec(
-            doc="A value for each parameter. If a value is a range, the parameter gets one random value "
-            "from that range.",
+            doc="Parameter values. A range gives one random value.",
             want=VALUE,
         ),
         optional=True,

@@ -16,40 +16,34 @@ from raftkit.suite.steps._counts import steps_field
 @step("crash_at_each_operation", main="within", beside=True, traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class EachOperation(Step):
-    """Test crash recovery at every point at which the implementation saves something. When a server reaches a point
-    that has not been tried yet, it crashes just before the save, and restarts at once. The steps are repeated until a
-    round reaches no new point. If the Raft keeps its own files, a point is identified by the file operation, the lines
-    of code that call it, and the operation before it. With `--disk power` or `--disk posix`, a point with unsynced
-    changes is tried several times: the crash loses only the written data, all changes, no changes, or a random part of
-    them.
+    """Test recovery at every crash point: each place where the implementation persists state. A server that reaches a
+    new point crashes just before the write, and restarts at once. The steps repeat until a round reaches no new
+    point. For a Raft with its own files, a point is identified by the file operation, its calling lines, and the
+    previous operation. With `--disk power` or `posix`, a point with unsynced changes is tried several times: the
+    crash loses the written data, all changes, none, or a random part.
     """
 
     within: Expression = value(
         DURATION,
-        "No round begins after this time. A warning then says that some crash points may not have been "
-        "tried.",
+        "No round begins after this time; a warning then says that points may be untried.",
     )
-    servers: Expression | None = value(
-        SERVERS, "Which servers may crash. Without this field, all.", optional=True
-    )
+    servers: Expression | None = value(SERVERS, "Which servers may crash. Default: all.", optional=True)
     again: Expression = value(
         TRUTH,
-        "With `true`, a server crashes once more after it has repeated the interrupted save, just before "
-        "the next save of that kind. This finds bugs in which the repeated save is damaged by something "
-        "that the first crash left behind, such as a temporary file.",
+        "After the server has redone the interrupted write, crash it before the next such write. This exposes "
+        "leftovers such as temporary files.",
         default="false",
     )
     after: Expression = value(
         TRUTH,
-        "With `true`, a server crashes just after the save, and `again` has no effect. In "
-        "Python and Go, the lines that call the persister are part of a point. Some InstallSnapshot requests are "
-        "held for up to 2 s, so that they can reach a server after its restart. A save that cuts the log gets a "
-        "second crash, after which the server is cut off for a second.",
+        "Crash just after each write instead; `again` is ignored. In Python and Go, a point includes the lines "
+        "that call the persister. Some InstallSnapshot requests are delayed by up to 2 s, so they can arrive "
+        "after a restart. After a write that truncates the log, the server crashes a second time, and is then "
+        "cut off for one second.",
         default="false",
     )
     steps: tuple[Step, ...] = steps_field(
-        "The steps of each round. They must work even if any server crashes during them. A `heal` of all "
-        "faults ends the crashes."
+        "One round, which must tolerate any crash. A full `heal` ends the crashes."
     )
 
     def check(self, scope: Scope) -> None:

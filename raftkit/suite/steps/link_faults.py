@@ -33,33 +33,27 @@ _LOST = {
 @step("partition", main="shape")
 @dataclass(frozen=True, kw_only=True)
 class Partition(FaultStep):
-    """Split the network into parts. Messages between the parts are lost, even if they were sent before the split.
-    Within 7 s, the caller learns that its RPC has failed."""
+    """Split the network. Messages between the parts are lost, even those in flight. Their RPCs fail within 7 s."""
 
     shape: str = declared(
         WordSpec(
-            doc="How to split the network. With `isolate`, one server is alone. With `minority` or "
-            "`majority`, a minority or a majority of the servers is cut off from the other servers. With "
-            "`halves`, there are two halves. With `bridge`, there are two halves, but one server reaches "
-            "both halves. With `ring`, each server reaches a different majority. In a test with `voters`, "
-            "only the current voters count towards a minority, a majority or a half. Every other server "
-            "is put on a random side.",
+            doc="With `isolate`, one server is cut off; with `minority` or `majority`, a group of that size. "
+            "`halves` makes two halves, and `bridge` adds one server that reaches both. In a `ring`, each "
+            "server reaches a different majority. With `voters`, only current voters count; other servers "
+            "get a random side.",
             words=tuple(SHAPES),
             for_lists="to name the servers, write cut: {from: [0, 1], to: [2, 3, 4]}",
         )
     )
     around: Expression | None = value(
         MAYBE_SERVER,
-        "A server with a special place in the shape. With `isolate`, this server is alone. With "
-        "`minority` or `majority`, it is in the group that is cut off. With `bridge`, it reaches "
-        "both halves. Default: a random server. With `none`, nothing happens.",
+        "The server that is cut off (alone or in its group), or the bridge. Default: random.",
         optional=True,
     )
     lost: str = declared(
         WordSpec(
-            doc="Which messages are lost. With `both`, all messages between the two sides are lost. The "
-            "server in `around` is on one of the sides. With `sent`, only messages from its side "
-            "are lost. With `received`, only messages to its side are lost.",
+            doc="With `sent`, only messages from the side of `around` are lost; with `received`, only messages "
+            "to that side.",
             words=tuple(_LOST),
             default="both",
         )
@@ -102,14 +96,13 @@ class Partition(FaultStep):
 @step("cut")
 @dataclass(frozen=True, kw_only=True)
 class Cut(FaultStep):
-    """Cut the links between two groups of servers. Messages are lost in the same way as with `partition`."""
+    """Cut the links between two groups of servers, like `partition`."""
 
-    from_: Expression = value(MAYBE_SERVERS, "The first group. With `none`, nothing happens.")
+    from_: Expression = value(MAYBE_SERVERS, "The first group.")
     to: Expression = value(MAYBE_SERVERS, "The second group.")
     one_way: Expression = value(
         TRUTH,
-        "With `true`, only requests and replies that go from the first group to the second group "
-        "are lost. With `false`, messages in both directions are lost.",
+        "Lose only messages that go from `from` to `to`.",
         default="false",
     )
 
@@ -142,15 +135,14 @@ class Cut(FaultStep):
 @step("heal", main="faults")
 @dataclass(frozen=True, kw_only=True)
 class Heal(Step):
-    """End all faults, or all faults of one kind. If you name no kind, this step also stops the faults under
-    `background:` for the rest of the test. If you name a kind, the faults under `background:` can happen again."""
+    """End all faults, and stop the faults under `background:` for the rest of the test. If you name a kind of fault,
+    only that kind ends, and background faults can happen again.
+    """
 
     faults: str | None = declared(
         WordSpec(
-            doc="The kind of fault to end. The kind `partition` also ends the faults of the step `cut`. "
-            "The kind `crash` ends the earlier `crash` steps that have `when`, so these steps crash "
-            "no more servers. If such a step has `for` and has already crashed a server, that "
-            "server restarts now. Default: all kinds.",
+            doc="The kind to end. `partition` also ends `cut`. `crash` cancels pending `crash` steps with "
+            "`when`, and restarts the servers that such steps crashed with `for`.",
             words=(
                 "partition",
                 "drop",

@@ -37,9 +37,7 @@ class ConfigurationStep(MembersStep):
     """A step that names a configuration."""
 
     voters: Expression = value(SERVERS, "The voters.")
-    learners: Expression | None = value(
-        SERVERS, "The learners: they get the log, and do not vote. Default: no learners.", optional=True
-    )
+    learners: Expression | None = value(SERVERS, "Non-voting members. Default: none.", optional=True)
 
     @property
     def needs(self) -> tuple[str, ...]:
@@ -64,14 +62,13 @@ class ConfigurationStep(MembersStep):
 @step("change_members")
 @dataclass(frozen=True, kw_only=True)
 class ChangeMembers(ConfigurationStep):
-    """Change the cluster's membership, and wait until the change is committed. If the Raft changes one server at a
-    time, the step asks for each change in turn. It asks again after a refusal or an election, and commits a command
-    after each request. If a leader still refuses to remove itself when the time `within` is over, the step asks it to
-    transfer its leadership, and then tries again.
+    """Change the membership, one server at a time if the Raft requires it, and wait for the commit. The step retries
+    after refusals and elections, and commits a command after each request. A leader that refuses to remove itself
+    for all of `within` is asked to transfer leadership first.
     """
 
-    within: Expression = value(DURATION, "How long each single change may take.", default="20s")
-    command: Expression = value(COMMAND, "The command to commit.", default="random")
+    within: Expression = value(DURATION, "Limit per change.", default="20s")
+    command: Expression = value(COMMAND, "The command.", default="random")
 
     def run(self, context: Context) -> None:
         wanted, within_ns = self.configuration(context), context.duration(self.within)
@@ -84,12 +81,10 @@ class ChangeMembers(ConfigurationStep):
 @step("ask_change")
 @dataclass(frozen=True, kw_only=True)
 class AskChange(ConfigurationStep):
-    """Call `change_members()` of one server, once. Do not wait until the change is committed."""
+    """Call `change_members()` once, without waiting for the commit."""
 
-    server: Expression = value(MAYBE_SERVER, "The server to ask. With `none`, nothing happens.")
-    save_accepted: Saved | None = saves(
-        ValueKind.TRUTH, "Variable for the result: `true` if the server has begun the change."
-    )
+    server: Expression = value(MAYBE_SERVER, "Which server.")
+    save_accepted: Saved | None = saves(ValueKind.TRUTH, "Whether the server began the change.")
 
     def run(self, context: Context) -> None:
         server, wanted = context.maybe_server(self.server), self.configuration(context)
@@ -102,12 +97,13 @@ class AskChange(ConfigurationStep):
 @step("ask_random_change", main="server")
 @dataclass(frozen=True, kw_only=True)
 class AskRandomChange(MembersStep):
-    """Ask each server that says that it leads for a random membership change. Do not wait until the change is
-    committed. The change is of the kind that the Raft supports: one server at a time, or joint consensus. At least two
-    voters always remain.
+    """Ask each leader for a random membership change of a kind that it supports, without waiting. At least two voters
+    remain.
     """
 
-    server: Expression = value(MAYBE_SERVERS, "The servers to look at.", default="each_alive")
+    server: Expression = value(
+        MAYBE_SERVERS, "The servers among which to look for leaders.", default="each_alive"
+    )
 
     def run(self, context: Context) -> None:
         for server in context.servers(self.server):
@@ -120,14 +116,13 @@ class AskRandomChange(MembersStep):
 @step("replace_disk", main="server", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class ReplaceDisk(MembersStep):
-    """Remove a server from the members, restart it with an empty disk, and add it again. All faults must have ended,
-    and the last change must have come from `change_members`. The server must not be in the test's initial `voters`,
-    because it has to restart as a server that is not yet a member.
+    """Remove a member, restart it with an empty disk, and add it again. All faults must have ended, the last change
+    must come from `change_members`, and the server must not be an initial voter.
     """
 
     server: Expression = value(SERVER, "Which server.")
-    within: Expression = value(DURATION, "How long each single change may take.", default="20s")
-    command: Expression = value(COMMAND, "The command to commit after each change.", default="random")
+    within: Expression = value(DURATION, "Limit per change.", default="20s")
+    command: Expression = value(COMMAND, "Committed after each change.", default="random")
 
     def run(self, context: Context) -> None:
         refuse_faults(self, context)
@@ -146,12 +141,12 @@ class ReplaceDisk(MembersStep):
 @step("check_members")
 @dataclass(frozen=True, kw_only=True)
 class CheckMembers(ConfigurationStep):
-    """Wait until servers report that their configuration has the given voters and learners."""
+    """Wait until servers report this configuration."""
 
     servers: Expression | None = value(
-        SERVERS, "The servers to ask. Default: the voters and the learners.", optional=True
+        SERVERS, "Which servers to ask. Default: all voters and learners.", optional=True
     )
-    within: Expression = value(DURATION, "How long to wait.", default="10s")
+    within: Expression = value(DURATION, "How long.", default="10s")
 
     def run(self, context: Context) -> None:
         wanted = self.configuration(context)

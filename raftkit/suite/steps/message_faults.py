@@ -34,45 +34,34 @@ class AimedStep(FaultStep):
 
     rpc: str | None = declared(
         WordSpec(
-            doc="The fault affects only messages of this RPC, even if the implementation uses another "
-            "name for the RPC. `other` means all other RPCs between servers, such as TimeoutNow. "
-            "`clerk` means all RPCs from clerks to servers; then `from` and `to` name only the "
-            "server's end.",
+            doc="Only this RPC, whatever the implementation calls it. `other` means all other RPCs between "
+            "servers. With `clerk` (RPCs from clerks), `from` and `to` name only the server's end.",
             words=(*RPCS, OTHER, CLERK),
         ),
         optional=True,
     )
     reply: Expression | None = value(
         TRUTH,
-        "With `true`, the fault affects only replies. With `false`, it affects only requests. "
-        "Default: requests and replies.",
+        "Only replies (`true`) or only requests (`false`).",
         optional=True,
     )
-    from_: Expression | None = value(
-        MAYBE_SERVERS, "The fault affects only messages that these servers send.", optional=True
-    )
-    to: Expression | None = value(
-        MAYBE_SERVERS, "The fault affects only messages to these servers.", optional=True
-    )
-    around: Expression | None = value(
-        MAYBE_SERVERS, "The fault affects only messages that these servers send or receive.", optional=True
-    )
+    from_: Expression | None = value(MAYBE_SERVERS, "Only messages from these servers.", optional=True)
+    to: Expression | None = value(MAYBE_SERVERS, "Only messages to these servers.", optional=True)
+    around: Expression | None = value(MAYBE_SERVERS, "Only messages from or to these servers.", optional=True)
     term: Expression | None = value(
         NUMBER,
-        "The fault affects only requests of this term, and the replies to these requests.",
+        "Only requests of this term, and their replies.",
         optional=True,
     )
     chance: Expression | None = value(
         CHANCE,
-        "The fault affects only this percentage of the messages. They are chosen at random.",
+        "Only this random share of the messages.",
         optional=True,
     )
-    count: Expression | None = value(
-        NUMBER, "The fault affects only the first messages: 3 means the first three.", optional=True
-    )
+    count: Expression | None = value(NUMBER, "Only the first `count` messages.", optional=True)
     nth: Expression | None = value(
         NUMBER,
-        "The fault affects only one message: 3 means the third message after the fault has begun.",
+        "Only the `nth` message after the fault begins.",
         optional=True,
     )
 
@@ -151,8 +140,7 @@ class AimedStep(FaultStep):
 @step("drop")
 @dataclass(frozen=True, kw_only=True)
 class DropMessages(AimedStep):
-    """Make the network lose messages: all messages, or only the messages that the fields describe. Within 26 ms,
-    the caller learns that its RPC has failed."""
+    """Lose messages. Their RPCs fail within 26 ms."""
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
         return Drop(text=self.what(context.n), aim=aim)
@@ -164,22 +152,20 @@ class DropMessages(AimedStep):
 @step("delay")
 @dataclass(frozen=True, kw_only=True)
 class DelayMessages(AimedStep):
-    """Delay all messages, or only the messages that the fields describe. Later messages can arrive first."""
+    """Delay messages. Later messages can overtake them."""
 
     by: Expression = value(DURATIONS, "How much later each message arrives.")
     spread: str = declared(
         WordSpec(
-            doc="How delays are chosen from a range. With `even`, all delays are equally likely. With "
-            "`long_tail`, most delays are short. For a range of 0 to 100 ms, half of the delays are "
-            "below 6 ms. Only one in ten is above 65 ms.",
+            doc="With `even`, all delays in the range are equally likely. With `long_tail` and a range of 0 to "
+            "100 ms, half of the delays are below 6 ms, and a tenth are above 65 ms.",
             words=("even", "long_tail"),
             default="even",
         )
     )
     times_out: Expression = value(
         TRUTH,
-        "With `true`, the fault affects only requests. Within 26 ms, the caller learns that its RPC has failed. The "
-        "request still arrives, perhaps after later requests of this caller.",
+        "Delay only requests, and fail their RPCs within 26 ms. The requests still arrive.",
         default="false",
     )
 
@@ -204,14 +190,12 @@ class DelayMessages(AimedStep):
 @step("duplicate")
 @dataclass(frozen=True, kw_only=True)
 class DuplicateRequests(AimedStep):
-    """Deliver requests twice. The handler runs twice, and the caller gets the first reply. Requests of clerks never
-    arrive twice: if keys have versions, a duplicated Put could make even a correct clerk return the wrong error.
+    """Deliver requests twice; the caller gets the first reply. Clerks' requests are exempt, because a duplicate Put
+    could make a correct clerk return the wrong error.
     """
 
-    reply: Expression | None = value(
-        TRUTH, "Leave this field out: only requests can arrive twice.", optional=True
-    )
-    after: Expression = value(DURATIONS, "The time between the request and its copy.", default="0ms..50ms")
+    reply: Expression | None = value(TRUTH, "Omit it: only requests are duplicated.", optional=True)
+    after: Expression = value(DURATIONS, "The duplicate's delay.", default="0ms..50ms")
 
     def check(self, scope: Scope) -> None:
         """Refuse replies: a caller takes one answer, whatever a network does."""

@@ -22,14 +22,15 @@ class ReadStep(Step):
 @step("read", main="server")
 @dataclass(frozen=True, kw_only=True)
 class Read(ReadStep):
-    """Call `read_index()` of servers. A server may refuse, or let the read wait. The oracle `fresh_reads` checks each
-    answer, even if it comes after this step. A paused server gets the call when it continues."""
+    """Call `read_index()` on servers, which may refuse or wait. The oracle `fresh_reads` checks each answer, even a
+    late one. A paused server gets the call when it resumes.
+    """
 
-    server: Expression = value(MAYBE_SERVERS, "One server, or several. With `none`, nothing happens.")
-    wait: Expression = value(DURATION, "How long the step waits for the answers.", default="0ms")
+    server: Expression = value(MAYBE_SERVERS, "Which servers.")
+    wait: Expression = value(DURATION, "How long to wait for answers.", default="0ms")
     save_index: Saved | None = saves(
         ValueKind.ANY,
-        "Variable for the index from the last server that returned one in time. Otherwise it gets `none`.",
+        "The last index returned in time, or `none`.",
     )
 
     def run(self, context: Context) -> None:
@@ -47,16 +48,14 @@ class Read(ReadStep):
 @step("check_reads", main="within")
 @dataclass(frozen=True, kw_only=True)
 class CheckReads(ReadStep):
-    """Check that the leader serves a read, although the step sends no command: `read_index()` returns an index, and the
-    leader's service applies that index. All earlier calls of `read_index()` on the leader must return, too. If no fault
-    is active, every other member must also answer a read, with an index or a refusal, and its earlier calls must
-    return.
+    """Check, without sending a command, that the leader's `read_index()` returns an index that its service then
+    applies. Its earlier reads must return, too. If no fault is active, every other member must also answer or refuse
+    a new read and all earlier ones.
     """
 
     within: Expression = value(
         DURATION,
-        "How long the step waits for each of these answers. An RPC to a disconnected server can take 7 s "
-        "to fail.",
+        "Limit per answer. An RPC can take 7 s to fail.",
         default="15s",
     )
 
@@ -71,10 +70,10 @@ class CheckReads(ReadStep):
 @step("transfer_leadership")
 @dataclass(frozen=True, kw_only=True)
 class TransferLeadership(Step):
-    """Call `transfer_leadership()` of a server. Do not wait for the new leader. The server may ignore the call."""
+    """Call `transfer_leadership()`, without waiting. The server may ignore the call."""
 
-    server: Expression = value(MAYBE_SERVER, "The server that gets the call. With `none`, nothing happens.")
-    to: Expression = value(MAYBE_SERVER, "The server that is to lead. With `none`, nothing happens.")
+    server: Expression = value(MAYBE_SERVER, "The server that gets the call.")
+    to: Expression = value(MAYBE_SERVER, "The intended new leader.")
 
     @property
     def needs(self) -> tuple[str, ...]:

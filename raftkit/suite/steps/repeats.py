@@ -16,14 +16,12 @@ from raftkit.suite.steps._counts import MAX_TIMES, check_count, count_of, steps_
 @step("repeat", main="times", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Repeat(Step):
-    """Run steps several times, one round after the other."""
+    """Run steps several times."""
 
-    times: Expression = value(
-        NUMBER, "How many rounds. For a range, one random number is chosen before the first round."
-    )
-    as_: Saved | None = saves(ValueKind.NUMBER, "Variable for the number of the round.")
-    from_: Expression = value(NUMBER, "The number of the first round.", default="0")
-    steps: tuple[Step, ...] = steps_field("The steps of each round.")
+    times: Expression = value(NUMBER, "How many rounds. A range gives one random number.")
+    as_: Saved | None = saves(ValueKind.NUMBER, "The round number.")
+    from_: Expression = value(NUMBER, "The first round number.", default="0")
+    steps: tuple[Step, ...] = steps_field("The steps.")
 
     def check(self, scope: Scope) -> None:
         """Check one round; what it saves is certain when there is at least one."""
@@ -59,13 +57,11 @@ class Repeat(Step):
 @step("for_each", main="items", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class ForEach(Step):
-    """Run steps once for each item of a list, such as `all`."""
+    """Run steps for each item of a list."""
 
-    items: Expression = value(
-        LIST, "The list. If a step changes the list, the loop still uses the old items."
-    )
-    as_: Saved = saves(ValueKind.ANY, "Variable for the item.", required=True)
-    steps: tuple[Step, ...] = steps_field("The steps for each item.")
+    items: Expression = value(LIST, "The list. Changes during the loop are ignored.")
+    as_: Saved = saves(ValueKind.ANY, "Receives the item.", required=True)
+    steps: tuple[Step, ...] = steps_field("The steps.")
 
     def check(self, scope: Scope) -> None:
         """Check one round; nothing that it saves is certain."""
@@ -96,14 +92,12 @@ class ForEach(Step):
 @step("attempts", main="times", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Attempts(Step):
-    """Run steps. If the step `next_attempt_if` ends the attempt, run the steps again from the first one."""
+    """Run steps, and start over whenever `next_attempt_if` ends the attempt."""
 
-    times: Expression = value(NUMBER, "The largest number of attempts.")
-    pause: Expression = value(DURATION, "How long to wait between two attempts.", default="3s")
-    or_fail: str = declared(
-        TextSpec(doc="The message that is shown if no attempt reaches the end of its steps.")
-    )
-    steps: tuple[Step, ...] = steps_field("The steps of each attempt.")
+    times: Expression = value(NUMBER, "The maximum number of attempts.")
+    pause: Expression = value(DURATION, "Time between attempts.", default="3s")
+    or_fail: str = declared(TextSpec(doc="The failure message if no attempt finishes."))
+    steps: tuple[Step, ...] = steps_field("The steps.")
 
     def check(self, scope: Scope) -> None:
         """Check one attempt; what it saves is certain, since one must reach its end."""
@@ -149,7 +143,7 @@ class Attempts(Step):
 @step("next_attempt_if", main="condition")
 @dataclass(frozen=True, kw_only=True)
 class NextAttemptIf(Step):
-    """End the current attempt of `attempts` if a condition holds."""
+    """End the current attempt if a condition holds."""
 
     condition: Expression = value(TRUTH, "The condition.")
 

@@ -22,11 +22,11 @@ class _CheckTraffic(Step):
 
     since: Expression = value(
         NUMBER,
-        "The count that an earlier `let` step saved. With `0`, the check covers the whole test.",
+        "An earlier count to subtract.",
         default="0",
     )
-    at_least: Expression = value(NUMBER, "The smallest number that is allowed.", default="0")
-    at_most: Expression | None = value(NUMBER, "The largest number that is allowed.", optional=True)
+    at_least: Expression = value(NUMBER, "The minimum.", default="0")
+    at_most: Expression | None = value(NUMBER, "The maximum.", optional=True)
 
     def check(self, scope: Scope) -> None:
         """Refuse a budget without bounds."""
@@ -78,8 +78,9 @@ class _CheckTraffic(Step):
 @step("check_rpcs", traits=StepTrait.ONLY_CHECKS | StepTrait.COUNTS_MESSAGES)
 @dataclass(frozen=True, kw_only=True)
 class CheckRpcs(_CheckTraffic):
-    """Check how many RPCs have reached servers since the test began. To count only from some point in the test, add the
-    step `let: {old_count: rpcs}` at that point, and write `since: old_count` in this check."""
+    """Check how many RPCs have reached servers. To count from a later point, put `let: {old: rpcs}` there, and use
+    `since: old`.
+    """
 
     def run(self, context: Context) -> None:
         self._judge(context, "rpcs", context.cluster.rpcs_received(), "RPCs")
@@ -91,8 +92,7 @@ class CheckRpcs(_CheckTraffic):
 @step("check_bytes", traits=StepTrait.ONLY_CHECKS | StepTrait.COUNTS_MESSAGES)
 @dataclass(frozen=True, kw_only=True)
 class CheckBytes(_CheckTraffic):
-    """Check how many bytes of RPCs were sent since the test began. To count only from some point in the test, add the
-    step `let: {old_count: bytes_sent}` at that point, and write `since: old_count` in this check."""
+    """Like `check_rpcs`, but for the bytes of RPCs sent (`bytes_sent`)."""
 
     def run(self, context: Context) -> None:
         self._judge(context, "bytes_sent", context.cluster.bytes_sent(), "Bytes")
@@ -104,10 +104,9 @@ class CheckBytes(_CheckTraffic):
 @step("check_saved_state", traits=StepTrait.ONLY_CHECKS | StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class CheckSavedState(Step):
-    """Check that the saved Raft state of every server is small enough. After a snapshot, a server must remove old
-    entries from its log."""
+    """Check the size of every server's persisted Raft state."""
 
-    bytes_below: Expression = value(NUMBER, "The saved state must have fewer bytes than this.")
+    bytes_below: Expression = value(NUMBER, "The state must be smaller than this many bytes.")
 
     def run(self, context: Context) -> None:
         size, bound = context.cluster.largest_saved_state(), context.number(self.bytes_below)

@@ -37,9 +37,7 @@ _PARTLY = ", after a part of a write"
 class OutageStep(FaultStep):
     """A fault of whole servers."""
 
-    servers: Expression = value(
-        MAYBE_SERVERS, "Which servers. With `none` or an empty list, nothing happens."
-    )
+    servers: Expression = value(MAYBE_SERVERS, "Which servers.")
 
     def struck(self, context: Context) -> tuple[tuple[int, ...], str]:
         """Return the affected servers, as numbers and as names."""
@@ -50,7 +48,7 @@ class OutageStep(FaultStep):
 @step("down", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class DownStep(OutageStep):
-    """Crash servers. When the fault ends, restart them and connect them again."""
+    """Crash servers, then restart and reconnect them when the fault ends."""
 
     def make(self, context: Context) -> Fault | None:
         servers, names = self.struck(context)
@@ -63,8 +61,7 @@ class DownStep(OutageStep):
 @step("freeze", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class FreezeStep(OutageStep):
-    """Pause servers, as if their processes were stopped. The clocks of these servers continue to run. Messages to
-    these servers wait until the pause ends."""
+    """Pause servers' processes. Their clocks keep running, and their messages wait."""
 
     def make(self, context: Context) -> Fault | None:
         servers, names = self.struck(context)
@@ -77,9 +74,7 @@ class FreezeStep(OutageStep):
 @step("stall", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class StallStep(OutageStep):
-    """Pause the state machines of servers, so that they execute no committed commands. Raft itself keeps running, and
-    so do the RPC handlers of a key/value service. A restart does not end the pause.
-    """
+    """Pause servers' state machines, even across restarts. Raft and the service's RPC handlers keep running."""
 
     def make(self, context: Context) -> Fault | None:
         servers, names = self.struck(context)
@@ -92,9 +87,8 @@ class StallStep(OutageStep):
 @step("unreadable_snapshot", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class UnreadableSnapshotStep(OutageStep):
-    """Make `persister.read_snapshot()` raise OSError on servers that have saved a snapshot. A restart does not end the
-    fault. If a server crashes because of this error, it restarts when the fault ends. This has an effect only in
-    Python: the other persisters cannot report an error.
+    """Python only: make `persister.read_snapshot()` raise OSError on servers that have a snapshot, even across
+    restarts. A server that crashes as a result restarts when the fault ends.
     """
 
     def make(self, context: Context) -> Fault | None:
@@ -108,27 +102,24 @@ class UnreadableSnapshotStep(OutageStep):
 @step("disk_error", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class DiskErrorStep(OutageStep):
-    """Make servers fail to save their state: each failed save raises OSError, and nothing is saved. If a server crashes
-    because of this error, it restarts when the fault ends. If the Raft keeps its own files, a write fails or writes
-    only a part of its data, or a sync fails.
+    """Make saves raise OSError and persist nothing. A server that crashes as a result restarts when the fault ends. For
+    a Raft with its own files, a write or sync fails, or a write is partial.
     """
 
     nth: Expression | None = value(
         NUMBER,
-        "Only one save of each server fails: 3 means the third save after the fault has begun. "
-        "Without this field, `chance` decides which saves fail.",
+        "Fail only each server's `nth` save after the fault begins.",
         optional=True,
     )
     chance: Expression = value(
         CHANCE,
-        "The percentage of saves that fail. This field is used only if there is no `nth`.",
+        "The share of saves that fail, if there is no `nth`.",
         default="100%",
     )
     partial: Expression = value(
         TRUTH,
-        "With `true`, a failing write to a file first writes a part of its data, as on a disk that fills "
-        "up: the call returns a smaller count of bytes, and the attempt to write the rest raises OSError. "
-        "A save of the persister is still all or nothing.",
+        "Simulate a full disk: a file write is short, and writing the rest raises OSError. The persister stays "
+        "atomic.",
         default="false",
     )
 
@@ -163,19 +154,18 @@ class DiskErrorStep(OutageStep):
 @step("clock")
 @dataclass(frozen=True, kw_only=True)
 class SetClockWrong(OutageStep):
-    """Make the clocks of servers wrong: the time of day jumps, or clocks and timers run too fast or too slow."""
+    """Make the time of day jump, or make clocks and timers drift."""
 
     ahead: Expression | None = value(DURATION, "How far the time of day jumps forward.", optional=True)
     behind: Expression | None = value(DURATION, "How far the time of day jumps back.", optional=True)
     fast: Expression | None = value(
         CHANCE,
-        "How much faster the clocks and timers run. With 10%, they gain 100 ms in each second.",
+        "With 10%, clocks gain 100 ms per second.",
         optional=True,
     )
     slow: Expression | None = value(
         CHANCE,
-        "How much slower the clocks and timers run. With 10%, they lose 100 ms in each second. The value "
-        "must be below 100%.",
+        "With 10%, clocks lose 100 ms per second. Must be below 100%.",
         optional=True,
     )
 

@@ -26,7 +26,7 @@ from raftkit.suite.steps._fault_step import FaultStep
 @step("disconnect", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Disconnect(Step):
-    """Disconnect servers from the network, but let them run."""
+    """Disconnect servers from the network. They keep running."""
 
     servers: Expression = value(SERVERS, "Which servers.")
 
@@ -42,7 +42,7 @@ class Disconnect(Step):
 @step("connect", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Connect(Step):
-    """Connect servers to the network, so that they reach all other connected servers."""
+    """Reconnect servers to the network."""
 
     servers: Expression = value(SERVERS, "Which servers.")
 
@@ -58,37 +58,30 @@ class Connect(Step):
 @step("crash", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class Crash(FaultStep):
-    """Crash servers. They lose everything that they have not saved. With `when`, only one server crashes: the first
-    server that reaches a certain point in its work."""
+    """Crash servers. They lose all state that they have not persisted."""
 
     servers: Expression = value(
         MAYBE_SERVERS,
-        "Which servers. With `when`, only one of them crashes: the first server that reaches the "
-        "point that `when` names.",
+        "Which servers.",
     )
     when: str | None = declared(
         WordSpec(
-            doc="The point at which a server crashes. With `before_save`, it crashes when it begins to "
-            "save, so nothing is saved. With `after_save`, it crashes directly after a save. With "
-            "`after_snapshot`, it crashes directly after it has saved a new snapshot. With "
-            "`before_reply`, it crashes in a handler, after a save and before the reply. With "
-            "`during_apply`, it crashes while it applies an entry, before the service gets the "
-            "entry.",
+            doc="Crash only the first server that reaches this point. `after_snapshot` follows the save of a "
+            "new snapshot. `before_reply` is between a handler's save and its reply. `during_apply` is "
+            "before the service gets an entry.",
             words=tuple(WHENS),
         ),
         optional=True,
     )
     nth: Expression | None = value(
         NUMBER,
-        "This field needs `when`. With `nth: 3`, the crash happens the third time that a server "
-        "reaches the point. There is one count for all `servers` together. Default: 1.",
+        "With `when`: crash the `nth` time that any of the servers reaches the point. Default: 1.",
         optional=True,
     )
     for_: Expression | None = value(
         DURATION,
-        "How long the fault lasts. This field needs `when`. When the fault ends, the crashed server "
-        "restarts. If no server has crashed by then, this step does not crash any server. Without "
-        "`for`, the crashed server stays down.",
+        "With `when`: after this time, restart the crashed server, or cancel the crash. Default: the server "
+        "stays down.",
         optional=True,
     )
 
@@ -146,8 +139,8 @@ class Crash(FaultStep):
 @step("wipe", main="servers", traits=StepTrait.NEEDS_PERSISTER)
 @dataclass(frozen=True, kw_only=True)
 class Wipe(Step):
-    """Crash servers, and delete all that they have saved, so that `restart` starts them with an empty disk. In Raft,
-    that is safe only for a server that has never received a message. For other servers, use `replace_disk`.
+    """Crash servers, and erase their disks. This is safe only for a server that has never received a message; otherwise
+    use `replace_disk`.
     """
 
     servers: Expression = value(SERVERS, "Which servers. A server that is down keeps its data.")
@@ -163,11 +156,10 @@ class Wipe(Step):
 @step("restart", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Restart(Step):
-    """Restart servers with the data that they have saved, and connect them. If a server is still running, the step
-    crashes it first."""
+    """Restart servers from their persisted state. Running servers crash first."""
 
     servers: Expression = value(SERVERS, "Which servers.")
-    connect: Expression = value(TRUTH, "Whether to connect the servers.", default="true")
+    connect: Expression = value(TRUTH, "Also connect them.", default="true")
 
     def run(self, context: Context) -> None:
         """Start and connect one after the other, as the lab does."""
@@ -188,19 +180,19 @@ class Restart(Step):
 @step("network", main="condition")
 @dataclass(frozen=True, kw_only=True)
 class NetworkStep(Step):
-    """Change the settings of the network. Settings that you leave out stay the same."""
+    """Change network settings. Omitted settings stay the same."""
 
     condition: str | None = declared(
         WordSpec(
-            doc="A `reliable` network loses no messages. An `unreliable` network loses 10% of the "
-            "requests and 10% of the replies. It also delays requests by up to 26 ms.",
+            doc="An `unreliable` network loses 10% of requests and 10% of replies, and delays requests by up to "
+            "26 ms.",
             words=("reliable", "unreliable"),
         ),
         optional=True,
     )
     long_reordering: Expression | None = value(
         TRUTH,
-        "With `true`, two out of three replies are late. Their delay is between 200 and 2200 ms.",
+        "Delay two in three replies by 200 to 2200 ms.",
         optional=True,
     )
 
@@ -232,12 +224,10 @@ class NetworkStep(Step):
 @step("pick_server")
 @dataclass(frozen=True, kw_only=True)
 class PickServer(Step):
-    """Choose a server at random."""
+    """Pick a server at random."""
 
-    save: Saved = saves(ValueKind.SERVER, "Variable for the server.", required=True)
-    from_: Expression = value(
-        SERVERS, "The servers to choose from. If the list is empty, the variable gets `none`.", default="all"
-    )
+    save: Saved = saves(ValueKind.SERVER, "The server, or `none` if `from` is empty.", required=True)
+    from_: Expression = value(SERVERS, "The candidates.", default="all")
 
     def run(self, context: Context) -> None:
         servers = context.servers(self.from_)

@@ -18,8 +18,8 @@ class _Tasks(Step):
     """Steps that run in tasks of their own."""
 
     times: Expression = value(NUMBER, "How many tasks.")
-    as_: Saved | None = saves(ValueKind.NUMBER, "Variable for the number of the task, from 0.")
-    steps: tuple[Step, ...] = steps_field("The steps of each task. Each task has its own variables.")
+    as_: Saved | None = saves(ValueKind.NUMBER, "The task number, from 0.")
+    steps: tuple[Step, ...] = steps_field("The steps.")
 
     def check(self, scope: Scope) -> None:
         check_count(self.times, scope, MAX_TASKS)
@@ -45,7 +45,7 @@ class _Tasks(Step):
 @step("parallel", main="times", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Parallel(_Tasks):
-    """Run the same steps in several tasks at the same time, and wait until all tasks have ended."""
+    """Run the same steps in concurrent tasks, each with its own variables, and wait for them."""
 
     def run(self, context: Context) -> None:
         for task in self._spawn(context):
@@ -59,8 +59,7 @@ class Parallel(_Tasks):
 @step("background", main="times", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Background(_Tasks):
-    """Start the same steps in several tasks, and continue without waiting. The test ends only when these tasks
-    have ended."""
+    """Like `parallel`, but without waiting. The test ends only after these tasks."""
 
     def run(self, context: Context) -> None:
         """Start all tasks, and keep those that still run for a later wait."""
@@ -76,7 +75,7 @@ class Background(_Tasks):
 @step("wait_for_background")
 @dataclass(frozen=True, kw_only=True)
 class WaitForBackground(Step):
-    """Wait for the end of all tasks that `background` has started."""
+    """Wait for all tasks of `background`."""
 
     def run(self, context: Context) -> None:
         """Join one after the other."""

@@ -17,11 +17,10 @@ MAX_LIST = 100_000
 @step("let", main="variables")
 @dataclass(frozen=True, kw_only=True)
 class Let(Step):
-    """Set variables, in the order in which they are written. If a value is a range, the variable gets one random
-    value from that range."""
+    """Set variables, in order. A range gives one random value."""
 
     variables: tuple[tuple[Saved, Expression], ...] = declared(
-        AssignmentsSpec(doc="Each variable with its value.", want=VALUE)
+        AssignmentsSpec(doc="The variables.", want=VALUE)
     )
 
     def check(self, scope: Scope) -> None:
@@ -45,9 +44,9 @@ class Let(Step):
 @step("append")
 @dataclass(frozen=True, kw_only=True)
 class AppendStep(Step):
-    """Add a value to the end of a list. Steps that run at the same time can use the same list."""
+    """Append a value to a list. Concurrent tasks can share the list."""
 
-    to: Expression = value(LIST, "The variable with the list.")
+    to: Expression = value(LIST, "A variable that holds the list.")
     value: Expression = value(VALUE, "The value.")
 
     def check(self, scope: Scope) -> None:

@@ -19,31 +19,29 @@ MAX_KEYS = 10
 @step("start_workload", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class StartWorkload(Step):
-    """Start clients that use a replicated service. At the end of the test, the history of their requests and
-    replies must be linearizable."""
+    """Start clients of a replicated service. Their history must be linearizable at the end of the test."""
 
     model: str = declared(
         WordSpec(
-            doc="What each key holds. With `register`, a key holds a text, and the operations are get, "
-            "put, append and compare_and_set. With `list_append`, a key holds a list, and clients "
-            "append to this list.",
+            doc="With `register`, a key holds a string, and the operations are get, put, append and "
+            "compare_and_set. With `list_append`, clients append to a list.",
             default="register",
             words=tuple(MODELS),
         )
     )
     clients: Expression = value(
-        NUMBER, "How many clients, 1 to 20. Each client sends one request at a time.", default="3"
+        NUMBER, "How many clients, 1 to 20. Each sends one request at a time.", default="3"
     )
     keys: Expression = value(
         NUMBER,
-        "How many keys the clients use at the same time, 1 to 10. All clients use the same keys.",
+        "Shared keys in use at a time, 1 to 10.",
         default="3",
     )
 
     gets: str = declared(
         WordSpec(
-            doc="With `log`, a get is a command, like every other operation. With `read_index`, a client calls "
-            "`read_index()` of a server, waits until that server's service has applied the index, and reads there.",
+            doc="With `log`, a get is a command. With `read_index`, the client calls `read_index()`, and reads "
+            "once that server has applied the index.",
             default="log",
             words=("log", "read_index"),
         )
@@ -78,8 +76,7 @@ class StartWorkload(Step):
 @step("check_linearizable", traits=StepTrait.ONLY_FOR_RAFT)
 @dataclass(frozen=True, kw_only=True)
 class CheckLinearizable(Step):
-    """Stop the clients of `start_workload`, and check that the history of their requests and replies is
-    linearizable."""
+    """Stop the clients of `start_workload`, and check that their history is linearizable."""
 
     def run(self, context: Context) -> None:
         if not context.workload.has_begun:
