@@ -152,7 +152,7 @@ def test_a_failure_is_run_and_read_under_its_present_name(
     assert "REPEATED" in capsys.readouterr().out
 
     assert run_raftkit("shrink", "TestInitialElection3A", "--for", "100ms", "-j", "1").returncode == 0
-    assert "made from TestInitialElection3A" in Path("TestInitialElection3A-1.yaml").read_text()
+    assert "shrunk from TestInitialElection3A" in Path("TestInitialElection3A-1.yaml").read_text()
 
     done = run_raftkit("stress", "-k", "Election3A", "--impl", "skeleton", "--seeds", "1", "-j", "1")
     assert "\nTestInitialElection3A " in done.stdout

@@ -142,7 +142,7 @@ def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, opti
     (tmp_path / "raft.py").write_text(WRONG)
     command = [sys.executable, "-c", SHORT_WHOLE_TEST, "saved", *options]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-    assert (done.returncode, "are left out" in done.stdout, "no finding" in done.stdout) == (
+    assert (done.returncode, "were not checked further" in done.stdout, "no finding" in done.stdout) == (
         code,
         True,
         False,
