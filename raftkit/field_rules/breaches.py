@@ -82,8 +82,8 @@ class Breach(Enum):
         "truncate the log only at the first conflicting entry (same index, different term), append the missing "
         "entries, and persist")
     ENTRY_DELETED = LOGS, paper.KEPT_ENTRIES, (), "deleted an entry that it must keep", (
-        "requests can arrive late, so truncate the log only at an entry whose term conflicts. Acknowledge and commit "
-        "only up to the request's last entry")
+        "truncate the log only where terms conflict: requests can arrive late. Acknowledge and commit only up to the "
+        "request's last entry")
     WRONG_ENTRY = LOGS, paper.CONFLICT, (), "put a wrong entry into its log", ""
     REFUSALS_REPEAT = WASTE, paper.GO_BACK, (), "kept resending a refused request", remedies.GO_BACK
     USELESS_HINT = WASTE, paper.GO_BACK, (), "replied with a useless conflict index", (

@@ -166,7 +166,7 @@ def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
     assert told.lines() == [
         "warning: server 0 sends server 1 50 heartbeats a second (in 2 of 3 runs)",
         "  wanted  at most ten a second to each follower while nothing happens (the lab's",
-        "          page, 2A)",
+        "          instructions, 2A)",
         "  seen    100 append_entries without entries from t=0.576505s to t=2.585323s",
         "  try     let the leader's loop wait 100 ms or a little more between heartbeats",
         "these warnings fail a test only if you add --fail-on-warnings",

@@ -62,7 +62,7 @@ def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tu
     """Return the index of the first deleted entry that had to stay, and why it had to."""
     for index, term in old.lacking_in(new):
         if history.committed_term(index, change.position) == term:
-            return index, "That entry is committed"
+            return index, "The deleted entry is committed"
         if term != change.after.term and not _leads_throughout(history, change):
             continue
         if _has_later_leader(change):
@@ -71,7 +71,7 @@ def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tu
             return index, "A leader never deletes its own entries"
         # A late request ends earlier, but it cannot conflict with what the same leader has sent since.
         if new.term_at(index) is None:
-            return index, f"That entry is from the current leader, of term {term}"
+            return index, f"The deleted entry came from the current leader, in term {term}"
     return None
 
 

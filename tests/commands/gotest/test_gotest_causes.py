@@ -104,7 +104,7 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert line_at(lab, failure["where"]["suite"], failure["where"]["line"]).startswith("cfg.agree(104")
     assert done.stdout.count("apply error") == 1
     assert re.findall(r"(?m)^  (cause|code|try)  ", done.stdout)[-3:] == ["cause", "code", "try"]
-    assert failure["advice"].startswith("requests can arrive late, so truncate the log only")
+    assert failure["advice"].startswith("truncate the log only")
     assert any(not fact["is_background"] for fact in failure["fields"])
     place = f"replication.go:{failure['code']['line']}"
     assert place in said(lab, "why")[1]
