@@ -93,7 +93,7 @@ def test_without_a_copy_only_a_plain_fact_fails_a_test(tmp_path, monkeypatch):
 )
 def test_a_copy_confirms_a_missed_save(mutant, tmp_path):
     failure = run_with_fields(raft_of(mutant, tmp_path), "TestPersist12C").result.failure
-    assert failure.witness.startswith(f"a copy of S{failure.servers[0]}")
+    assert failure.witness.startswith(f"a clone of S{failure.servers[0]}")
 
 
 def overtaken_by_heartbeats(folder, *, saves_at_once):

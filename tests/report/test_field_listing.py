@@ -98,7 +98,7 @@ def test_a_busy_field_loses_its_earliest_changes_and_says_so(monkeypatch: pytest
     rare, busy = changes.histories
     assert (len(rare.changes), len(busy.changes), busy.changes[0].old) == (2, 8, "21")
     assert "22 earlier changes omitted" in field_lines(changes, "ticks")[-1]
-    assert "left out" not in "".join(field_lines(changes, "commitIndex"))
+    assert "omitted" not in "".join(field_lines(changes, "commitIndex"))
 
 
 def test_fields_over_the_limit_are_counted() -> None:

@@ -62,16 +62,16 @@ def stored():
 @pytest.mark.nightly
 def test_test_stress_and_why_say_the_same_with_any_number_of_jobs():
     code, text = failing("test", "-j", "1", "--json", "r.json")
-    assert (code, f"needs {EVEN}" in text, " setup " in text) == (1, True, False), text
+    assert (code, f"trigger {EVEN}" in text, " setup " in text) == (1, True, False), text
     (defect,) = json.loads(Path("r.json").read_text())["defects"]
     assert defect["needs"] == {"text": EVEN, "can_cost_points": False}
     assert json.loads((LAST / "run.json").read_text())["defects"] == [defect]
     (needs,) = stored()
     assert needs.enough == ("an even number of servers",)
-    assert f"needs {needs.text_with_evidence} setup servers: 4" in said("why")[1]
+    assert f"trigger {needs.text_with_evidence} setup servers: 4" in said("why")[1]
 
     code, text = failing("stress", "-j", "2")
-    assert (code, f"needs {EVEN}" in text, stored()) == (1, True, [needs]), text
+    assert (code, f"trigger {EVEN}" in text, stored()) == (1, True, [needs]), text
 
 
 @pytest.mark.parametrize(("part", "bound"), [("2A", ""), ("swarm", "0"), ("swarm", "many")])
@@ -120,7 +120,7 @@ def test_a_single_run_leaves_the_search_to_why_which_makes_it_once(monkeypatch):
     assert (code, "setup servers: 4" in text, stored()) == (1, True, []), text
     text = said("why")[1]
     (needs,) = stored()
-    assert (needs.text, text.endswith(f"needs {needs.text_with_evidence}")) == (EVEN, True)
+    assert (needs.text, text.endswith(f"trigger {needs.text_with_evidence}")) == (EVEN, True)
     assert list(LAST.glob(f"*/{OPEN_SEARCH_FILE}")) == []
 
 

@@ -204,7 +204,7 @@ def test_logs_shows_the_stored_trace_if_it_cannot_repeat_the_run(tmp_path: Path)
     shutil.copytree(tmp_path / ".raftkit/runs/last/TestFails-1", tmp_path / "moved")
     texts, notes = show_logs(tmp_path, "moved", "--log-level", "info")
     assert texts == ["warning"]
-    assert "has been moved" in notes
+    assert "was moved" in notes
 
     write_lab(tmp_path, f"{THREE_LINES}; log.info('new')")
     texts, notes = show_logs(tmp_path, "last", "--log-level", "info")

@@ -47,7 +47,10 @@ SHOWN = {
     ("v7", HARSH): ["index out of range", "S4 was held for 418 ms"],
     ("v8", APP): ["acknowledged index 1 without saving its log", "node.py"],
     ("v8", FINDING): ["term 7 has two leaders", "S6 read currentTerm and role at line 78"],
-    ("v8", PYTHON_PAUSE): ["term 2 has two leaders", "no more than partitions and a slow thread"],
+    ("v8", PYTHON_PAUSE): [
+        "term 2 has two leaders",
+        "partitions and a slow thread. This can cost you points",
+    ],
     ("v8", GOTEST): ["applied 12 at index 1, where 11 had been applied", "with a log that ends at index 0"],
     ("v9", "app/TestPersist12C-1"): ["acknowledged index 1 without saving its log", "node.py"],
     ("v9", FINDING): ["term 7 has two leaders", "S6 read currentTerm and role at line 78"],

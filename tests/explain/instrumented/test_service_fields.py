@@ -57,8 +57,8 @@ def test_a_large_table_pushes_out_neither_other_fields_nor_those_of_the_report()
     assert {"state", "seen[2]"} <= set(stored.names)
     assert "index 2:" in "".join(service_field_lines(stored, "state"))
     assert sum(len(each.idle) for each in stored.histories) == MOST_CHANGES
-    assert "".join(service_field_lines(stored, "state")).count("left out") == 2
-    assert "left out" not in "".join(service_field_lines(stored_after(3), "state"))
+    assert "".join(service_field_lines(stored, "state")).count("omitted") == 2
+    assert "omitted" not in "".join(service_field_lines(stored_after(3), "state"))
 
 
 def test_a_wrong_name_gets_each_table_once():

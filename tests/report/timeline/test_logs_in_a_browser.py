@@ -172,7 +172,7 @@ def test_a_picked_field_has_its_changes_on_the_lanes(open_page, tmp_path):
     page = open_page(tmp_path / "page.html")
     page.click("#zoom-all")
     page.select_option("#field", "commitIndex")
-    assert "7 earlier changes left out" in page.inner_text("#field-note")
+    assert "7 earlier changes omitted" in page.inner_text("#field-note")
 
     def on_the_band(ns: str) -> dict[str, float]:
         page.evaluate("new Promise(requestAnimationFrame)")
