@@ -1,7 +1,6 @@
 """The commands of the workflow for a student's repository do what its comments say."""
 
 import os
-import re
 import shlex
 import shutil
 import subprocess
@@ -17,9 +16,9 @@ from raftkit.worlds.go import cache
 
 ROOT = Path(__file__).parents[3]
 WORKFLOW = (ROOT / "docs/examples/test.yml").read_text()
-*_, RESTORE, DOWNLOAD, TEST, SAVE, UPLOAD = yaml.safe_load(WORKFLOW)["jobs"]["raft"]["steps"]
+*_, PYTHON_TEST, RESTORE, DOWNLOAD, TEST, SAVE, UPLOAD = yaml.safe_load(WORKFLOW)["jobs"]["raft"]["steps"]
 FOR_GO = shlex.split(TEST["run"])[1:]
-FOR_PYTHON = shlex.split(re.findall("use: raftkit (.*)", WORKFLOW)[0])
+FOR_PYTHON = shlex.split(PYTHON_TEST["run"].replace("2A 2B 2C 2D", "TestInitialElection2A"))[1:]
 RESULTS, JUNIT = UPLOAD["with"]["path"].split()
 
 needs_go = pytest.mark.skipif(not packaged_go(), reason="no Go toolchain here")
@@ -52,10 +51,22 @@ def test_the_workflow_fails_where_there_is_no_raft(tmp_path, command):
     assert "\n::error title=" in done.stderr
 
 
+def test_each_repository_gets_exactly_one_of_the_two_test_steps():
+    assert PYTHON_TEST["if"] == TEST["if"].replace("!=", "==") != TEST["if"]
+
+
+@pytest.mark.slow
+def test_the_workflow_passes_a_correct_python_raft(tmp_path):
+    shutil.copy(ROOT / "impls/reference/raft.py", tmp_path)
+    done = run_step(tmp_path, *FOR_PYTHON)
+    assert (done.returncode, done.stderr) == (0, "")
+    assert [list(case) for case in ElementTree.parse(tmp_path / JUNIT).iter("testcase")] == [[], []]
+
+
 @pytest.mark.nightly
 def test_the_workflow_fails_a_wrong_python_raft_and_keeps_its_timeline(tmp_path):
     shutil.copy(ROOT / "impls/skeleton/raft.py", tmp_path)
-    done = run_step(tmp_path, *FOR_PYTHON, "TestInitialElection2A")
+    done = run_step(tmp_path, *FOR_PYTHON)
     assert done.returncode == 1
     assert done.stderr.startswith("::error file=raft.py,line=")
     assert list((tmp_path / RESULTS).glob("*/report.html"))
