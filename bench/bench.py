@@ -225,7 +225,7 @@ TABLES: dict[str, tuple[str, Callable[[Path], Table]]] = {
 README_FIGURES = {
     "python-labs": rf"^\| `raftkit {LAB}`, ordinary \|.* ([\d.]+) \|$",
     "go-labs": rf"^\| `raftkit {LAB}` \|.* ([\d.]+) \|$",
-    "grading": r"\*\*(\d+) minutes\*\*",
+    "grading": r"^\| two Python submissions \| (\d+) \|",
 }
 """By the section that the README links to: the figure on the page."""
 

@@ -1,6 +1,6 @@
 """Photograph the timeline of the tutorial's failure, for the README and the tutorial: ``python docs/pictures/make.py``.
 
-Needs Chromium, Playwright and Go (``pip install -e '.[dev]'``).
+Needs Chromium and Playwright (``pip install -e '.[dev]'``).
 """
 
 import shutil
@@ -11,7 +11,7 @@ from pathlib import Path
 
 from playwright.sync_api import sync_playwright
 
-COMMANDS = ("raftkit new --tutorial .", "raftkit gotest TestConcurrentStarts2B --seed 316")
+COMMANDS = ("raftkit new --tutorial --python .", "raftkit test TestFigure82C --impl raft.py --seed 1")
 SIZE = {"width": 1400, "height": 900}
 
 

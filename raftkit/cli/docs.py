@@ -56,15 +56,13 @@ def _list_pages() -> None:
     """The reference has two columns, so that the list fits on one screen."""
     from raftkit.support.manual import titles
 
-    print_text("Guides")
+    print_text("Guides. To open a page, or the readme, run: raftkit docs PAGE")
     for name, title in titles("guides").items():
         print_text(f"  {name:<16}{title}")
-    for heading, folder in (("Reference", "reference"), ("About raftkit", ".")):
-        print_text(heading)
-        entries = list(titles(folder).items())
-        half = (len(entries) + 1) // 2
-        left = [f"  {name:<11}{title}" for name, title in entries[:half]]
-        right = [f"{name:<17}{title}" for name, title in entries[half:]]
-        for first, second in zip_longest(left, right, fillvalue=""):
-            print_text(f"{first:<38}{second}".rstrip())
-    print_text("Read a page with: raftkit docs PAGE (or readme). Start: raftkit docs tutorial")
+    print_text("Reference")
+    entries = sorted((titles("reference") | titles(".")).items())
+    half = (len(entries) + 1) // 2
+    left = [f"  {name:<12}{title}" for name, title in entries[:half]]
+    right = [f"{name:<17}{title}" for name, title in entries[half:]]
+    for first, second in zip_longest(left, right, fillvalue=""):
+        print_text(f"{first:<38}{second}".rstrip())

@@ -8,7 +8,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.commands.tutorial import write_tutorial_lab
+from raftkit.commands.tutorial import write_python_tutorial_lab, write_tutorial_lab
 from raftkit.report.screen.terminal import print_text
 
 _GO_SERVICE = (
@@ -23,6 +23,9 @@ def new(
     ],
     go: Annotated[
         bool, typer.Option("--go", help="Instead of a Python file, make a Go module with the lab's packages.")
+    ] = False,
+    python: Annotated[
+        bool, typer.Option("--python", help="Use Python. This is the default, except with --tutorial.")
     ] = False,
     adapter: Annotated[
         bool,
@@ -43,11 +46,14 @@ def new(
     tutorial: Annotated[
         bool,
         typer.Option(
-            "--tutorial", help="Make the lab for the tutorial: a complete Go lab with a flaky test."
+            "--tutorial",
+            help="Make the lab of a tutorial: a complete Raft with one bug. It is in Go unless you add --python.",
         ),
     ] = False,
 ) -> None:
     """Create a Raft skeleton for you to complete, or an adapter for an existing Raft."""
+    if python and go:
+        raise typer.BadParameter("it cannot be combined with --go", param_hint="--python")
     if kv and (go or adapter):
         raise typer.BadParameter(_GO_SERVICE if go else _SERVICE_ON_ADAPTER, param_hint="--kv")
     if tutorial and (kv or adapter):
@@ -65,6 +71,8 @@ def new(
     try:
         if kv:
             _copy_service(target)
+        elif tutorial and python:
+            write_python_tutorial_lab(folder)
         elif tutorial:
             write_tutorial_lab(folder)
         elif adapter:
@@ -76,10 +84,11 @@ def new(
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error.strerror}", param_hint="DIR") from None
     if tutorial:
-        print_text(f"made {folder}/, a Go lab with one bug")
+        language, page = ("Python", "tutorial") if python else ("Go", "go-tutorial")
+        print_text(f"made {folder}/, a {language} lab with one bug")
         print_text("next:")
         print_text(f"  cd {shlex.quote(str(folder))}")
-        print_text("  raftkit docs tutorial")
+        print_text(f"  raftkit docs {page}")
     else:
         _print_next_steps(folder, target, go=go, adapter=adapter, kv=kv)
 

@@ -1,11 +1,28 @@
-"""The lab of docs/guides/tutorial.md: raftkit's own Go lab, with one common bug planted in it."""
+"""The labs of the two tutorials: raftkit's own Rafts, each with one common bug planted in it."""
 
 import shutil
 from pathlib import Path
 
 from raftkit.support.paths import impls_dir
 
-_EDITS = (
+_PYTHON_EDITS = (
+    # The bug: a leader commits whatever a majority has, also an entry of an earlier term (Figure 8).
+    (
+        "        if index > self.commit_index and self.log.term_at(index) == self.current_term:\n",
+        "        if index > self.commit_index:\n",
+    ),
+    # The original docstring would give the fix away.
+    (
+        "commit what a majority has, if it is of our own term (Raft §5.4.2).\n\n"
+        "        Figure 8: an entry of an *earlier* term can be on a majority and yet be overwritten, by a server with a\n"
+        "        later last term, for which that majority would vote. It refuses such a server over an entry of our own.\n"
+        "        ",
+        "commit what a majority has.",
+    ),
+    # Reports quote this line, which is too long for a screen of 80 columns.
+    ("  # more than half of all servers have at least this much\n", "\n"),
+)
+_GO_EDITS = (
     # The bug: a follower truncates its log without comparing terms, so a late request deletes newer entries.
     ("for offset, entry := range args.Entries", "for offset := range args.Entries"),
     (
@@ -24,14 +41,24 @@ _EDITS = (
 )
 
 
+def write_python_tutorial_lab(folder: Path) -> None:
+    """Copy the reference Raft, and plant the bug of docs/guides/tutorial.md."""
+    folder.mkdir(parents=True, exist_ok=True)
+    shutil.copyfile(impls_dir() / "reference/raft.py", folder / "raft.py")
+    _edit(folder / "raft.py", _PYTHON_EDITS)
+
+
 def write_tutorial_lab(folder: Path) -> None:
-    """Copy the lab of 2022, with its tests but without its key/value service, and plant the bug."""
+    """Copy the lab of 2022 without its key/value service, and plant the bug of docs/guides/go-tutorial.md."""
     shutil.copytree(impls_dir() / "go/2022/src", folder / "src", ignore=shutil.ignore_patterns("kvraft"))
     # With the course's older line, a Go on PATH could be chosen for its timers, and other seeds would fail.
     (folder / "src/go.mod").write_text("module 6.824\n\ngo 1.23\n", "utf-8")
-    file = folder / "src/raft/replication.go"
+    _edit(folder / "src/raft/replication.go", _GO_EDITS)
+
+
+def _edit(file: Path, edits: tuple[tuple[str, str], ...]) -> None:
     text = file.read_text("utf-8")
-    for original, edited in _EDITS:
+    for original, edited in edits:
         assert text.count(original) == 1, original
         text = text.replace(original, edited)
     file.write_text(text, "utf-8")

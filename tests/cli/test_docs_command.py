@@ -25,7 +25,7 @@ def test_the_list_of_pages_fits_on_one_screen(capsys: pytest.CaptureFixture[str]
     lines = shown(capsys).splitlines()
     listed = re.findall(r"  ([a-z-]+)  +[A-Z]", "\n".join(lines))
     assert sorted(listed) == sorted(page.stem for page in ROOT.glob("docs/**/*.md"))
-    assert "readme" in lines[-1]
+    assert "readme" in lines[0]
     assert len(lines) < 24
     assert max(map(len, lines)) <= 80
 
@@ -40,7 +40,7 @@ def test_a_pipe_gets_the_markdown(capsys: pytest.CaptureFixture[str], name: str)
     ("name", "says"),
     [
         ("gradng", "no page 'gradng'\n  try: raftkit docs grading\n"),
-        ("../LICENSE", "try: one of readme, bench, "),
+        ("../LICENSE", "try: one of readme, apps, bench, "),
         ("go#edit", "no section 'edit'\n  try: raftkit docs go#editions\n"),
     ],
 )
@@ -106,7 +106,7 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
     ("old", "new"),
     [
         ("results#watched-runs", "results#instrumented-runs"),
-        ("docs/results.md#upgrade-raftkit", "install#upgrade-raftkit"),
+        ("docs/results.md#upgrade-raftkit", "upgrade"),
         ("go#findings", "findings"),
     ],
 )

@@ -33,10 +33,9 @@ def run(folder: Path, command: str, expected: int) -> str:
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """The folder of the README's reader, with a Raft, a class of one, and the two files that the README shows."""
+    """The folder of the README's reader, with a class of one, and the two files that the README shows."""
     (tmp_path / "submissions/student").mkdir(parents=True)
-    for name in ("my_raft.py", "submissions/student/raft.py"):
-        shutil.copy(ROOT / "impls/reference/raft.py", tmp_path / name)
+    shutil.copy(ROOT / "impls/reference/raft.py", tmp_path / "submissions/student")
     for name, text in zip(("rubric.yaml", "my.yaml"), blocks(README, "yaml"), strict=True):
         (tmp_path / name).write_text(text)
     return tmp_path
@@ -44,11 +43,10 @@ def folder(tmp_path: Path) -> Path:
 
 @pytest.mark.nightly
 def test_the_readme_quotes_what_its_commands_print(folder):
-    """The tutorial's test has the lab for the third example, that of gotest."""
-    *examples, last = COMMAND.findall("".join(blocks(README, "console")))
-    assert [command.split()[1] for command, _ in (*examples, last)] == ["test", "test", "logs", "gotest"]
+    examples = COMMAND.findall("".join(blocks(README, "console")))
+    assert [command.split()[1] for command, _ in examples] == ["new", "test", "test", "logs"]
     for command, quote in examples:
-        printed = run(folder, command, 0)
+        printed = run(folder, command, int("FAIL " in quote))
         assert is_quoted_from(quote, printed), printed
 
 
@@ -56,6 +54,7 @@ def test_the_readme_quotes_what_its_commands_print(folder):
 def test_the_readmes_stress_loop_and_grading_run(folder):
     """Both get less to do."""
     stress, grade = re.findall(r"^raftkit .*", "".join(blocks(README, "sh")), re.MULTILINE)
+    run(folder, "raftkit new --tutorial --python lab", 0)
     run(folder, stress.replace("2C", "TestPersist32C").replace("-n 10", "-n 4"), 0)
     assert "student" in run(folder, f"{grade} --dry-run", 0)
 

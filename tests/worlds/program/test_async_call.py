@@ -35,5 +35,6 @@ def test_a_task_awaits_the_reply_to_its_call(tmp_path):
 
 
 def test_the_examples_for_adapters_lie_in_installed_folders():
-    links = re.findall(r"\]\(\.\./\.\./([^)#]+)", (docs_dir() / "reference/library.md").read_text())
+    pages = [docs_dir() / "reference" / name for name in ("library.md", "go-adapters.md")]
+    links = re.findall(r"\]\(\.\./\.\./([^)#]+)", "".join(page.read_text() for page in pages))
     assert {link.partition("/")[0] for link in links} == {"impls"}
