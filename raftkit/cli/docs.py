@@ -62,7 +62,7 @@ def _list_pages() -> None:
     print_text("Reference")
     entries = sorted((titles("reference") | titles(".")).items())
     half = (len(entries) + 1) // 2
-    left = [f"  {name:<12}{title}" for name, title in entries[:half]]
+    left = [f"  {name:<13}{title}" for name, title in entries[:half]]
     right = [f"{name:<17}{title}" for name, title in entries[half:]]
     for first, second in zip_longest(left, right, fillvalue=""):
-        print_text(f"{first:<38}{second}".rstrip())
+        print_text(f"{first:<40}{second}".rstrip())
