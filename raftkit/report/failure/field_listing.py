@@ -72,7 +72,7 @@ def notes_on(stored: FieldChanges, histories: Sequence[FieldHistory]) -> list[st
         notes.append("Some commands that changed nothing are omitted and not counted.")
     if stored.is_of_service and stored.dropped_names:
         notes.append(
-            f"raftkit stores {format_count(MOST_SERVICE_PATHS)} paths. It dropped the "
+            f"raftkit stores {format_count(MOST_SERVICE_PATHS)} paths. It omitted the "
             f"{format_count(stored.dropped_names)} oldest paths in the largest tables."
         )
     if stored.cut_ns is not None:

@@ -144,7 +144,7 @@ def test_the_answer_comes_first(open_page, report):
     rows = page.locator(".told ol button")
     tops = [row.bounding_box()["y"] for row in rows.all()]
     assert len(set(tops)) == len(failure["explanation"]["key_lines"])
-    assert "← first violation" in rows.nth(1).inner_text()
+    assert "← it went wrong here" in rows.nth(1).inner_text()
     arrow = rows.nth(1).locator(".arrow").bounding_box()
     assert arrow["width"] > 30  # from one server's line to the next
     rows.nth(1).focus()
@@ -166,7 +166,7 @@ def test_what_a_copy_did_is_marked_and_not_the_vote_before(open_page, example, t
     write_report(example, result, tmp_path / "page.html")
     page = open_page(tmp_path / "page.html")
     (marked,) = page.locator(".told .wrong").all()
-    assert "tested on a clone of S1: S1 voted for S2 too ← first violation" in marked.inner_text()
+    assert "tested on a clone of S1: S1 voted for S2 too ← it went wrong here" in marked.inner_text()
     assert "tested on a clone of S1: S1 voted for S2 too" in page.inner_text(".story")
     assert selected(page) + 1 == explanation["cause_line"]
 
@@ -179,7 +179,7 @@ def test_a_step_that_is_no_event_has_its_own_row_and_time(open_page, example, tm
         example, FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}, tmp_path / "p.html"
     )
     (marked,) = open_page(tmp_path / "p.html").locator(".told .wrong").all()
-    assert "code running on S1 ← first violation" in marked.inner_text()
+    assert "code running on S1 ← it went wrong here" in marked.inner_text()
     assert "0.201007" in marked.inner_text().replace(" ", "").replace("\u202f", "")
 
 

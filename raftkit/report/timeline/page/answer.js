@@ -186,7 +186,7 @@ function copyStep({ result }, servers) {
 }
 
 function wrongHere() {
-  return el("strong", {}, "← first violation");
+  return el("strong", {}, "← it went wrong here");
 }
 
 /** Goes to an event in the logs and the timeline. @param {App} app @param {number} event @param {Arrow | undefined} arrow */
