@@ -63,5 +63,5 @@ def test_the_pages_commands_run(folder: Path, raftkit, command: str) -> None:
         1 if "until-fail" in command or "explore" in command else 0,
         "",
     ), done.stdout
-    for resuming in (line for line in commands() if "-o hunt" in command and "--resume" in line):
+    for resuming in (line for line in commands() if "-o results" in command and "--resume" in line):
         assert raftkit(*shlex.split(resuming.replace("-n 40", "-n 3"))[1:]).returncode == 0
