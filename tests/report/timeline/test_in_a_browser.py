@@ -231,7 +231,7 @@ def test_the_line_of_the_needed_pause_stands_clear_of_the_numbers(open_page, tmp
     write_report(trace, FAILED | {"failure": failure}, report := tmp_path / "page.html")
     page = open_page(report)
     texts = page.evaluate(TEXTS_OF_A_FRAME, [0, to_ms])
-    start, end = texts["held at raft.go:88"]
+    start, end = texts["paused at raft.go:88"]
     number_start, number_end = texts["1"]
     assert 5 < max(start - number_end, number_start - end) < 20  # the disc is 5 pixels wider than its digit
     assert end < page.evaluate("timeline.scene().layout.width")
@@ -548,7 +548,7 @@ def test_search(open_page, report):
     press(page, "Shift+Enter")
     assert page.inner_text("#hits") == "1 of 4"
     page.fill("#search", "no such word")
-    page.wait_for_selector("#hits:text-is('no hits')")
+    page.wait_for_selector("#hits:text-is('no results')")
     page.fill("#search", "</script>")
     press(page, "Enter")
     assert event_at(page) == "logged"
