@@ -102,5 +102,5 @@ def test_among_groups_the_lanes_of_the_failed_call_come_first(tmp_path: Path, op
     )
     page = open_page(tmp_path / "report.html")
     assert page.evaluate("() => [...timeline.scene().layout.laneY.keys()]") == [7, 4, 5, 2, 3, 6, 0, 1]
-    assert "C1's get(k) has not returned" in page.inner_text("#answer-body")
+    assert "C1's get(k) was called at t=0.000s and has not returned" in page.inner_text("#answer-body")
     assert page.locator(".told .wrong").count() == 0
