@@ -1,5 +1,5 @@
-# Grades what is pushed, by the course's rubric: feedback for a student. Copy to .github/workflows/grade.yml in the
-# repository that students start from, and put your names in place of those in capitals.
+# Gives a student feedback on each push, using the course's rubric. Copy this file to .github/workflows/grade.yml in
+# the students' starter repository. Replace COURSE/RAFTKIT with the repository that has raftkit and your rubric.yaml.
 name: grade
 on: [push, workflow_dispatch]
 permissions:
@@ -9,12 +9,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - name: what was handed in
+      - name: check out the submission
         uses: actions/checkout@v6
         with: {path: handed-in/raft}
-      # The job's own token opens no other private repository. If COURSE/RAFTKIT is private, save a token that can read
-      # it as a secret, and add `token: "${{ secrets.COURSE_TOKEN }}"` to `with`. Students can then use that token.
-      - name: the course's raftkit, with rubric.yaml
+      # If COURSE/RAFTKIT is private, the job needs a token that can read it. Store the token as a secret, and add
+      # `token: "${{ secrets.COURSE_TOKEN }}"` to `with`. Note that students can then use that token.
+      - name: check out raftkit and rubric.yaml
         uses: actions/checkout@v6
         with: {repository: COURSE/RAFTKIT, path: raftkit, ref: main}
       - uses: actions/setup-python@v6
@@ -22,12 +22,12 @@ jobs:
       - run: pip install ./raftkit
       - name: grade
         run: raftkit grade handed-in --rubric raftkit/rubric.yaml --out grades
-      - name: show what broke
+      - name: show the points
         if: always()
         run: cat grades/grades.csv >> "$GITHUB_STEP_SUMMARY"
-      - name: keep the report
+      - name: upload the report
         if: always()
         uses: actions/upload-artifact@v6
         with: {name: report, path: grades/students/}
-      - name: all points?
+      - name: fail unless all tests passed
         run: jq --exit-status '.tests | all(.status == "passed")' grades/students/raft/results.json

@@ -48,7 +48,7 @@ from raftkit.support.text import pluralize, sanitize_line, shorten
 BOOK_FILE = "grades.json"
 STARVED = "Starved"
 """The kind of an end that only the host can bring about."""
-OTHER_SEED = "the situation of the test never happened with one of the rubric's seeds, so another seed was used instead"
+OTHER_SEED = "a run never reached the situation that its test checks, so raftkit used another seed"
 SCHEMA_VERSION = 1
 MOST_NOT_USED = 10
 
@@ -330,7 +330,10 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         if not self.over_total_limit:
             return ""
         worst = max(self.over_total_limit, key=lambda each: each.lab_seconds - each.limit_seconds)
-        note = f"{worst.lab_seconds:.1f} s of {worst.limit_seconds:g} s with seed {worst.seed}, crossed in {worst.test}"
+        note = (
+            f"{worst.lab_seconds:.1f} s of {worst.limit_seconds:g} s with seed {worst.seed}, "
+            f"limit exceeded in {worst.test}"
+        )
         others = len({each.seed for each in self.over_total_limit}) - 1
         return f"{note}; {pluralize(others, 'more seed')}" if others else note
 
@@ -338,7 +341,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     def staff_warning(self) -> str:
         """Its suspicions in one line; empty if there are none."""
         found = "; ".join(map(str, self.suspicions))
-        advice = f"read the code of {self.student}, which may pass the course's tests without earning it"
+        advice = f"read the code of {self.student}, which may cheat on the course's tests"
         return found and sanitize_line(f"{advice}: {found}")
 
     @property
@@ -360,7 +363,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         if len(self.not_used) > MOST_NOT_USED:
             files += f" and {len(self.not_used) - MOST_NOT_USED} more"
         return (
-            files and f"These submitted files were not used, because the tester is the course's own: {files}"
+            files
+            and f"These submitted files were not used, because grading uses the course's own tester: {files}"
         )
 
     @property

@@ -39,7 +39,7 @@ OWN_BYTES = 256 << 20
 """Of memory, for raftkit beside the submission."""
 NOT_RUN = "No test was run, so the score is 0 for now. Submit again, or ask your course staff."
 TIME_IS_UP = (
-    "The time limit ended the grading after {done} of {total} runs.\n"
+    "Grading reached the time limit after {done} of {total} runs.\n"
     "The score has only the points of the finished tests. The other tests have no points yet, but this does not mean\n"
     "that they failed. Submit again, or ask your course staff."
 )

@@ -34,7 +34,7 @@ RAFT_DESIGNS = {
     "sound/stands_only_if_it_can_win.py": "a Raft with PreVote",
     "sound/has_a_thread_for_each_follower.py": "a Raft with a thread for each follower",
     "sound/sends_without_waiting.py": "a Raft that sends entries without waiting for replies",
-    "sound/takes_commands_in_batches.py": "a Raft that saves and sends commands in batches",
+    "sound/takes_commands_in_batches.py": "a Raft that persists and sends commands in batches",
 }
 """Below impls/. They differ in what a test can see: who leads, how many messages there are, and when they are sent."""
 SERVICE_DESIGNS = {
@@ -58,7 +58,7 @@ class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
     obstacle: str = ""
 
 
-UNFINISHED = Trial(obstacle="the grading has ended before that")
+UNFINISHED = Trial(obstacle="grading stopped too early")
 
 
 def designs_for(test: GradedTest) -> dict[str, str]:

@@ -55,7 +55,7 @@ def estimate_lines(
     saved = sum(one.can_claim for one in runnable) * claimable * (usual - claim - share * usual)
     yield (
         f"estimated time for {pluralize(len(runnable), 'submission')} on this machine, {jobs} at a time, "
-        "from a run of the reference Raft:"
+        "based on the reference Raft:"
     )
     yield f"  {_rounded(seconds / jobs):>8}   by default"
     if mode.isolate and rubric.suite_tests:

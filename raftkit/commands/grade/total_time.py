@@ -47,8 +47,8 @@ class Overrun:
         limit = f"{self.summary.limit_seconds:g} s"
         failure = Failure(
             kind=TOTAL_LIMIT,
-            summary=f"the tests reached their total limit of {limit} before this one had ended",
-            expected=f"the tests of a seed together take at most {limit} of virtual time",
+            summary=f"the tests reached their total limit of {limit} before this test ended",
+            expected=f"all tests with one seed together take at most {limit} of virtual time",
             observed=f"{self.summary.lab_seconds:.1f} s with seed {self.summary.seed}",
             advice="find the slowest tests: does it take too long to elect a leader, or to commit a command?",
         )

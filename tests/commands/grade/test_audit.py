@@ -107,7 +107,7 @@ def test_only_the_sample_of_an_honest_submission_is_repeated(folder: Path) -> No
     assert (pool.claims, len(pool.made), claims_of(ada)) == (8, 2, 6)
     assert (ada.points, ada.audit_difference, book.is_complete) == (40, "", True)
     page = (folder / "out/index.html").read_text()
-    assert "The grades count 6 runs of 8 as passed" in page
+    assert "For 6 runs of 8, the submission itself reported the pass" in page
     assert DIFFERENCES not in page
 
 
@@ -126,7 +126,7 @@ def test_one_other_verdict_repeats_all_claims(folder: Path, end: str) -> None:
     assert ada.points == graded(folder, FakePool(ends), out="usual").students[0].points
     assert claims_of(ada) == 0
     assert set(Counter(pool.made).values()) == {1}
-    assert "was claimed as passed, but the audit's verdict is" in ada.audit_difference
+    assert "was reported as passed by the submission, but the audit's verdict is" in ada.audit_difference
     assert DIFFERENCES in (folder / "out/index.html").read_text()
 
 
@@ -229,7 +229,7 @@ def test_the_manual_has_the_computed_odds(tmp_path: Path) -> None:
     guide = (Path(__file__).parents[3] / "docs/guides/teacher.md").read_text()
     rubric = rubric_of(tmp_path, guide.split("```yaml\n")[1].split("```")[0])
     for row in audit_summary(rubric, USUAL_SHARE).odds:
-        assert f"| {row.forged_runs} | {row.most_points:g} | {100 * row.least_chance:g} % |" in manual
+        assert f"| {row.forged_runs} | {row.most_points:g} | {100 * row.least_chance:g}% |" in manual
 
 
 def test_only_a_short_valid_answer_is_a_claim() -> None:

@@ -109,7 +109,7 @@ def test_when_the_time_is_up_at_once_there_are_results_all_the_same(root):
     hand_in(root, "impls/reference/raft.py")
     done = autograder(root, DEADLINE="1ms")
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "The time limit ended the grading after 0 of 2 runs" in results(root)["output"]
+    assert "Grading reached the time limit after 0 of 2 runs" in results(root)["output"]
     assert results(root)["score"] == 0
     assert not any("score" in test for test in results(root)["tests"])
 

@@ -44,7 +44,7 @@ def shipped(name: str) -> str:
 
 
 def warning(solution: str) -> str:
-    return f"the solution impls/{solution} that raftkit ships, or code very like it, was submitted by: a"
+    return f"raftkit's own solution impls/{solution}, or very similar code, was submitted by: a"
 
 
 def disguised(text: str) -> str:
@@ -150,10 +150,7 @@ def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
     hand_in_texts(tmp_path, {"a": shipped("reference/raft.py"), "b": "fine"})
     book = graded(tmp_path, FakePool())
     assert book.warnings == (warning("reference/raft.py"),)
-    assert (
-        "impls/reference/raft.py that raftkit ships, or code very like it"
-        in (tmp_path / "out/index.html").read_text()
-    )
+    assert "impls/reference/raft.py, or very similar code" in (tmp_path / "out/index.html").read_text()
     assert book.students[0].points == book.students[1].points == 40
 
 
@@ -162,11 +159,11 @@ def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
     [
         (GO, "raft/election.go", ""),
         (GO | {"raft/a.go": 'package raft\nimport "lab/logs"\n'}, "logs/log.go", ""),
-        (GO, "mr/worker.go", "the same implementation, beside other code that differs,"),
+        (GO, "mr/worker.go", "the same implementation (other files differ)"),
         (GO, "raft/notes.txt", "the same code"),
         ({"raft.py": "import log\n" + RAFT}, "log.py", ""),
         ({"raft/__init__.py": "from .node import *\n"}, "raft/node.py", ""),
-        ({"raft.py": RAFT}, "plot.py", "the same implementation, beside other code that differs,"),
+        ({"raft.py": RAFT}, "plot.py", "the same implementation (other files differ)"),
     ],
 )
 def test_all_files_are_compared(tmp_path: Path, same: Files, name: str, told: str) -> None:
@@ -297,7 +294,7 @@ def test_a_copy_cannot_hide_in_a_file_of_the_course(tmp_path: Path) -> None:
 def test_a_copy_behind_a_huge_comment_is_a_question(tmp_path: Path, size: int) -> None:
     prepared = laid_out(tmp_path, a=lab(functions(1)), b=lab([f"// {'x' * size}\n", *functions(1)]))
     assert list(map(str, same_code(prepared))) == [
-        "more than 1 MiB of code, which is too much to compare with that of others, was submitted by: b"
+        "more than 1 MiB of code, which is too much to check for plagiarism, was submitted by: b"
     ]
 
 

@@ -43,7 +43,7 @@ def test_a_part_names_tests_of_the_handout(parts, tests, tmp_path):
         ("{2A: {points: 1, lab: kvraft}}", "has no part or test `2A` in kvraft"),
         ("{2A: {points: 1, lab: shardkv}}", "shardkv"),
         ("{2A: {points: 1, tests_from: nowhere}}", "nowhere has no Go lab with tests"),
-        ("{2A: 1, 2B: {points: 1, tests_from: handout/src}}", "one folder with tests"),
+        ("{2A: 1, 2B: {points: 1, tests_from: handout/src}}", "one folder of tests"),
         ("{2A: {points: 1, tests_from: raftkit, lab: raft}}", "`lab` needs the course's tests"),
         ("{2A: {points: 1, tests_from: handout, suite: a.yaml}}", "not from both"),
         ("{2A: 1, raft: 1}", "TestEasy2A is already in part `2A`"),

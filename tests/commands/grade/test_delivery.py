@@ -216,7 +216,7 @@ def test_who_handed_in_twice_has_no_grade_until_somebody_says_which_counts(
     folder = write(tmp_path / "in", {"alice/raft.py": RAFT, "ALICE.py": RAFT, "bob.py": RAFT})
     alice, bob = laid_out(read_delivery(folder, stack), tmp_path / "out")
     assert (alice.refused, bob.refused) == (
-        "2 submissions, and it is not known which one counts: ALICE.py, alice",
+        "2 submissions, and raftkit cannot tell which one counts: ALICE.py, alice",
         "",
     )
 

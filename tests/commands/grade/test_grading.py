@@ -161,7 +161,7 @@ def test_a_run_in_which_nothing_happened_is_repeated_with_another_seed(folder: P
     failed = alice.tests[0].first_failure
     assert failed is not None
     assert failed.failure is not None
-    assert "2 × the situation of the test never happened with one" in "\n".join(
+    assert "2 times, a run never reached the situation that its test" in "\n".join(
         text for text, _ in class_lines(book)
     )
     again = FakePool(ends)
@@ -289,7 +289,10 @@ def test_another_python_runs_all_again_and_the_first_finds_its_runs(
     assert not pool.made
 
 
-MINE = "part: mine\ntests:\n  TestOne: {servers: 3, steps: [check_one_leader]}\n  TestTwo: {servers: 3, steps: [check_one_leader]}\n"
+MINE = (
+    "part: mine\ntests:\n  TestOne: {servers: 3, steps: [check_one_leader]}\n  TestTwo: "
+    "{servers: 3, steps: [check_one_leader]}\n"
+)
 
 
 def test_a_changed_suite_costs_only_the_runs_that_it_changes(folder: Path) -> None:
@@ -344,5 +347,5 @@ def test_a_folder_that_holds_a_grading_is_not_overwritten(folder: Path) -> None:
     graded(folder, FakePool(ENDS))
     with pytest.raises(GradeError, match="--resume"):
         graded(folder, FakePool())
-    with pytest.raises(GradeError, match="has no grading to continue"):
+    with pytest.raises(GradeError, match="has no grading run to continue"):
         graded(folder, FakePool(), out="elsewhere", resume=True)

@@ -233,7 +233,7 @@ def test_a_joined_line_is_about_the_work_that_the_assistant_has_seen(course, cap
     decide("a: {points: 1}", folder=MINE)
     course.grade({"a/raft.py": GOOD})
     assert course.grade(join=(MINE,)) == course.grade() == ["changed a"]
-    assert "grades/joined/mine/decisions.yaml count" in capsys.readouterr().out
+    assert "also using the decisions in grades/joined/mine/decisions.yaml" in capsys.readouterr().out
 
 
 def test_a_join_repeats_no_run_of_a_further_raft(course):

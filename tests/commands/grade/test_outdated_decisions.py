@@ -65,7 +65,7 @@ def test_a_line_without_a_stamp_still_counts_but_is_asked_about_after_each_chang
         teacher.course.work["11"] = Work(version=version)
         assert teacher.topics() == teacher.topics() == ["changed"]
         assert (
-            "`minus: 25%` no longer holds, delete it in decisions.yaml, line 1" in teacher.questions[0].text
+            "`minus: 25%` no longer applies, delete it in decisions.yaml, line 1" in teacher.questions[0].text
         )
         teacher.paste(-1)
         assert (teacher.topics(), upload()["11"]) == ([], 30)

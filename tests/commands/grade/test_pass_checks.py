@@ -86,7 +86,7 @@ def test_a_check_that_was_not_made_is_no_suspicion_and_is_tried_again(tmp_path):
     book = graded(tmp_path, CheckingPool(unjudged="the disk is full"))
     assert (
         book.warnings,
-        "its messages were not checked" in str(list(brief_lines(book.to_decide, None))),
+        "the submission's messages were not checked" in str(list(brief_lines(book.to_decide, None))),
     ) == (
         (),
         True,
@@ -137,5 +137,5 @@ def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path)
         honest, shares = graded(tmp_path, pool, isolation="sealed").students
     assert (honest.points, honest.suspicions, honest.messages_not_checked) == (2, (), "")
     (suspicion,) = shares.suspicions
-    assert (shares.points, "no message had brought it" in suspicion.what) == (2, True)
+    assert (shares.points, "had not received that command" in suspicion.what) == (2, True)
     assert (suspicion.file, "ApplyMsg{CommandValid: true" in suspicion.code) == ("raft/raft.go", True)

@@ -38,5 +38,5 @@ def test_there_is_nothing_to_resume_before_the_solution_is_checked(tmp_path, mon
     monkeypatch.chdir(tmp_path)
     options = ["--rubric", "rubric.yaml", "-o", "grades", "--trust", "-j1", "--resume"]
     done = CliRunner().invoke(app, ["grade", "class", *options])
-    assert "has no grading to continue" in str(done.exception)
+    assert "has no grading run to continue" in str(done.exception)
     assert not (tmp_path / "grades/solution").exists()

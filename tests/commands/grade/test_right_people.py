@@ -203,7 +203,7 @@ def test_the_roster_decides_which_number_of_a_canvas_file_is_the_persons(
 ) -> None:
     assert course.grade((file, "team_1_1002_556_raft.py"), TEAMS) == 0
     assert course.cells("canvas.csv", "ID")[-2:] == [("1001",), ("1002",)]
-    assert "was taken for" not in capsys.readouterr().out
+    assert "was matched to" not in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
@@ -214,5 +214,5 @@ def test_a_canvas_file_that_fits_several_numbers_is_named(
 ) -> None:
     course.grade(("team_1_1001_555_raft.py", "roerick_LATE_1002_556_raft.py"), roster)
     assert re.search(
-        f"team_1_1001_555_raft.py was taken for 1, not 1001; .*{advice}\n", capsys.readouterr().out
+        f"team_1_1001_555_raft.py was matched to 1, not 1001; .*{advice}\n", capsys.readouterr().out
     )

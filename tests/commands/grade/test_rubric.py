@@ -83,7 +83,7 @@ def test_thresholds_earn_the_share_of_the_highest_that_is_reached(read, passed, 
     """90 % earn a half here, and no less than all earns all."""
     (test, *_) = read(SMALLEST + "points_for: {90%: 50%, 100%: 100%}\n").tests
     assert test.points_for.share(passed, judged) == share
-    assert str(test.points_for) == "50 % if 90 % of the runs pass, 100 % if 100 % of the runs pass"
+    assert str(test.points_for) == "50% if 90% of the runs pass, 100% if 100% of the runs pass"
 
 
 def test_the_pass_rate_is_exact() -> None:
@@ -100,7 +100,7 @@ WRONG = [
     pytest.param("title: t\nseeds: 0\nparts: {2A: 1}\n", "2:8: 0 seeds", id="no-seeds"),
     pytest.param("title: t\nseeds: 7654321\nparts: {2A: 1}\n", "2:8: 7654321 seeds", id="many-seeds"),
     pytest.param("title: t\nseeds: 9..5\nparts: {2A: 1}\n", "2:8: '9..5' is in the wrong order", id="backwards"),
-    pytest.param(SMALLEST + "points_for: {100%: 50%, 90%: 100%}\n", "4:25: write the thresholds from low to high", id="falling"),
+    pytest.param(SMALLEST + "points_for: {100%: 50%, 90%: 100%}\n", "4:25: " "write the thresholds " "from low to high", id="falling"),
     pytest.param(SMALLEST + "points_for: {0%: 50%}\n", "4:14: a threshold of 0%", id="for-nothing"),
     pytest.param(SMALLEST + "points_for: luck\n", "4:13: expected `rate` or `all`", id="unknown-rule"),
     pytest.param(SMALLEST + "students_see: everything\n", "4:15: expected `all` or `verdict`", id="unknown-view"),
@@ -120,10 +120,10 @@ WRONG = [
         id="nothing-left",
     ),
     pytest.param(
-        "title: t\nseeds: 1\nparts: {2A: 1, TestReElection2A: 1}\n", "3:16: TestReElection2A is already in part `2A`", id="twice"
+        "title: t\nseeds: 1\nparts: {2A: " "1, TestReElection2A: 1}\n", "3:16: " "TestReElection2A is already in part `2A`", id="twice"
     ),
     pytest.param(
-        "title: t\nseeds: 1\nparts: {a: {points: 1, suite: gone.yaml}}\n", "3:31: there is no suite gone.yaml", id="gone"
+        "title: t\nseeds: 1\nparts: {a: " "{points: 1, suite: gone.yaml}}\n", "3:31: " "there is no suite gone.yaml", id="gone"
     ),
     pytest.param("", "1:1: the file is empty", id="empty"),
 ]  # fmt: skip

@@ -17,7 +17,7 @@ from raftkit.suite import suites_dir
 
 RUBRIC = "seeds: 1\nparts: {own: {suite: own.yaml, points: 10}}\n"
 SUITE = "part: own\ntests:\n  TestWaits: {title: waits, servers: 3, steps: [{sleep: 1s}]}\n"
-KEPT = "continues with schedule 3"
+KEPT = "continues with simulator version 3"
 
 
 class Course(FakePool):
@@ -84,7 +84,7 @@ def test_another_schedule_in_the_rubric_repeats_all_runs(course):
     """Also on the way back, because the traces of the first runs are gone."""
     course.grade_as_release_1_1()
     assert course.grade("--resume", rubric="schedule: 4") == {"ada": 4, "bob": 4}
-    assert "changes the schedule from 3 to 4" in course.told
+    assert "changes the simulator version from 3 to 4" in course.told
     assert course.grade("--resume", rubric="schedule: 3") == {"ada": 3, "bob": 3}
 
 
@@ -93,7 +93,7 @@ def test_joined_gradings_get_the_oldest_schedule(course):
     course.grade("--share", "2/2", out="theirs")
     assert course.grade("--join", "theirs", "--join", "mine") == {"bob": 3}
     assert KEPT in course.told
-    assert f"1 run made with schedule {SCHEDULE} must be repeated" in course.told
+    assert f"1 run made with simulator version {SCHEDULE} must be repeated" in course.told
 
 
 @pytest.mark.parametrize(("schedule", "repeated"), [(3, set()), (4, {"ada", "bob"})])

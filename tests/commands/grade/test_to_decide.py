@@ -151,7 +151,7 @@ def test_the_offered_choices_empty_the_list(pool, capsys, system, first, second)
         assert question.text in screen
         for text in (question.text, question.if_undecided, *(each.lines[0] for each in question.choices)):
             assert (text in offered, text in page) == (True, True), text
-    assert offered.count("is this student's") == 2
+    assert offered.count("belongs to this student") == 2
     assert "ContractError" not in screen + offered + page
     assert table_row("Broken")[-2] == "–"  # tests failed
     pool.made, pool.compared = [], []
@@ -223,7 +223,7 @@ def test_a_question_cites_the_line_that_a_taken_choice_has_afterwards():
 def test_the_preview_counts_what_cannot_be_loaded(tmp_path, capsys):
     hand_in_texts(tmp_path, {"a": "if x", "b": "import not_there", "c": CLASS["Copier"][0]})
     run(["grade", "submissions", "--rubric", "rubric.yaml", "-o", "grades", "--dry-run"])
-    assert "no grade (2), copies (1)" in capsys.readouterr().out
+    assert "no grade (2), possible plagiarism (1)" in capsys.readouterr().out
 
 
 @pytest.mark.slow
@@ -244,6 +244,28 @@ def test_dates_without_a_deadline_are_asked_about():
     grade()
     (question,) = (each for each in read_gradebook(OUT).to_decide if each.topic == "deadline")
     assert question.choices[0].lines[0].startswith("deadline:")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("system", "rubric", "stamp"),
+    [
+        ("Moodle", RUBRIC, "gcfq"),
+        ("Sakai", f"{RUBRIC}late: 10%\n", "hspj"),
+        ("Moodle", RUBRIC.replace("deadline: 2026-09-04 23:59", "late: 10%"), "dhsr"),
+    ],
+    ids=["no deduction", "no time zone", "no deadline"],
+)
+def test_decisions_of_1_6_0_about_the_late_policy_still_match(system, rubric, stamp):
+    """Their stamps are digests of sentences that the screen has since reworded."""
+    download(system, rubric)
+    if system == "Sakai":
+        with zipfile.ZipFile("download.zip", "w") as archive:
+            archive.writestr("Good(good)/Submission attachment(s)/raft.py", CLASS["Good"][0])
+            archive.writestr("Good(good)/timestamp.txt", "20260904120000000")
+    grade()
+    (question,) = (each for each in read_gradebook(OUT).to_decide if each.topic == "deadline")
+    assert question.choices[-1].lines == (f"whole class: {{checked: deadline, about: {stamp}}}",)
 
 
 def test_a_choice_among_versions_can_be_taken():

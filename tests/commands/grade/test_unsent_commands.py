@@ -51,12 +51,15 @@ OPERATION = {"Key": "k7", "Value": "", "Id": 5}
     ],
 )
 def test_a_command_without_a_message_is_found(run):
-    assert read(*run).first == "server 1 applied the command at index 1, although no message had brought it"
+    assert (
+        read(*run).first
+        == "server 1 applied the command at index 1, although it had not received that command"
+    )
 
 
 def test_a_server_that_has_saved_nothing_knows_nothing_after_a_crash():
     found = read(start(), send(ENTRIES), make(3, 1), take(server=3)).first
-    assert found.endswith("since it restarted with nothing saved")
+    assert found.endswith("since it restarted with no persisted state")
 
 
 @pytest.mark.parametrize(

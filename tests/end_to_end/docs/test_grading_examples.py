@@ -12,7 +12,10 @@ from raftkit_command import run_raftkit
 from raftkit.worlds.sandbox import Level, isolation_here
 
 ROOT = Path(__file__).parents[3]
-SMALL = "title: small\nseeds: 1\nparts: {TestInitialElection2A: 10, TestBasicAgree2B: {points: 5, students_see: nothing}}\n"
+SMALL = (
+    "title: small\nseeds: 1\nparts: {TestInitialElection2A: 10, "
+    "TestBasicAgree2B: {points: 5, students_see: nothing}}\n"
+)
 
 
 @pytest.fixture(scope="module")
@@ -42,7 +45,7 @@ def test_its_command_grades_what_was_checked_out(steps, tmp_path):
     (command,) = [step["run"] for step in steps if step.get("run", "").startswith("raftkit grade")]
     done = run_raftkit(*shlex.split(command)[1:], cwd=tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
-    (summary,) = [step["run"] for step in steps if step.get("name") == "show what broke"]
+    (summary,) = [step["run"] for step in steps if step.get("name") == "show the points"]
     assert (tmp_path / shlex.split(summary)[1]).read_text().startswith("student,")
     (artifact,) = [step["with"]["path"] for step in steps if "upload-artifact" in step.get("uses", "")]
     assert list((tmp_path / artifact).glob("*/report.html"))

@@ -138,6 +138,6 @@ def test_a_grading_goes_on_with_its_audit(lab: Path, raftkit: Command) -> None:
         "1",
         "--resume",
     )
-    assert "the audit found no difference" in told
+    assert "the audit confirmed all sampled passes" in told
     assert json.loads((lab / "grades/grades.json").read_text())["is_complete"]
     assert (lab / "grades/grades.csv").read_text() == (lab / "whole/grades.csv").read_text()

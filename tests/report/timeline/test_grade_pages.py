@@ -70,7 +70,7 @@ def test_a_failure_is_told_once_for_all_tests_that_it_broke(tmp_path):
     page = page_of(broken(tmp_path), tmp_path)
     assert page.text.count("LeaderCompletenessViolated: the leader of term 2 lacks the committed entry") == 1
     assert "TestPersist12C 1 run These runs" in page.text  # only that one was examined
-    assert "may be another one: TestPersist12C (1 run), TestFigure82C (2 runs)." in page.text
+    assert "may differ: TestPersist12C (1 run), TestFigure82C (2 runs)." in page.text
     for label in (
         "where 2C.yaml:",
         "expected 11 at index 1",
@@ -103,8 +103,8 @@ def test_the_same_kind_of_failure_is_unfolded_once(tmp_path):
     text = page_of(student("Gus", "gus", *tests), tmp_path).text
     assert text.count("got none") == 2
     first, second = text.split("got none")[1:]
-    assert "The same as above" not in first
-    assert second.startswith(" TestFigure82C 1 run The same as above, at another place")
+    assert "The same defect as above" not in first
+    assert second.startswith(" TestFigure82C 1 run The same defect as above, at another place in the code")
 
 
 def test_another_complaint_of_the_same_kind_is_not_folded(tmp_path):
@@ -118,7 +118,7 @@ def test_another_complaint_of_the_same_kind_is_not_folded(tmp_path):
     ]
     text = page_of(student("Gus", "gus", *tests), tmp_path).text
     assert all(complaint in text for complaint in complaints.values())
-    assert "The same as above" not in text
+    assert "The same defect as above" not in text
 
 
 @pytest.mark.parametrize("files", [(), ("tester1/say.go",)])
@@ -140,7 +140,7 @@ def test_points_add_up_before_the_eyes_of_the_student(tmp_path):
     assert "25 of 60 points" in text
     assert "2C 5 of 30 points" in text
     assert re.search(r"TestPersist12C about persist12c ✗ failed 1 of 3 runs passed 5 of 15", text)
-    assert "hidden test 1 ✗ not all points 0 of 10" in text
+    assert "hidden test 1 ✗ lost points 0 of 10" in text
 
 
 @pytest.mark.slow
@@ -169,7 +169,7 @@ def test_what_could_not_be_judged_is_not_charged(tmp_path):
     """The student hears so, and the sum says how much is sure."""
     text = page_of(unjudged(), tmp_path).text
     assert "20 of 50 points so far" in text  # the hidden part is not counted
-    assert "1 of your tests could not be judged" in text
+    assert "1 of your tests could not be graded" in text
     assert "you have not lost any" in text
     assert "TestPersist12C, seed 1: the disk is full" in text
     text = page_of(unreadable(), tmp_path).text
@@ -214,7 +214,7 @@ def test_the_grader_sees_first_what_needs_a_look(tmp_path):
     """Who could not be judged and why, then what could not be run."""
     write_class_page(whole_class(tmp_path), tmp_path)
     text = read(tmp_path / "index.html").text
-    assert "Cleo : 1 test could not be judged" in text
+    assert "Cleo : 1 test without a verdict" in text
     assert "TestPersist12C: 1 run of 1, the disk is full" in text
     assert "Eve : eve.zip: permission denied" in text
     assert "Dan : the submission has no implementation" in text
@@ -276,7 +276,7 @@ def test_who_has_points_by_hand_needs_no_decision(tmp_path):
     waiting = student("Dan", "dan", graded("TestA", "2A", None, 20.0, ()), refused="nothing was submitted")
     decided = msgspec.structs.replace(waiting, key="dan2", points=5.0, decision="5 points set by hand")
     write_class_page(book(good(), waiting, decided), tmp_path)
-    assert "1 question to decide" in read(tmp_path / "index.html").text
+    assert "1 case to decide" in read(tmp_path / "index.html").text
     for grade, shown in ((waiting, "–"), (decided, "5")):
         assert f"Dan {shown} of 60 points Your submission could not be run" in page_of(grade, tmp_path).text
 
@@ -310,6 +310,6 @@ def test_a_report_begins_with_what_where_and_what_to_do_and_no_page_with_raw_val
     text = page_of(grade, tmp_path).text
     labels = re.findall("<dt>(.*?)</dt>", (tmp_path / "students/ben/report.html").read_text())
     assert labels[:4] == ["observed", "where", "try", "repeat"]
-    assert text.index("no order of the operations") < text.index("skip it") < text.index("x 0 1 y")
+    assert text.index("a result that is not linearizable") < text.index("skip it") < text.index("x 0 1 y")
     write_class_page(book(grade), tmp_path)
     assert not re.search("NotLinearizable|x 0 1 y", read(tmp_path / "index.html").text)

@@ -94,6 +94,24 @@ def test_a_laptop_shows_the_grades_and_their_causes_above_the_questions(open_pag
 
 
 @pytest.mark.nightly
+def test_a_name_is_broken_only_if_it_is_too_long_for_any_column(open_page, tmp_path):
+    def lines_and_page_width(name):
+        write_class_page(book(msgspec.structs.replace(good(), student=name), broken(tmp_path)), tmp_path)
+        page = open_page(tmp_path / "index.html", ready=READY, viewport={"width": 1280, "height": 720})
+        cell = page.locator("#students ~ .scroll tbody th", has_text=name)
+        assert cell.evaluate("cell => cell.scrollWidth <= cell.clientWidth")
+        lines = cell.locator("bdi").evaluate(
+            "name => { const text = new Range(); text.selectNodeContents(name); return text.getClientRects().length }"
+        )
+        return lines, page.evaluate("document.documentElement.scrollWidth")
+
+    assert lines_and_page_width("Mohammadzadehm") == (1, 1280)
+    lines, width = lines_and_page_width("W" * 100)
+    assert lines > 1
+    assert width == 1280
+
+
+@pytest.mark.nightly
 def test_a_report_begins_with_its_failures(open_page, tmp_path):
     """Notes about files come last, and hidden files are not listed."""
     files = {".gitignore": "a" * 64, "raft.py": "b" * 64}

@@ -52,7 +52,7 @@ def test_a_run_that_was_not_examined_inherits_no_cause(tmp_path: Path) -> None:
     (problem,) = student_problems(bob)
     assert (problem.tests, problem.unexamined_tests) == ({"TestPersist12C": 1}, {"TestPersist22C": 1})
     write_student_page(bob, "Lab 2", tmp_path)
-    assert "were not examined" in (tmp_path / "students/bob/report.html").read_text()
+    assert "did not analyze them" in (tmp_path / "students/bob/report.html").read_text()
 
 
 def test_the_class_page_gives_a_cause_only_for_the_test_that_has_shown_it(tmp_path: Path) -> None:

@@ -80,9 +80,9 @@ def lay_out(
     data = _own_data(package, handout.labs.get("raft", package.name), is_module=is_module)
     write_files(files | data, target)
     notes = [
-        _note("replaced by the course's", own.replaced),
+        _note("replaced by the course's files", own.replaced),
         _note("not used in the course's tests", own.left_out),
-        _note("kept from those files", own.for_persister),
+        _note("your additions to these files were kept", own.for_persister),
         _note("a crash resets these added fields of the Persister", own.reset_fields),
     ]
     suspicions = _suspicions(own, target, labs, isolate) if prepared.implementation.endswith(".go") else ()

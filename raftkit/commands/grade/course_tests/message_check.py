@@ -87,7 +87,7 @@ def check_messages(
     if raft is None or not has_make(raft.path.parent):
         return MessageCheck()
     if any(f") {name}(" in package_code(raft.path.parent) for name in ("GobEncode", "MarshalBinary")):
-        return MessageCheck(obstacle="its Raft encodes messages in its own way")
+        return MessageCheck(obstacle="the Raft uses a custom encoding for its messages")
 
     def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
         put_taps(seen, survey, files, raft, records=False)
@@ -100,7 +100,9 @@ def check_messages(
         program = GoTestProgram(built, Clock.VIRTUAL, task.limits, mode.isolate, hidden, recorded_servers="")
         return _repeat(program, runs, should_stop)
     except ContractError:
-        return MessageCheck(obstacle="it does not compile with the code that raftkit adds to record messages")
+        return MessageCheck(
+            obstacle="the lab does not compile with the code that raftkit adds to record messages"
+        )
     except MachineFault as fault:
         return MessageCheck(obstacle=fault.message)
     finally:

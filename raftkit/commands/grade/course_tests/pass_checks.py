@@ -12,7 +12,7 @@ from raftkit.commands.grade.gradebook import StudentGrade, Suspicion
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.support.files import AtomicFile
 
-NOT_YET = "the grading has ended before this check"
+NOT_YET = "grading stopped before this check"
 
 
 class _SavedCheck(msgspec.Struct, frozen=True):

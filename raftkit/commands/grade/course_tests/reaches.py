@@ -24,7 +24,7 @@ Reach = tuple[int, str]
 """An offset in a file, and what stands there."""
 
 _OURS = "raftkit's additions to Go"
-_WHICH_TEST = "a look at the command line, which names the running test,"
+_WHICH_TEST = "a read of the command line, which names the running test,"
 _CAN_READ = frozenset({"os/exec", "syscall", "text/template", "html/template", "net/http", "go/parser"})
 """Packages that a lab has no use for, and by which it can read a file."""
 _READS = frozenset(
@@ -60,7 +60,7 @@ def reaches_in(name: str, file: GoFile, *, has_test_data: bool) -> list[Suspicio
         *_in_files(file, used, has_test_data=has_test_data),
     ]
     if len(file.text.encode()) > LARGEST_BYTES:
-        found.append((0, "more code than raftkit reads of one file"))
+        found.append((0, "more code than raftkit can check"))
     first = {what: offset for offset, what in sorted(found, reverse=True)}
     return [
         Suspicion(what=what, file=name, line=file.line_at(first[what]))
@@ -132,7 +132,7 @@ def _in_texts(file: GoFile) -> Iterator[Reach]:
         if "/cmdline" in in_proc:
             yield each.start, _WHICH_TEST
         if is_flag and each.value != "test.v":  # by that one, labs decide whether to print
-            yield each.start, "a use of a flag of the tests"
+            yield each.start, "a use of a test flag"
 
 
 def _in_files(file: GoFile, used: list[GoName], *, has_test_data: bool) -> Iterator[Reach]:

@@ -18,9 +18,7 @@ from raftkit.runs.batch.workers.task import BatchTask, RunTask
 from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
-NEEDS_TRUST = (
-    "its servers must run as processes in real time, which isolation forbids: grade it with --trust-go"
-)
+NEEDS_TRUST = "the servers must run as real processes, which the sandbox forbids: grade with --trust-go"
 
 
 def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL, *, calm: bool = True) -> RunMode:

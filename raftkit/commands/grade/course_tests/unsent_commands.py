@@ -82,10 +82,10 @@ class UnsentCommands:
         # A message need not have the fields that are zero.
         values = {value for value in _values(tap.command) if value and value is not _UNREADABLE}
         if not (self.first or self._known[name].has(values) or self._of_all.has(values)):
-            since = " since it restarted with nothing saved" if name in self._forgetful else ""
+            since = " since it restarted with no persisted state" if name in self._forgetful else ""
             server = self._layout.instances[tap.server].group.index(name)
             applied = f"server {server} applied the command at index {tap.index}"
-            self.first = f"{applied}, although no message had brought it{since}"
+            self.first = f"{applied}, although it had not received that command{since}"
 
     def _name(self, server: int) -> Name | None:
         return self._layout.instances[server].name if server in self._layout.instances else None

@@ -94,7 +94,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         if self.terms is None or has_older_checks:
             return "by an older raftkit" if self.test else ""
         if self.test and self.schedule != schedule:
-            return f"with schedule {self.schedule}"
+            return f"with simulator version {self.schedule}"
         return self.terms.change(now, self.verdict, kind, self.lab_ns, self.cpu_seconds)
 
     def is_repeated(self, *, again: bool) -> bool:
@@ -279,7 +279,7 @@ def _difference(earlier: JournalEntry, result: Result) -> str:
     """Say how a run differs from the earlier entry, if that is a claim."""
     if earlier.claim is None:
         return ""
-    run = f"{result.id} with seed {result.seed} was claimed as passed"
+    run = f"{result.id} with seed {result.seed} was reported as passed by the submission"
     if result.verdict is not Verdict.PASSED:
         return f"{run}, but the audit's verdict is {result.verdict.value}"
     claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.slow_ns, earlier.not_judged

@@ -45,7 +45,7 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
             return "with another value of --trust or `apart`"
         is_stricter = now.fail_on_remarks
         if self.fail_on_remarks != is_stricter and (verdict is Verdict.PASSED) == is_stricter:
-            return f"{'without' if is_stricter else 'with'} --fail-on-remarks"
+            return f"{'without' if is_stricter else 'with'} --fail-on-warnings"
         was_stopped = verdict is Verdict.TIMED_OUT or kind == MEMORY_LIMIT
         too_much = (
             lab_ns > now.test_ns or cpu_seconds > now.cpu_seconds or self.memory_bytes > now.memory_bytes

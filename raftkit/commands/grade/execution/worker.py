@@ -83,8 +83,8 @@ CANNOT_RUN = "ContractBroken"
 """The kind of failure of a test whose lab does not compile or load."""
 LOST = "each machine that tried this run stopped working, because of this run or for another reason"
 VENDOR_IT = (
-    "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its folder vendor/. "
-    "Or the course staff downloads the modules to the machine that grades"
+    "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its vendor/ folder. "
+    "Or ask the course staff to download the modules to the grading machine"
 )
 _PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
 
@@ -234,7 +234,7 @@ def _for_student(error: ContractError, task: GradingTask) -> ContractError:
 def _require_isolation(wanted: str) -> None:
     if (found := _isolation_level()) != wanted:
         raise ClusterError(
-            "a worker's machine isolates submissions in another way than this machine\n"
+            "a worker's machine has a different isolation level from this machine\n"
             f"  expected   {wanted}\n"
             f"  observed   {found}\n"
             "  try        run `raftkit doctor` there: it shows what is missing"

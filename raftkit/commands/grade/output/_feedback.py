@@ -16,9 +16,9 @@ def test_feedback(test: TestGrade) -> str:
     if test.judged:
         lines.append(f"{test.passed} of {test.judged} runs passed; points: {test.points_for}")
     if test.points is None:
-        lines.append("this test could not be judged yet, and you have not lost points for it")
+        lines.append("this test has no verdict yet, and you have not lost points for it")
     elif test.unjudged:
-        lines.append(f"{test.unjudged} more runs could not be judged, and do not count")
+        lines.append(f"{test.unjudged} more runs have no verdict, and do not count")
     if failed := test.first_failure:
         lines += [failure(test, failed), *UncheckedSummary([failed.not_judged + failed.not_read]).lines()]
     return rename_tests("\n".join(lines))

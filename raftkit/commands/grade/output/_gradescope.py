@@ -9,7 +9,7 @@ from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.support.text import sanitize_line
 
 NOT_JUDGED = (
-    "This grade is not complete: some tests could not be judged. That may not be your fault. "
+    "This grade is not complete: some tests have no verdict. That may not be your fault. "
     "Ask your course staff."
 )
 

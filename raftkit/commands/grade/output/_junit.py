@@ -25,7 +25,7 @@ def _outcome(test: TestGrade, refused: str) -> JunitOutcome | None:
     if refused:
         return JunitOutcome("error", "the submission could not be run", refused)
     if test.points is None:
-        return JunitOutcome("skipped", "the test could not be judged", test_feedback(test))
+        return JunitOutcome("skipped", "the test has no verdict", test_feedback(test))
     if test.points < test.max_points:
         return JunitOutcome("failure", f"{test.points} of {test.max_points} points", test_feedback(test))
     return None

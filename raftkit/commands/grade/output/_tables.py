@@ -108,9 +108,7 @@ def _feedback(grade: StudentGrade) -> str:
             f"{part.name}: {number(part.points) or '?'} of {number(part.max_points)}" for part in seen.parts
         ]
     open_tests = (
-        f"; {seen.inconclusive} tests could not be judged yet"
-        if seen.inconclusive and not seen.refused
-        else ""
+        f"; {seen.inconclusive} tests have no verdict yet" if seen.inconclusive and not seen.refused else ""
     )
     return ", ".join(told) + open_tests + (f"; {grade.decision}" if grade.decision else "")
 

@@ -19,10 +19,10 @@ from raftkit.support.text import sanitize_line, shorten
 MARGIN = "##|"
 """Begins each line of prose. It stays a comment if an editor uncomments it together with a choice."""
 HEADING = (
-    "Open questions. To take a choice, remove the # before each of its lines.",
-    "Each grading writes the lines with ##| and the untouched choices anew.",
+    "Cases to decide. To pick a choice, remove the # before each of its lines.",
+    "raftkit rewrites the ##| lines and the unused choices each time it grades.",
 )
-IS_FULL = "Further questions are in index.html."
+IS_FULL = "More cases are in index.html."
 WIDTH = 80
 LONGEST_TEXT = 1000
 MOST_CHARACTERS = 100_000

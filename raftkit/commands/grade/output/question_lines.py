@@ -17,7 +17,7 @@ LONGEST_NAMES = 32
 def brief_lines(questions: Sequence[GradeQuestion], width: int | None) -> Iterator[tuple[str, str]]:
     """Yield a heading, and a line for each question, with their styles. A pipe gets the whole text of each."""
     if questions:
-        yield f"{pluralize(len(questions), 'question')} to decide before you upload:", "bold yellow"
+        yield f"{pluralize(len(questions), 'case')} to decide before you upload:", "bold yellow"
     for question in questions:
         yield _brief_line(question, width), ""
 
@@ -67,4 +67,4 @@ def count_line(questions: Sequence[GradeQuestion]) -> str:
     """Sum the list up for the end of a screen, from which its beginning may have scrolled away."""
     topics = Counter(TITLES[question.topic].lower() for question in questions)
     counts = ", ".join(f"{title} ({count})" for title, count in topics.items())
-    return f"{pluralize(len(questions), 'question')} to decide before you upload: {counts}"
+    return f"{pluralize(len(questions), 'case')} to decide before you upload: {counts}"

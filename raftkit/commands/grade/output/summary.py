@@ -59,7 +59,7 @@ def _remarks(grade: StudentGrade) -> list[str]:
     if lost:
         remarks.append(", ".join(map(_part_points, lost)))
     if grade.inconclusive:
-        remarks.append(f"{pluralize(grade.inconclusive, 'test')} inconclusive")
+        remarks.append(f"{pluralize(grade.inconclusive, 'test')} without a verdict")
     # Every complaint of the course's tests has the same kind, which says nothing.
     kinds = Counter(kind for test in grade.tests for kind in _kinds(test) if kind != "TestFailed")
     return remarks + [f"{count} × {kind}" for kind, count in kinds.most_common(2)]
@@ -72,30 +72,29 @@ def _part_points(part: PartGrade) -> str:
 def _kinds(test: TestGrade) -> list[str]:
     failed = [run for run in test.runs if not run.has_passed and not run.unjudged]
     kinds = (sanitize_line(run.broke.kind) if run.broke else run.verdict.value for run in failed)
-    return ["unusable code" if kind == CANNOT_RUN else kind for kind in kinds]
+    return ["code failed to load" if kind == CANNOT_RUN else kind for kind in kinds]
 
 
 def class_lines(book: Gradebook) -> Iterator[Line]:
     """Yield the spread of the points, and what else the teacher should know about them."""
     known = [grade.points for grade in book.students if grade.points is not None]
     if known:
-        spread = (
-            f"median {number(statistics.median(known))}, from {number(min(known))} to {number(max(known))}"
-        )
-        yield f"{len(known)} graded: {spread}, of {number(book.max_points)}", "bold"
+        median, lowest, highest = map(number, (statistics.median(known), min(known), max(known)))
+        spread = f"median {median}, lowest {lowest}, highest {highest}"
+        yield f"{len(known)} graded: {spread} (out of {number(book.max_points)})", "bold"
     yield from _over_total_limit(book)
     runs = (run for grade in book.students for test in grade.tests for run in test.runs)
     if replaced := sum(run.instead_of is not None for run in runs):
-        yield f"{replaced} × {OTHER_SEED}", ""
+        yield f"{pluralize(replaced, 'time')}, {OTHER_SEED}", ""
     if book.audit and book.is_complete and not any(grade.audit_difference for grade in book.students):
-        yield "the audit found no difference; index.html says what a cheat could gain", ""
+        yield "the audit confirmed all sampled passes; index.html shows the remaining risk", ""
 
 
 def _over_total_limit(book: Gradebook) -> Iterator[Line]:
     slow = [grade for grade in book.students if grade.over_total_limit]
     if slow and book.enforces_total_limit:
         yield (
-            f"{pluralize(len(slow), 'student')} over the total limit; the runs beyond it count as failed:",
+            f"{pluralize(len(slow), 'student')} over the total time limit; runs past the limit count as failed:",
             "",
         )
         for grade in slow:

@@ -131,7 +131,7 @@ def add_up(lines: Sequence[Decision]) -> Decision:
                 # The second may be a further deduction, a correction, or the same line pasted again.
                 raise contradiction(line, first, "write one `minus` with the sum for each student")
             if first.values[name] != value:
-                raise contradiction(line, first, f"they differ in `{name}`, so delete one of them")
+                raise contradiction(line, first, f"the two lines differ in `{name}`, so delete one of them")
     return replace(
         UNDECIDED,
         tests={name: points for line in lines for name, points in line.tests.items()},

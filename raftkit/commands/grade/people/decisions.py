@@ -32,11 +32,11 @@ DECISIONS_FILE, DECISIONS_TABLE = "decisions.yaml", "decisions.csv"
 WHOLE_CLASS = "whole class"
 """In place of a student, for what was checked for everybody."""
 START = """\
-# Your decisions. A line begins with a student's number, login, e-mail address or name.
-# Then run the same command with --resume. Examples:
+# Your decisions. Begin each line with a student's number, login, e-mail address or name.
+# To apply your decisions, repeat the grade command with --resume. Examples:
 #   some-name: {points: 0, reason: nothing could be run}    # set the points by hand
 #   other-name: {tests: {TestBackup2B: 5}}                  # set the points of one test; the others stay
-#   1002: {minus: 20%, reason: a copy}                      # take away a share, or points: minus: 3
+#   1002: {minus: 20%, reason: plagiarism}                  # deduct 20%; `minus: 3` deducts 3 points
 #   1003: {late: 0, reason: ill}                            # set how many days late the submission is
 #   1004: {attempt: "lab2.zip"}                             # choose the attempt that counts
 #   1005: {run: old/raft.py}                                # choose one of several implementations

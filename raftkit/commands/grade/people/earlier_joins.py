@@ -28,7 +28,7 @@ def refuse_lost_lines(files: DecisionFiles, people: Sequence[Person]) -> None:
             if people_called(others, line.who.text):
                 raise line.who.place.error(
                     f"joining {name} would drop this line, although {name} has not graded this student",
-                    advice=f"if {name} is another assistant's grading, rename it; otherwise, delete the line",
+                    advice=f"if {name} holds another assistant's results, rename it; otherwise, delete the line",
                 )
 
 

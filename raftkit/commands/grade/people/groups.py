@@ -28,7 +28,7 @@ def submission_of(submissions: Sequence[Submission], name: Scalar) -> Submission
     found = [one for one in submissions if any(person in called for person in one.people)]
     if len(found) != 1:
         raise name.place.error(
-            f"`{name.text}` means {len(found)} students" if found else f"there is no student `{name.text}`",
+            f"`{name.text}` matches {len(found)} students" if found else f"there is no student `{name.text}`",
             advice="write the number, login, e-mail address or name as in grades.csv",
         )
     return found[0]

@@ -33,7 +33,8 @@ _FIELD: dict[str, Schema] = {
         ],
     },
     "points_for": {
-        "description": "How runs become points. rate: in proportion to the passed runs. all: only if all runs pass. "
+        "description": "How a test's runs earn points. rate: in proportion to the passed runs. "
+        "all: only if all runs pass. "
         "Or thresholds, such as {90%: 50%, 100%: 100%}. Default: rate.",
         "anyOf": [
             {"enum": ["rate", "all"]},
@@ -49,15 +50,15 @@ _FIELD: dict[str, Schema] = {
     "apart": {"type": "boolean", "description": "Whether each server has its own process. Default: true."},
     "calm": {
         "type": "boolean",
-        "description": "Whether the course's tests run as on a quiet machine. With false, goroutines are sometimes "
-        "late, and more bugs show. Default: true.",
+        "description": "Whether the course's tests run as on an idle machine. With false, "
+        "raftkit sometimes delays goroutines, which exposes more bugs. Default: true.",
     },
     "schedule": {
         "type": "integer",
         "minimum": FIRST_SCHEDULE,
         "maximum": SCHEDULE,
-        "description": "The version of the rules that turn a seed into a run. Name it to get the same runs after an "
-        "update of raftkit. Default: that of the grading which is continued, or else the newest.",
+        "description": "The simulator version. Set it to get the same runs after you upgrade raftkit. Default: "
+        "the newest version; --resume keeps the version with which grading began.",
     },
     "deadline": {
         "type": "string",
@@ -66,37 +67,39 @@ _FIELD: dict[str, Schema] = {
     },
     "late": {
         **_PERCENT,
-        "description": "The deduction for each day of delay, such as 10%. One minute late counts as a day.",
+        "description": "The deduction for each late day, such as 10%. One minute late counts as a day.",
     },
     "limits": {
         "type": "object",
         "description": "The limits of a run, and of all tests together.",
         "additionalProperties": False,
         "properties": {
-            "test": {"type": "string", "description": "The longest virtual time, such as 120s."},
+            "test": {"type": "string", "description": "The limit on a run's virtual time, such as 120s."},
             "total": {
                 "type": "string",
-                "description": "The longest virtual time for all tests of a seed together, such as 600s. "
-                "Without it, a slow submission is only reported.",
+                "description": "The limit on the total virtual time of all tests with one seed, such as 600s. "
+                "Without this key, a slow submission is reported but loses no points.",
             },
-            "cpu": {"type": "string", "description": "The longest processor time, such as 120s."},
-            "memory": {"type": "string", "description": "The largest amount of memory, such as 1GiB."},
+            "cpu": {"type": "string", "description": "The limit on a run's CPU time, such as 120s."},
+            "memory": {"type": "string", "description": "The limit on a run's memory, such as 1GiB."},
         },
     },
     "points": _POINTS,
     "scale_to": {
         **_POINTS,
         "minimum": 0.01,
-        "description": "What all points are worth in the course system, such as 100. Only the import files change.",
+        "description": "The maximum points in the course system, such as 100. Only the import files change.",
     },
     "tests_from": {
         "type": "string",
-        "description": "The folder with your copy of the course's repository, whose Go tests count. Default: raftkit, "
+        "description": "The folder with your copy of the course's repository. "
+        "raftkit grades with its Go tests. Default: raftkit, "
         "for raftkit's own tests.",
     },
     "solution": {
         "type": "string",
-        "description": "The folder or file with your own solution. A grading begins only if it gets all points.",
+        "description": "The folder or file with your own solution. "
+        "Grading begins only if this solution gets all points.",
     },
     "lab": {
         "type": "string",
@@ -104,8 +107,8 @@ _FIELD: dict[str, Schema] = {
     },
     "suite": {
         "type": "string",
-        "description": "The file of your own suite, in the folder of the rubric. Default: the lab's part "
-        "that has the name of this entry, such as 2A.",
+        "description": "The file of your own suite, in the folder of the rubric. Default: "
+        "raftkit's suite with the same name as this part, such as 2A.",
     },
 }
 

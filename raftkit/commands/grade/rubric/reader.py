@@ -313,7 +313,9 @@ class _Reader:
                 advice = "name your copy of the course's repository, relative to the rubric"
                 raise source.place.error(error.message, advice=advice) from None
         elif text(source) != self.handout.named:
-            raise source.place.error(f"a rubric has one folder with tests, and that is {self.handout.named}")
+            raise source.place.error(
+                f"a rubric can use only one folder of tests, and this rubric already uses {self.handout.named}"
+            )
         return [*_of_part(self.handout, key, fields.get("lab"))]
 
     def _tests_of(self, key: Scalar, suite: YamlNode | None) -> list[AnyTest]:
@@ -353,7 +355,7 @@ def _of_part(handout: Handout, key: Scalar, lab: YamlNode | None) -> list[Planne
     parts = {part_of(test.id): None for each in labs for test in handout.tests(each, each)}
     raise key.place.error(
         f"{handout.named} has no part or test `{key.text}`" + (f" in {labs[0]}" if lab else ""),
-        advice=f"write {', '.join([*filter(None, parts), *labs])}; for a part of raftkit's, add `tests_from: raftkit`",
+        advice=f"write {', '.join([*filter(None, parts), *labs])}; for raftkit's own tests, add `tests_from: raftkit`",
     )
 
 

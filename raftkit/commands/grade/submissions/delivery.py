@@ -163,7 +163,8 @@ def _submission(system: str, pieces: Sequence[Piece], group: Sequence[Person], a
             ),
         ),
         attempts=attempts,
-        problem=f"{len(attempts)} attempts without dates, so it is not known which one is the last: {_names(attempts)}"
+        problem=f"{len(attempts)} attempts have no dates, "
+        f"so raftkit cannot tell which is the latest: {_names(attempts)}"
         if unclear
         else "",
         notes=notes,
@@ -281,7 +282,7 @@ def _by_name(attempts: Sequence[Attempt]) -> Submission:
         attempts=tuple(attempts),
         problem=""
         if len(attempts) == 1
-        else f"{len(attempts)} submissions, and it is not known which one counts: {_names(attempts)}",
+        else f"{len(attempts)} submissions, and raftkit cannot tell which one counts: {_names(attempts)}",
     )
 
 

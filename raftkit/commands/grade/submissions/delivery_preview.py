@@ -26,7 +26,7 @@ def preview(
         has_points: Whether the staff has given a submission its points.
         errors: Why submissions do not parse or build, by their keys.
     """
-    told = f"delivered by {delivery.system}" if delivery.system else "one folder or file for each student"
+    told = f"downloaded from {delivery.system}" if delivery.system else "one folder or file for each student"
     yield f"{pluralize(len(prepared), 'submission')}, {told}", "bold"
     for one in prepared:
         if one.implementation and not one.unreadable:

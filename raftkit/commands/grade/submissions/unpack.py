@@ -146,7 +146,7 @@ def _usable(files: Sequence[PackedFile], found: Unpacked) -> Iterator[PackedFile
     junk = (file for file in files if file.name not in kept_names)
     misplaced = [_clean_name(file.name) for file in junk if may_be_own_raft(file)]
     found.misplaced += misplaced
-    found.left_out += [f"{name}: it lies in a virtual environment" for name in misplaced]
+    found.left_out += [f"{name}: it is inside a virtual environment" for name in misplaced]
     for file in kept:
         path = PurePosixPath(file.name)
         parts = _parts(path)

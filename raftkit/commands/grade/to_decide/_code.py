@@ -5,7 +5,7 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
 
 POINTS_STAY = "no points are deducted"
-NO_POINTS = ("points: 0", "give no points")
+NO_POINTS = ("points: 0", "give 0 points")
 
 
 def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
@@ -15,7 +15,7 @@ def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         yield from facts.ask(
             Topic.CODE,
             facts.undecided(one),
-            "this code could pass the course's tests without earning it, which does not prove cheating",
+            "this code could be used to cheat on the course's tests; read it, since it may be harmless",
             *(f"{each}: {each.code}" if each.code else str(each) for each in found),
             otherwise=POINTS_STAY,
             offers=[NO_POINTS],
@@ -30,7 +30,7 @@ def audit(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             facts.undecided(one),
             grade.audit_difference,
             "this does not prove cheating: servers may share data by accident",
-            otherwise="only the runs that raftkit has judged itself count",
+            otherwise="only the runs that raftkit checked itself count",
             offers=[NO_POINTS],
         )
 
@@ -41,7 +41,9 @@ def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     if grade and grade.blind_checks:
         texts.append(f"these checks skipped data that raftkit cannot read: {', '.join(grade.blind_checks)}")
     if grade and grade.messages_not_checked and facts.is_complete:
-        texts.append(f"its messages were not checked, and --resume tries again: {grade.messages_not_checked}")
+        texts.append(
+            f"the submission's messages were not checked (--resume tries again): {grade.messages_not_checked}"
+        )
     if texts:
-        otherwise = "the passes count, although they may hide a bug or a cheat"
+        otherwise = "the passes count, although they may hide a bug or cheating"
         yield from facts.ask(Topic.CHECKS, facts.undecided(one), *texts, otherwise=otherwise)

@@ -68,9 +68,9 @@ def _linked(partners: Mapping[str, Sequence[str]]) -> Iterator[list[str]]:
 def _text(copy: SameCode, keys: Sequence[str], *, asks_all: bool) -> str:
     """Name the submitters only if they are not the very people whom the question names."""
     if len(keys) == 1:
-        return f"it has {copy.what.removesuffix(',')}"
+        return f"submitted {copy.what.removesuffix(',')}"
     if asks_all and {one.key for one in copy.submissions} >= set(keys):
-        return f"they have {copy.what.removesuffix(',')}"
+        return f"submitted {copy.what.removesuffix(',')}"
     return f"{copy.what} was submitted by {some_names([one.student for one in copy.submissions if one.key in keys])}"
 
 
@@ -83,13 +83,13 @@ def _choices(
         lines = (stamped_line(facts.decisions.name_of(each), fields[each], stamps[each]) for each in stamps)
         return PasteChoice(meaning, tuple(lines))
 
-    yield no_points_for(list(stamps), "give no points")
+    yield no_points_for(list(stamps), "give 0 points")
     if 1 < len(submissions) <= LARGEST_GROUP:
         asked = [one for one in submissions if stamps.keys() & set(one.people)]
         for one in asked if len(asked) > 1 else ():
-            yield no_points_for(one.people, "only one has copied")
+            yield no_points_for(one.people, f"only {sanitize_line(one.student)} copied")
         for one in submissions:
             others = [each.people[0] for each in submissions if each is not one]
-            meaning = f"they are a group, and the work of {sanitize_line(one.student)} counts"
+            meaning = f"treat them as a group, and grade the work of {sanitize_line(one.student)}"
             yield facts.grouping(one.people[0], others, meaning)
     yield no_points_for([], LEAVE)

@@ -20,9 +20,7 @@ def outdated(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 text = f"{what} has changed since you decided `{line.values_text}` in {line.place}"
                 otherwise, offers = "the decision no longer counts", _same_again(facts, person, line, stamp)
             else:
-                text = (
-                    f"{what} has changed; if `{line.values_text}` no longer holds, delete it in {line.place}"
-                )
+                text = f"{what} has changed; if `{line.values_text}` no longer applies, delete it in {line.place}"
                 otherwise, offers = "the decision still counts", []
             yield from facts.ask(
                 Topic.CHANGED, [person], text, otherwise=otherwise, offers=offers, about=f"{identity} {stamp}"
@@ -35,7 +33,7 @@ def _same_again(facts: ClassFacts, person: Person, line: Decision, stamp: str) -
         return []
     fields = f"{line.values_text}, reason: {yaml_text(line.reason)}" if line.reason else line.values_text
     return [
-        PasteChoice("decide the same again", (stamped_line(facts.decisions.name_of(person), fields, stamp),))
+        PasteChoice("keep the same decision", (stamped_line(facts.decisions.name_of(person), fields, stamp),))
     ]
 
 
@@ -74,9 +72,9 @@ def ignored_columns(facts: ClassFacts) -> Questions:
     if columns := ", ".join(sorted(facts.decisions.ignored_columns)):
         yield from facts.ask_class(
             Topic.UNUSED,
-            f"these columns of decisions.csv decide nothing: {columns}",
-            "if one should, give it a heading such as points, minus or late",
-            otherwise="they are ignored",
+            f"raftkit does not use these columns of decisions.csv: {columns}",
+            "to use a column, give it a heading such as points, minus or late",
+            otherwise="these columns are ignored",
             about=columns,
         )
 
@@ -86,7 +84,8 @@ def doubted_copies(facts: ClassFacts) -> Questions:
     if lines := {line.identity: line for line in facts.decisions.doubted()}:
         yield from facts.ask_class(
             Topic.JOINED,
-            "these lines came with one join, but a later one lacks them; delete those that no longer hold",
+            "these decisions came from an earlier --join, "
+            "but are missing from a later one; delete any that no longer apply",
             *(f"{line.who.text}: `{line.values_text or 'group'}` in {line.place}" for line in lines.values()),
             otherwise="the decision still counts",
             about=" ".join(sorted(lines)),
@@ -106,7 +105,7 @@ def bonus(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             yield from facts.ask(
                 Topic.BONUS,
                 [person],
-                "your decision gives more points than the rubric has; correct it if that is a slip",
+                "your decision gives more points than the rubric has; correct it if that is a mistake",
                 otherwise="the points count as you wrote them",
                 about=f"{decision.points} {sorted(decision.tests.items())} of {facts.rubric.max_points}",
             )

@@ -56,12 +56,12 @@ def _effect(facts: ClassFacts, question: GradeQuestion, choice: PasteChoice) -> 
             return _changes(facts, {key: facts.grades[key].points for key in question.students})
         decisions, submissions = facts.decisions.with_lines(lines)
     except SuiteError as error:
-        return sanitize_line(f"raftkit would refuse it, because {error.message}")
+        return sanitize_line(f"raftkit would reject this choice, because {error.message}")
     after = {
         key: points for one in submissions for key, points in _points(facts, one, decisions, facts.rubric)
     }
     if not after:
-        return "the points are known after its runs" if submissions else ""
+        return "the points are not known until the tests run" if submissions else ""
     return _changes(facts, after, is_named=after.keys() != set(question.students))
 
 

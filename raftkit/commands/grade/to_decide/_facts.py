@@ -18,7 +18,7 @@ from raftkit.commands.grade.suite_trial import SuiteTrials
 from raftkit.support.text import sanitize_line
 
 MOST_CHOICES = 5
-LEAVE = "leave it so"
+LEAVE = "no change"
 Questions = Iterator[GradeQuestion]
 Offer = tuple[str, str] | PasteChoice
 """The fields of a decision, such as ``late: 0``, with their meaning; or a finished choice."""

@@ -20,7 +20,10 @@ MOST_LATE_DAYS = 999
 
 
 def rule(facts: ClassFacts) -> Questions:
-    """Ask for what the rubric lacks to turn dates into deductions."""
+    """Ask for what the rubric lacks to turn dates into deductions.
+
+    Users never see ``about``. Its digest is in stored decisions, so its wording must not change.
+    """
     late, submissions = facts.rubric.late, _without_late_days(facts)
     if not late.share:
         names = [
@@ -31,25 +34,28 @@ def rule(facts: ClassFacts) -> Questions:
         if not names:
             return
         text = f"the rubric has no deduction for late days, but some work is late: {some_names(names)}"
+        about = "deduct this or another share for each day"
         offer = in_rubric(
             "late: 10%",
-            "deduct this or another share for each day",
+            "deduct 10% per day (you can edit the number)",
             _effect(facts, replace(late, share=Fraction(1, 10))),
         )
     elif late.deadline and late.needs_zone(one.attempt for one in submissions):
         text = f"{facts.delivery.system} gives times in UTC, but the deadline has no time zone"
+        about = "instead of its deadline; the zone is this machine's"
         offer = in_rubric(
             f"deadline: {late.deadline.astimezone():%Y-%m-%d %H:%M %z}",
-            "instead of its deadline; the zone is this machine's",
+            "replace the deadline (this is your machine's time zone)",
             _effect(facts, replace(late, deadline=late.deadline.astimezone())),
         )
     elif late.deadline is None and any(one.attempt.at or one.attempt.written_date for one in submissions):
         text = "the submissions have dates, but the rubric has no `deadline:`"
-        offer = in_rubric("deadline: YYYY-MM-DD 23:59", "fill in the day")
+        about = "fill in the day"
+        offer = in_rubric("deadline: YYYY-MM-DD 23:59", "fill in the date")
     else:
         return
     yield from facts.ask_class(
-        Topic.DEADLINE, text, otherwise="the dates cost no points", offers=[offer], about=offer.meaning
+        Topic.DEADLINE, text, otherwise="the dates cost no points", offers=[offer], about=about
     )
 
 
@@ -68,11 +74,12 @@ def zone(facts: ClassFacts) -> Questions:
     if late.share and any(late.assumes_zone(one.attempt) for one in _without_late_days(facts)):
         yield from facts.ask_class(
             Topic.DEADLINE,
-            f"the deadline has a time zone, but {facts.delivery.system} does not say that of its dates",
-            otherwise=f"the dates are taken to be in the zone {late.deadline:%z}",
+            f"the deadline has a time zone, but {facts.delivery.system} gives dates without one",
+            otherwise=f"raftkit assumes that the dates are in the time zone {late.deadline:%z}",
             offers=[
                 in_rubric(
-                    f"deadline: {late.deadline:%Y-%m-%d %H:%M}", "change it to the course system's time"
+                    f"deadline: {late.deadline:%Y-%m-%d %H:%M}",
+                    "write the deadline in the course system's local time",
                 )
             ],
             about=str(late.deadline),
@@ -125,13 +132,13 @@ def _late_days(facts: ClassFacts, attempt: Attempt, people: list[Person]) -> Que
     if (marked := days_in(attempt.late_remark)) is not None:
         days.setdefault(marked, "as Moodle says")
     if not any(days):
-        days[1] = "this or another number of days"
+        days[1] = "1 day late (you can edit the number)"
     days.setdefault(0, "on time, or excused")
     yield from facts.ask(
         Topic.LATE,
         people,
         _doubt(facts, attempt, moments),
-        otherwise="it counts as on time",
+        otherwise="the work counts as on time",
         offers=[(f"late: {min(count, MOST_LATE_DAYS)}", meaning) for count, meaning in days.items()],
     )
 
@@ -146,7 +153,9 @@ def _possible_days(attempt: Attempt, late: LateRule) -> dict[int, str]:
     if len(moments) != 1:
         return {late.days_at(moment): f"if it means {moment:%Y-%m-%d %H:%M}" for moment in moments}
     own = (LateRule(deadline=each).days_at(moments[0]) for each in read_date(attempt.own_deadline))
-    return dict.fromkeys(own, "by that date") | {late.days_at(moments[0]): "by the rubric's deadline"}
+    return dict.fromkeys(own, "by the student's own due date") | {
+        late.days_at(moments[0]): "by the rubric's deadline"
+    }
 
 
 def _doubt(facts: ClassFacts, attempt: Attempt, moments: list[datetime]) -> str:
@@ -155,7 +164,7 @@ def _doubt(facts: ClassFacts, attempt: Attempt, moments: list[datetime]) -> str:
     if not date or facts.rubric.late.deadline is None:
         return marked if attempt.late_remark else f"{marked}, but does not say by how many days"
     if len(moments) != 1:
-        return f'its date "{date}" ' + ("can be read in several ways" if moments else "cannot be read")
+        return f'its date "{date}" ' + ("is ambiguous" if moments else "cannot be read")
     if not (days := facts.rubric.late.days_at(moments[0])):
         return f'{marked}, but its date "{date}" is within the rubric\'s deadline'
     if contradicts_status(moments[0], facts.rubric.late, attempt) and not attempt.own_deadline:
@@ -164,7 +173,7 @@ def _doubt(facts: ClassFacts, attempt: Attempt, moments: list[datetime]) -> str:
         return f"{theirs}, but {ours}; check the deadline and its time zone"
     if attempt.own_deadline:
         return f'its date is "{date}", and Moodle allows this student until "{attempt.own_deadline}"'
-    return f'its date is "{date}", but this grading began with a raftkit that did not count such dates'
+    return f'its date is "{date}", but grading began with an older raftkit that ignored such dates'
 
 
 def _without_late_days(facts: ClassFacts) -> list[Submission]:

@@ -15,7 +15,7 @@ from raftkit.support.option_values import size_text
 from raftkit.support.text import pluralize
 
 LEFT_OUT = "the import files leave the student out"
-BY_HAND = ("points: 0", "give these or other points")
+BY_HAND = ("points: 0", "set the points by hand (you can edit the number)")
 
 
 def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
@@ -26,16 +26,18 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         return  # the question about the roster says it
     otherwise = LEFT_OUT
     if grade and grade.refused and grade.points == 0 and not grade.decision:
-        otherwise = "it gets 0 points, as in the release with which this grading began"
+        otherwise = "the submission gets 0 points, as it did in the older raftkit with which grading began"
     elif grade:
         people = [person for person in people if facts.grades[person.key].points is None]
     if one.unreadable:
-        text = f"{one.unreadable}; solve this problem, and then add --resume"
+        text = f"{one.unreadable}; fix this problem, then rerun with --resume"
         yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=LEFT_OUT, offers=[BY_HAND])
     elif text := grade.why_refused if grade else refusal_line(one.refused, one.found):
         details = [*(f"left out: {name}" for name in one.left_out), grade.not_used_note if grade else ""]
         if not one.submission.attempts and facts.strangers:
-            details.append("first see whether work that is not in the roster is this student's")
+            details.append(
+                "first check whether a submission under 'Not in the roster' belongs to this student"
+            )
         yield from facts.ask(
             Topic.NO_GRADE,
             people,
@@ -56,7 +58,7 @@ def better_rafts(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             Topic.WHICH,
             facts.undecided(one),
             f"{one.implementation} was graded, but {' or '.join(better)} earns more points",
-            otherwise="the Raft that `raftkit test` finds counts",
+            otherwise="raftkit grades the Raft that `raftkit test` would choose",
             offers=_versions(facts, one),
         )
 
@@ -71,9 +73,10 @@ def misplaced_rafts(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     yield from facts.ask(
         Topic.WHICH,
         facts.undecided(one),
-        f"{one.misplaced[0]} is not graded, because it lies in a virtual environment; "
-        "if it is the real work, move it out in the download, and add --resume",
-        otherwise="the Raft that `raftkit test` finds counts",
+        f"{one.misplaced[0]} is not graded, because it is inside a virtual environment; "
+        "if it is the student's real work, "
+        "move it out of that folder in the download, and rerun with --resume",
+        otherwise="raftkit grades the Raft that `raftkit test` would choose",
         about=" ".join(one.misplaced),
     )
 
@@ -106,20 +109,20 @@ def _open_tests(facts: ClassFacts, people: list[Person], grade: StudentGrade) ->
     if not (tests := [test for test in grade.tests if test.points is None and test.name not in withheld]):
         return
     if grade.has_machine_fault:
-        advice = "solve the machine's problem, and then add --resume to repeat these runs"
+        advice = "fix the problem with the machine, then rerun with --resume"
     elif grade.unjudged:
-        advice = "--resume --again repeats the runs that were not judged"
+        advice = "--resume --again repeats the runs that have no verdict"
     else:
-        advice = "too few runs have reached the situation that they check"
+        advice = "too few runs reached the situation that the test checks"
     none = ", ".join(f"{yaml_text(test.name)}: 0" for test in tests)
     full = ", ".join(f"{yaml_text(test.name)}: {number(test.max_points)}" for test in tests)
     yield from facts.ask(
         Topic.NO_GRADE,
         people,
-        f"{pluralize(len(tests), 'test')} could not be judged; {advice}",
+        f"{pluralize(len(tests), 'test')} without a verdict; {advice}",
         *_doubts(tests),
         otherwise=LEFT_OUT,
-        offers=[(f"tests: {{{full}}}", "give all points"), (f"tests: {{{none}}}", "give none")],
+        offers=[(f"tests: {{{full}}}", "give all points"), (f"tests: {{{none}}}", "give 0 points")],
     )
 
 
@@ -131,8 +134,8 @@ def doubtful_runs(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         if doubts := _doubts(
             [test for test in grade.tests if test.points is not None and test.name not in by_hand]
         ):
-            advice = "--resume --again repeats the runs that were not judged" if grade.unjudged else ""
-            otherwise = "a run that was not judged is left out, and any other counts as not passed"
+            advice = "--resume --again repeats the runs that have no verdict" if grade.unjudged else ""
+            otherwise = "runs without a verdict are ignored, and the other runs listed here count as failed"
             yield from facts.ask(Topic.RUNS, people, *[*doubts, advice], otherwise=otherwise)
 
 
@@ -153,15 +156,16 @@ def apart_only(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     apart, together = number(found.points_apart) or "?", number(found.points_together) or "?"
     reason = "its servers or clerks share memory or files"
     if found.variables:
-        reason = f"they share the variable {', or '.join(found.variables)}"
+        reason = f"the servers or clerks share the variable {', or '.join(found.variables)}"
     yield from facts.ask(
         Topic.APART,
         facts.undecided(one, lambda decision: decision.apart is not None or names <= decision.tests.keys()),
-        f"{apart} points with a process for each server and clerk, but {together} with one for all",
+        f"{apart} points with a process for each server and clerk, but {together} with a single process",
         f"likely reason: {reason}"
         if found.is_systematic
         else f"the reason may be a rare bug, or that {reason}",
-        "read the code: a counter for ids is honest, but state that bypasses messages or saving is a cheat",
+        "read the code: a shared counter for ids is harmless, "
+        "but shared state that replaces RPCs or persistence is cheating",
         *(
             f"{test.name}: {test.passed_apart} of {pluralize(test.runs, 'run')} passed, "
             f"and {test.passed_together} with one process"
@@ -188,7 +192,7 @@ def total_limit(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             facts.undecided(one),
             grade.total_limit_note,
             otherwise="no points are deducted",
-            offers=[in_rubric(line, "enforce it for all, in place of any `limits`", effect)],
+            offers=[in_rubric(line, "enforce the limit for everybody (replaces the `limits` line)", effect)],
         )
 
 

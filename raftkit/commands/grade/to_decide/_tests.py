@@ -9,7 +9,7 @@ from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
 from raftkit.commands.grade.to_decide._zeros import has_passed_nothing
 
 TEST_COUNTS = "the test counts"
-MEND_IT = "correct the test, or take it out of the rubric"
+MEND_IT = "fix the test, or remove it from the rubric"
 LEAST_FAILING = 2
 """Submissions. The failure of a single one says nothing about the test."""
 
@@ -54,9 +54,9 @@ def failed_by_all(facts: ClassFacts) -> Questions:
         reasons = Counter(run.broke.summary for run in failed if run.broke)
         yield from facts.ask_class(
             Topic.FAILED_TEST,
-            f"{test.test.name}: each of the {len(failed)} submissions with a result has a failed run",
+            f"{test.test.name}: all {len(failed)} submissions with a result failed at least one run",
             *(f"for example: {reason}" for reason, _ in reasons.most_common(1)),
-            f"if it asks for more than your assignment does, {MEND_IT}",
+            f"if the test requires more than your assignment does, {MEND_IT}",
             otherwise=TEST_COUNTS,
             about=test.test.name,
         )

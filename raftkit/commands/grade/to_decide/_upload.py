@@ -59,7 +59,7 @@ def unknown_total(facts: ClassFacts) -> Questions:
         else [
             in_rubric(
                 "scale_to: 100",
-                "scale to this, or to the column's real maximum",
+                "scale to 100 (edit the number to match the column's maximum)",
                 f"{ours} → 100 points for a perfect lab",
             )
         ],
@@ -100,7 +100,7 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             yield from facts.ask(
                 Topic.MARK,
                 [person],
-                f"{text}, but this grading gives {number(ours)}",
+                f"{text}, but raftkit gives {number(ours)}",
                 otherwise="the import replaces that grade",
                 offers=[("overwrite: false", "keep that grade")],
                 about=number(theirs) or mark,
@@ -128,7 +128,7 @@ def import_files(facts: ClassFacts) -> Questions:
         yield from facts.ask_class(
             Topic.IMPORT,
             "only Moodle's grading worksheet says who has submitted in a group: add it with --roster",
-            otherwise="moodle.csv and feedback.zip take a group for one person, and reach the wrong people",
+            otherwise="moodle.csv and feedback.zip treat a group as one person, and reach the wrong people",
             about="no worksheet",
         )
     elif roster and not roster.is_github and not roster.grade_heading:
@@ -140,7 +140,7 @@ def import_files(facts: ClassFacts) -> Questions:
             about=facts.rubric.title,
             offers=[
                 in_rubric(
-                    f"title: {json.dumps(sanitize_line(title), ensure_ascii=False)}", "instead of its title"
+                    f"title: {json.dumps(sanitize_line(title), ensure_ascii=False)}", "replace the title"
                 )
                 for title in titles
             ],
@@ -155,7 +155,7 @@ def unclear_files(facts: ClassFacts) -> Questions:
         yield from facts.ask(
             Topic.OWNER,
             [person for person in people if chosen in (person.id, *person.aliases)],
-            f"{name} was taken for {chosen}, not {' or '.join(others)}; {advice}",
+            f"{name} was matched to {chosen}, not {' or '.join(others)}; {advice}",
             otherwise="the file counts for this student",
         )
 

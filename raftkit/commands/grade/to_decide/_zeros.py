@@ -39,7 +39,7 @@ def zeros(facts: ClassFacts) -> Questions:
         topic=Topic.ZERO,
         students=tuple(person.key for person in grades),
         who=pluralize(len(grades), "student"),
-        text="check that each first error is the student's own fault; "
+        text="check that each student's first error is their own fault; "
         "if not, write a decision such as `NAME: {points: 5}`",
         details=tuple(
             f"{'; '.join(map(label, people))}: {_first_error(grades[people[0]])}"
@@ -47,7 +47,7 @@ def zeros(facts: ClassFacts) -> Questions:
         ),
         if_undecided="their tests earn 0 points",
         choices=(
-            PasteChoice("confirm these", (stamped_line(WHOLE_CLASS, f"checked: {Topic.ZERO}", stamp),)),
+            PasteChoice("confirm these zeros", (stamped_line(WHOLE_CLASS, f"checked: {Topic.ZERO}", stamp),)),
         ),
     )
 

@@ -16,7 +16,7 @@ from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.support.text import shorten
 
 COMPLAINTS = ("TestFailed", "TestLimitExceeded")
-NOT_LINEARIZABLE = "a client got an answer that no order of the operations explains"
+NOT_LINEARIZABLE = "a client got a result that is not linearizable"
 """Instead of that check's summary, which consists of raw values."""
 LONGEST_HEADLINE = 160
 LONGEST_CAUSE = 240
