@@ -1,5 +1,7 @@
 """The pages of a grading as people use them: on a phone, with keys, without a script."""
 
+import re
+
 import msgspec
 import pytest
 from example_classes import book, broken, good, hostile, whole_class
@@ -58,7 +60,7 @@ def test_the_picture_is_a_press_away(open_page, folder):
 def test_students_are_sorted_by_a_column(open_page, folder):
     """Best first, then worst first; who has no sum yet is below zero."""
     page = open_page(folder / "index.html", ready=READY)
-    heading = page.locator("#students ~ .scroll th", has_text="Points")
+    heading = page.locator("#students ~ .scroll th", has_text=re.compile("^Points"))
     names = page.locator("#students ~ .scroll tbody th")
     heading.get_by_role("button").press("Enter")
     assert heading.get_attribute("aria-sort") == "descending"
