@@ -167,7 +167,7 @@ class AppFacts:
         return RunFailed.of(
             NO_SNAPSHOTS,
             f"server {server} has compacted its log, and raftkit cannot read an app's snapshots",
-            advice="turn the app's snapshots off, or raise their threshold, by the adapter's argv() or env()",
+            advice="turn the app's snapshots off, or raise their threshold, in the adapter's argv() or env()",
             variant="" if is_declared else INFERRED,
             verdict=Verdict.NOT_APPLICABLE,
         )
@@ -227,8 +227,8 @@ class AppFacts:
 def _ask_whether_it_compacts(server: int) -> ContractError:
     return ContractError(
         "raftkit cannot tell whether the app compacts its log",
-        found=f"committed entries have left the beginning of server {server}'s log,\n"
-        "and no message of that server shows that it still counts them",
+        found=f"committed entries vanished from the start of server {server}'s log,\n"
+        "and none of its messages shows that its indexes still include them",
         advice="add one of these to the adapter:\n"
         "compacts = False  # it has no snapshots, so this is a bug\n"
         "compacts = True  # a test ends at the first snapshot",

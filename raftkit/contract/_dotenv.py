@@ -67,7 +67,7 @@ def _parse(text: str, file: Path) -> dict[str, str]:
         if characters > MOST_EXPANDED_CHARACTERS:
             raise ContractError(
                 f"the values in {file} expand to more than {MOST_EXPANDED_CHARACTERS:,} characters",
-                advice="look for variables that repeat each other, as in A=${A}${A}",
+                advice="look for variables that expand themselves or each other, as in A=${A}${A}",
             )
         variables[binding.key] = "".join(parts)
     return variables

@@ -22,7 +22,7 @@ BUILT = (".go", ".s", ".h", ".syso")
 MOST_FILES = 2_000
 """Of a module. The course's has about a hundred; one with vendor/ may have more than a build uses."""
 _MODULE = re.compile(r'^[ \t]*module[\s(]+"?((?:(?!//)[^\s"])+)', re.MULTILINE)  # module 6.5840
-WANTED = "the folder of the lab's Go package raft (raft.go with `type Raft struct`). Leave it inside the lab"
+WANTED = "the folder of the lab's Go package raft (raft.go with `type Raft struct`). Keep that folder inside the lab"
 
 
 def go_labs(top: Path) -> list[Path]:

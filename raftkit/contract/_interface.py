@@ -21,7 +21,7 @@ from raftkit.errors import ContractError
 from raftkit.support.text import shorten
 
 PAGE = "`raftkit docs contract`"
-_SERVICE_ADVICE = "see `raftkit docs kv`; `raftkit new --kv DIR` makes a skeleton"
+_SERVICE_ADVICE = "see `raftkit docs kv`; `raftkit new --kv DIR` creates a skeleton"
 _LONGEST_LIST = 200
 _PROTOCOLS = (SnapshottingRaft, KVServer, Clerk, AppAdapter)
 
@@ -150,8 +150,7 @@ def find_class(module: ModuleType, class_name: str = "") -> type:
             where=where,
             found=_names(classes) or "no class at all",
             wanted="a class with the methods start, get_state and kill, for example `class Raft:`",
-            advice=f"see {PAGE}; `raftkit new DIR` makes a skeleton. "
-            f"If your Raft has another interface, {ADAPTER}",
+            advice=f"see {PAGE}; `raftkit new DIR` creates a skeleton. If your Raft has another interface, {ADAPTER}",
         )
     raise ContractError(
         "several classes could be the implementation",
@@ -175,7 +174,7 @@ def check_interface(cls: type, *, file: str) -> None:
     is_adapter = hasattr(cls, "_raftkit_handlers")
     errors = [*_contract_mismatches(cls, file), *(_adapter_mismatches(cls, file) if is_adapter else ())]
     advice = (
-        "see `raftkit docs library`; `raftkit new --adapter DIR` makes an adapter that runs"
+        "see `raftkit docs library`; `raftkit new --adapter DIR` creates a working adapter"
         if is_adapter
         else f"see {PAGE}. If your Raft has another interface, {ADAPTER}"
     )
@@ -209,7 +208,7 @@ def _check_app_adapter(cls: type[AppAdapter], file: str) -> None:
     if not callable(cls.compacts) and not isinstance(cls.compacts, bool | None):
         errors.append(ContractError("compacts must be True or False", where=where, wanted="compacts = False"))
     if errors:
-        raise all_mismatches(cls.__name__, errors, where=where, advice="see `raftkit docs library#apps`")
+        raise all_mismatches(cls.__name__, errors, where=where, advice="see `raftkit docs apps`")
     check_names(cls, file=file)
 
 

@@ -27,8 +27,8 @@ _NAMES = re.compile(
     r"(?i:request_?vote|append_?entries)|\b(?:class|struct|type|interface|trait|defmodule) +\w{0,40}Raft(?!kit)"
 )
 _WORDS = [re.compile(rf"(?<![a-z]){word}|{word.title()}") for word in ("vote", "term(?!i)", "leader")]
-ADAPTER = "start an adapter for it with `raftkit new --adapter DIR` (raftkit docs library)"
-GO_ADAPTER = ADAPTER.replace("--adapter", "--adapter --go")
+ADAPTER = "create an adapter for it with `raftkit new --adapter DIR` (raftkit docs library)"
+GO_ADAPTER = "create an adapter for it with `raftkit new --adapter --go DIR` (raftkit docs go-adapters)"
 
 
 def refuse_other_raft(folder: Path) -> None:
@@ -76,7 +76,7 @@ def other_raft(folder: Path, files: list[Path]) -> ContractError:
         _language(files[0]),
         (
             "a program that reads and writes lines of JSON",
-            "let it speak raftkit's protocol (raftkit docs protocol), and give the program with --impl",
+            "implement raftkit's protocol (raftkit docs protocol), and pass the program to --impl",
         ),
     )
     return ContractError(

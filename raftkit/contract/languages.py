@@ -91,7 +91,7 @@ GO = Language(
     is_package=True,
     faults_apart=frozenset({"clock", "freeze"}),
     read_parts=go_parts,
-    caveat="a Go lab: the seed repeats the run, with the exceptions in `raftkit docs go`",
+    caveat="a Go lab: the same seed repeats the run; `raftkit docs go` lists exceptions",
 )
 PROGRAM = Language(
     name="program",

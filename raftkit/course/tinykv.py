@@ -5,7 +5,7 @@ from pathlib import Path
 from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.go.text import find_make, package_code
 
-HINT = "TinyKV: 2A to 2C here test its part 2A, and 2D its 2C. S0 has the id 1."
+HINT = "TinyKV: raftkit's 2A to 2C test project 2A, and 2D tests project 2C. S0 is id 1."
 
 
 def is_tinykv(package: Path) -> bool:

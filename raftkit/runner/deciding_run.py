@@ -59,7 +59,7 @@ def run_and_explain(
     test = find_test(asked)
     if asked.location.path.name == WATCHING_ADAPTER_FILE and not asked.conditions.is_trial:
         raise ContractError(
-            f"{WATCHING_ADAPTER_FILE} is left over from a `raftkit new` that was killed, and gives no verdict",
+            f"{WATCHING_ADAPTER_FILE} is left over from a `raftkit new` that was killed, and cannot be tested",
             advice="run `raftkit new --adapter .` again, which removes it",
         )
     if is_learning(asked):
@@ -157,7 +157,10 @@ def _with_stand_in_warning(result: Result, asked: RunRequest, fitted: RunRequest
         warning = "no key/value service was found beside this Raft, so raftkit's own service runs on it"
         return _with_warning(result, warning)
     if service is not None and service.on_reference:
-        warning = "this key/value service has no Raft of its own, so tests of Raft run on the reference"
+        warning = (
+            "this key/value service has no Raft of its own, so the Raft tests run on raftkit's reference "
+            "implementation"
+        )
         return _with_warning(result, warning)
     return result
 

@@ -89,6 +89,6 @@ def _advice_on_path(name: str, folder: Path, project: Path) -> str:
         [
             *lines,
             "Then run `raftkit new --adapter .` there.",
-            "If the app means a published package instead, add that to raftkit's environment",
+            "If the app means a published package instead, install that package in raftkit's environment",
         ]
     )

@@ -71,7 +71,7 @@ def test_nobody_leads(lab):
     )
     assert (
         failure.observed
-        == "no server said that it leads; at the end, server 0: term 1, server 1: term 9, server 2: term 1"
+        == "no server claimed to be the leader; at the end, server 0: term 1, server 1: term 9, server 2: term 1"
     )
 
 

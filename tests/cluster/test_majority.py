@@ -41,7 +41,7 @@ def test_an_old_leader_that_hears_no_majority_is_none(make_lab):
     assert failure.summary == "servers 1, 2 and 3 are a majority and reach each other, but have no leader"
     lacked, told = failure.observed.split("\n")
     assert lacked.startswith("servers 1, 2 and 3 have had no leader that reaches a majority since t=0.")
-    assert told.startswith("server 0 has led term 4 since t=0.")
+    assert told.startswith("server 0 has been the leader of term 4 since t=0.")
     assert told.endswith("or earlier, reaches only server 1, and cannot commit index 5")
 
 

@@ -115,7 +115,7 @@ def test_go_without_a_raft_is_told_so(tmp_path: Path) -> None:
             "state = {'voted_for': None, 'current_term': 0, 'is_leader': False}\n",
             "raftkit docs library",
         ),
-        ("node/node.go", "package node\n\ntype AppendEntriesArgs struct{}\n", "raftkit docs library"),
+        ("node/node.go", "package node\n\ntype AppendEntriesArgs struct{}\n", "raftkit docs go-adapters"),
         ("src/main/java/org/x/Node.java", "void appendEntries() {}\n", "raftkit docs protocol"),
         ("src/raft.rs", "fn main() {}\n", "raftkit docs protocol"),
     ],

@@ -55,7 +55,7 @@ def test_a_lock_that_is_taken_twice_is_shown_where_it_is_taken_again(tmp_path: P
     assert "Deadlock: thread 'ticker' of S0 waits for a lock that it already holds" in said
     line = file.read_text().splitlines().index("            last = self.log.last_index")
     assert f"raft.py:{line} in _request_votes" in said
-    assert "was held by the same thread" in said
+    assert "do not take it a second time" in said
 
 
 def test_a_target_that_is_called_and_not_passed_to_its_thread(tmp_path: Path) -> None:
@@ -67,7 +67,7 @@ def test_a_target_that_is_called_and_not_passed_to_its_thread(tmp_path: Path) ->
     )
     said = paragraph(run(file), file)
 
-    assert "is called, and not passed to the thread: write target=self._run_call," in said
+    assert "is called instead of being passed to the thread: write target=self._run_call," in said
     assert "RLock" not in said
 
 

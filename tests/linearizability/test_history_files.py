@@ -201,7 +201,7 @@ def test_a_last_line_that_was_cut(tmp_path: Path, capsys: pytest.CaptureFixture[
         ("{:process 0 :type {:a 1} :f :read}", 'h: event 1, of process 0: its :type is {"a":1}'),
         ("{:type :invoke :f :read}", "h: event 1: its :process must be a number or a name"),
         ("{:process 0 :type :invoke :f :get :key 1} {:process 1 :type :invoke :f :get}", "event 2, of process 1: this operation has no :key"),
-        ("{:process 0 :type :invoke :f :get :key 1} {:process 0 :type :ok :f :get :key 2}", "ends with another key"),
+        ("{:process 0 :type :invoke :f :get :key 1} {:process 0 :type :ok :f :get :key 2}", "but ends with another"),
         ("{:process 0 :type :invoke :f :cas :key 1 :value [1]}", "cas takes two values"),
         ("{:process 0 :type :invoke :f :txn :key 1 :value [[:r 2 nil]]}", "cannot have :key"),
         (jepsen((0, "invoke", "read", "nil"), (0, "ok", "write", "1")), "this process invoked read, but ends write"),

@@ -49,21 +49,21 @@ READ = "base_index, base_term, entries = saved\n"
             IS_FREE,
             "(not self.voted_for or self.voted_for == args.candidate_id)",
             "would vote for two servers in term",
-            "a voted_for of 0 should have counted",
+            "a voted_for of 0 is a vote for server 0",
             id="server-0-is-no-vote",
         ),
         pytest.param(
             READ,
             f"{READ}            self.voted_for = None\n",
             "saves its vote in term 3, and loses it at a restart",
-            "after a restart, voted_for should have been ",
+            "after a restart, voted_for must still be ",
             id="set-to-None-after-it-was-read",
         ),
         pytest.param(
             READ,
             f"{READ}            self.voted_for = self.voted_for or None\n",
             "saves its vote in term 4, and loses it at a restart",
-            "after a restart, a voted_for of 0 should have counted",
+            "after a restart, a voted_for of 0 is a vote for server 0",
             id="server-0-is-read-as-no-vote",
         ),
     ],
@@ -97,7 +97,7 @@ def test_a_vote_that_may_be_unsaved_or_unread_is_not_called_unsaved(tmp_path):
     failure = run(str(tmp_path / "raft.py")).failure
     assert failure is not None
     assert failure.kind == "VoteNotKept"
-    assert failure.advice.startswith("after a restart, voted_for should have been ")
+    assert failure.advice.startswith("after a restart, voted_for must still be ")
 
 
 @pytest.mark.parametrize("schedule", [1, 2])

@@ -75,7 +75,7 @@ def test_a_result_says_which_half_was_raftkits(tmp_path: Path) -> None:
     result, _ = run(tmp_path, "clerks: 1, steps: [call: put]", str(tmp_path / "raft.py"))
     assert (result.verdict, "raftkit's own service" in result.warnings[0]) == (Verdict.PASSED, True)
     result, _ = run(tmp_path, "steps: [check_one_leader]")
-    assert (result.verdict, "run on the reference" in result.warnings[0]) == (Verdict.PASSED, True)
+    assert (result.verdict, "run on raftkit's reference" in result.warnings[0]) == (Verdict.PASSED, True)
 
 
 @pytest.mark.parametrize(

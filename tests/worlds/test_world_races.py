@@ -220,7 +220,7 @@ server 0: two threads use Raft.term at the same time, and nothing orders them
 expected: both threads take the same lock; or, between the two uses, one thread starts, joins, wakes up or signals the other one
 observed: thread 'start()' writes it at {file}:23 in Raft.start, holding self.lock; thread 'reader' reads it at \
 {file}:20 in Raft.work, holding no lock
-advice: hold self.lock at both places; `raftkit docs race` has other ways, and says what to do if a flag needs no lock
+advice: hold self.lock at both places; `raftkit docs race` lists other fixes, and says what to do if a flag needs no lock
 write, t=0.001s, thread 'start()', holding self.lock
     {file}:23 in Raft.start
         self.term += 1

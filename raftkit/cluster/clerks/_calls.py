@@ -114,7 +114,7 @@ class Calls:
             raise RunFailed.of(
                 "ContractBroken",
                 f"{action.kind} of clerk {clerk} returned something that it cannot have stored",
-                expected="text, as the test has written it",
+                expected="the string that the test wrote",
                 observed=short_repr(decode_for_display(answer)),
                 advice="store and return values unchanged",
             ) from None

@@ -26,8 +26,8 @@ def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int
     return RunFailed.of(
         "CallNeverReturned",
         f"the call `{describe_action(first.action)}` of clerk {first.client} does not return",
-        expected=f"each call returns within {limit_ns // SECOND} s, if its clerk reaches a majority of the servers "
-        "and these reach each other",
+        expected=f"each call returns within {limit_ns // SECOND} s, if its clerk reaches a majority of the "
+        "servers and those servers reach each other",
         observed=f"it was called at t={seconds(first.called_ns)}; in the last {limit_ns // 2 // SECOND} s, "
         f"{pluralize(len(since), 'other call') if since else 'no other call'} returned",
         evidence=Evidence(operations=tuple(numbers)),

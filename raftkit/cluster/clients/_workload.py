@@ -141,7 +141,7 @@ def _unknown(judgement: CheckResult) -> Failure:
     return Failure(
         kind="LinearizabilityUnknown",
         summary=f"it took too long to tell whether {judgement.operations} operations are linearizable",
-        expected="a search that ends within its limit of steps",
+        expected="the search ends within its step limit",
         observed=f"no result for {', '.join(judgement.unknown)}, after {judgement.steps:,} steps in all",
         advice="use fewer clients or more keys: the search is faster if fewer operations overlap",
     )

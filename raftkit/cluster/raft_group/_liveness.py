@@ -155,8 +155,8 @@ class Liveness:
         return self._failed(
             "NoLeader",
             f"all faults have ended, but no server leads {self._within()}",
-            expected=f"a server says that it leads, {self._within()}",
-            observed=f"no server said that it leads; at the end, {terms}",
+            expected=f"a server becomes the leader {self._within()}",
+            observed=f"no server claimed to be the leader; at the end, {terms}",
         )
 
     def _nothing_commits(self) -> RunFailed:
@@ -166,7 +166,7 @@ class Liveness:
         )
         index = None
         if not self._accepted:
-            what, then = "no leader accepts a command", "start() never said that its server leads"
+            what, then = "no leader accepts a command", "start() refused the command on every server"
         else:
             index, (server, term, at_ns) = list(self._accepted.items())[-1]
             appliers = [str(other) for other in self._group.quorum.members if self._applied(other) >= index]
@@ -178,7 +178,7 @@ class Liveness:
         return self._failed(
             "NothingCommits",
             f"all faults have ended, but {what} {self._within()}",
-            expected=f"a majority applies a new command, {self._within()}",
+            expected=f"a majority applies a new command {self._within()}",
             observed=f"{led}; {then}",
             index=index,
         )
@@ -188,7 +188,7 @@ class Liveness:
         return self._failed(
             "NotCaughtUp",
             f"all faults have ended, but server {server} does not catch up: it lacks index {applied + 1}",
-            expected=f"a majority has applied index {index}, so every server applies it {self._within(CATCH_UP_NS)}",
+            expected=f"a majority has applied index {index}, so every server must apply it {self._within(CATCH_UP_NS)}",
             observed=", ".join(
                 f"server {other} has applied up to index {self._applied(other)}"
                 for other in self._group.configuration.servers

@@ -120,8 +120,8 @@ class Majority:
         return RunFailed.of(
             "MajorityStandsStill",
             f"servers {names} are a majority and reach each other, but {lacks}",
-            expected=f"a leader that commits a command, within {seconds(self._patience_ns)} "
-            f"after t={seconds(self._began_ns)}",
+            expected=f"a leader commits a command within {seconds(self._patience_ns)} after "
+            f"t={seconds(self._began_ns)}",
             observed="\n".join(
                 [self._lacked(has_leader), *map(self._describe_leader, sorted(self._leaders))]
             ),
@@ -143,7 +143,10 @@ class Majority:
             heard = f"reaches {only}{'server' if len(others) == 1 else 'servers'} {_names(others)}"
         offered = self._offered.get((leader, term))
         index = f", and cannot commit index {offered[0]}" if offered else ""
-        return f"server {leader} has led term {term} since t={seconds(since_ns)} or earlier, {heard}{index}"
+        return (
+            f"server {leader} has been the leader of term {term} since t={seconds(since_ns)} or earlier, "
+            f"{heard}{index}"
+        )
 
 
 def _names(servers: Sequence[int]) -> str:

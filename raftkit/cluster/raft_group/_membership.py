@@ -128,7 +128,7 @@ class Membership:
             RunFailed: ``ChangeNotFinished``, if one step takes longer than ``within_ns``.
         """
         cluster, seen = self._cluster, set[Configuration]()
-        deadline_ns, last = cluster.now_ns + within_ns, "no connected server said that it leads"
+        deadline_ns, last = cluster.now_ns + within_ns, "no connected server claimed to be the leader"
         while cluster.now_ns < deadline_ns:
             leader = find_leader(self._group)
             members = None if leader is None else self.read(leader)
@@ -233,8 +233,8 @@ class Membership:
                     raise RunFailed.of(
                         "MembersDiffer",
                         f"server {server} does not use the expected members",
-                        expected=f"get_members() gives {wanted}, within {seconds(within_ns)}",
-                        observed=f"it gives {members}" if members else "the server is down or frozen",
+                        expected=f"get_members() returns {wanted}, within {seconds(within_ns)}",
+                        observed=f"it returns {members}" if members else "the server is down or frozen",
                         servers=[server],
                     )
                 self._cluster.sleep(RETRY_NS)

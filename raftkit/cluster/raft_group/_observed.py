@@ -136,7 +136,7 @@ def _unwanted_snapshot(seen: SnapshotSeen) -> RunFailed:
         f"server {seen.server} takes a snapshot, although its limit for the Raft state is -1",
         expected="no snapshot: -1 means that there is no limit",
         observed=f"a snapshot up to index {seen.index}",
-        advice="test for -1 before you compare the size of the Raft state with the limit",
+        advice="check for -1 before you compare the size of the Raft state with the limit",
         servers=[seen.server],
     )
 

@@ -124,8 +124,8 @@ def _no_leader(within_ns: int) -> RunFailed:
     return RunFailed.of(
         "NoLeader",
         "expected one leader, got none",
-        expected=f"within {seconds(within_ns)}, a connected server says that it leads, and serves a read",
-        observed="no connected server ever said that it leads",
+        expected=f"within {seconds(within_ns)}, a connected server becomes the leader and serves a read",
+        observed="no connected server ever claimed to be the leader",
     )
 
 
@@ -133,7 +133,7 @@ def _never_ends(read: ReadCall, within_ns: int) -> RunFailed:
     return RunFailed.of(
         "ReadNeverEnds",
         f"read_index() of server {read.server} does not return",
-        expected=f"at a server with a majority, every read is allowed or refused within {seconds(within_ns)}",
+        expected=f"a server that reaches a majority allows or refuses every read within {seconds(within_ns)}",
         observed=f"the call at t={seconds(read.began_ns)} has not returned",
         servers=[read.server],
     )
@@ -147,7 +147,8 @@ def _not_served(read: ReadCall, applied: int, within_ns: int) -> RunFailed:
         if is_refused
         else f"read_index() of server {read.server} returns an index that is never applied",
         variant="refused" if is_refused else "not applied",
-        expected=f"with a majority, a read is served within {seconds(within_ns)}, even if no command comes",
+        expected=f"a leader that reaches a majority serves a read within {seconds(within_ns)}, even if no "
+        "new command arrives",
         observed=f"the call at t={seconds(read.began_ns)} returned {read.index}"
         + ("" if is_refused else f"; the server's service has applied only {applied} commands"),
         servers=[read.server],

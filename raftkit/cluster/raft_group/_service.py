@@ -130,8 +130,9 @@ class TesterService:
                 "OlderSnapshotSaved",
                 "a server replaces its saved snapshot with an older one",
                 expected="a server keeps the snapshot with the higher index (Raft §7, Figure 13)",
-                observed=f"server {self._server} saved one up to index {after[0]} over one up to index {before[0]}",
-                advice="compare the indexes of the two snapshots, and save, without releasing the lock in between",
+                observed=f"server {self._server} replaced a snapshot up to index {before[0]} with a "
+                f"snapshot up to index {after[0]}",
+                advice="hold the lock from the comparison of the two snapshots' indexes until the save",
             )
 
     def restore(self) -> None:
@@ -145,7 +146,7 @@ class TesterService:
             self._remark(
                 "SnapshotSavedInOwnForm",
                 f"server {self._server} saves a snapshot in a form of its own, which its service cannot read",
-                expected="after a restart, the service reads the bytes that it passed to Snapshot from the persister",
+                expected="after a restart, the persister returns the same bytes that the service passed to Snapshot",
                 advice="save the snapshot's bytes unchanged, and its index and term with the Raft state",
             )
             return

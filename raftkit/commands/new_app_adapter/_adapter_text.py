@@ -10,9 +10,7 @@ from typing import NamedTuple
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile
 from raftkit.commands.new_app_adapter._shell_words import split_at_variables
 
-_HEAD = (
-    '"""Connects this project\'s Raft to raftkit. `raftkit docs library#apps` says what else can be set."""'
-)
+_HEAD = '"""Connects this project\'s Raft to raftkit. `raftkit docs apps` says what else can be set."""'
 _STAMP = "# `raftkit new --adapter` writes this file again, unless you have changed it ({:08x}).\n"
 _NO_CLIENT = """\
 # To do: add a line `client:` to the Procfile, or send here what a client would.

@@ -23,7 +23,7 @@ def check_mounted_files(
                 raise service.mistake("volumes", f"a Procfile cannot put the content of {path} at {target}")
         # A folder of its own mostly holds a server's data. But it must hold its settings if nothing else differs.
         if have_same_lines and own_folders != folders[0]:
-            raise service.mistake("volumes", "only their different files tell the servers apart")
+            raise service.mistake("volumes", "the servers differ only in their files")
         for key in ("configs", "secrets"):
             if service.values(key) != servers[0].values(key):
                 raise service.mistake(key, "a Procfile cannot give the servers different files")

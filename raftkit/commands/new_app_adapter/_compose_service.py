@@ -180,7 +180,7 @@ class ComposeService:
                 return [self._interpolated(item) for item in as_list(value)]
             text = self._interpolated(value)
             if not _PORTABLE_COMMAND.fullmatch(text):
-                raise LineMistake("it has a shell's operator, an unusual escape or an open quote")
+                raise LineMistake("it has a shell operator, an unusual escape or an unclosed quote")
             return shlex.split(text)
 
     def _assignments(self, layers: Sequence[Any]) -> dict[str, str | None]:

@@ -163,7 +163,7 @@ def read_command(name: str, words: list[str]) -> ProcessLine:
         )
     elif not (has_python or words[0] == "uvicorn" or words[0].endswith(".py")):
         raise LineMistake(
-            f"`{words[0]}` is no program that raftkit can run",
+            f"`{words[0]}` is not a program that raftkit can run",
             "begin with `python FILE`, `python -m MODULE` or `uvicorn`. Other languages: `raftkit docs protocol`",
         )
     return ProcessLine(name, tuple(words), tuple(env.items()))

@@ -170,14 +170,14 @@ def _draft_makers(
     def like_the_first(ports: Sequence[int]) -> Procfile:
         second = next(iter(commands[1:]), None)
         lines = (line_like(commands[0], second, server, len(ports)) for server in range(len(ports)))
-        return Procfile(tuple(lines), source="the first command that the project shows")
+        return Procfile(tuple(lines), source="the project's first example command")
 
     def from_code(spelling: Spelling, ports: Sequence[int]) -> Procfile:
         lines = (line_for(program, parameters, spelling, server, ports) for server in range(len(ports)))
         return Procfile(tuple(lines), source="the options in the code")
 
     lines = tuple(command.line(server) for server, command in enumerate(commands))
-    whole = (compose, Procfile(lines, source="the commands that the project shows"))
+    whole = (compose, Procfile(lines, source="the project's example commands"))
     makers = [
         _as_it_is(draft) for draft in whole if draft and FEWEST_SERVERS <= len(draft.servers) <= MOST_SERVERS
     ]

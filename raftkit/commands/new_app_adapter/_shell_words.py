@@ -58,7 +58,7 @@ def split_pipeline(
         LineMistake: The line has another variable, or other syntax of a shell.
     """
     if odd := re.search("[\u2018\u2019\u201c\u201d]", line):
-        raise LineMistake(f"{odd[0]} is a quote for prose", "write ' or \" instead")
+        raise LineMistake(f"{odd[0]} is a typographic quote", "write ' or \" instead")
     commands: list[list[str]] = [[]]
     position = 0
     is_in_word = False
@@ -133,7 +133,7 @@ def _value_of(found: re.Match[str], variables: Mapping[str, str]) -> str:
 
 
 def _shell_syntax(sign: str, kind: str) -> LineMistake:
-    advice = _ADVICE.get(kind, "write out what it stands for, or put it in quotes if it is plain text")
+    advice = _ADVICE.get(kind, "write out its expansion, or put it in quotes if it is plain text")
     return LineMistake(f"`{sign}` needs a shell", _NO_SHELL + advice)
 
 

@@ -156,7 +156,8 @@ class AdapterTrial:
         draft = self._best.draft
         if not self._best.has_talked:
             draft = replace(
-                draft, doubt="in a trial, these servers did not talk. `raftkit new --adapter` says more."
+                draft,
+                doubt="in a trial run, these servers sent no messages. `raftkit new --adapter` says more.",
             )
         _write(self._folder / APP_ADAPTER_FILE, draft.text)
         if draft.procfile.source and not os.path.lexists(self._folder / PROCFILE):
@@ -426,9 +427,10 @@ def _mistake_in_addresses(run: WatchedRun, addresses: Sequence[str]) -> Contract
 
 def _lost_word(run: WatchedRun, line: int) -> ContractError:
     return ContractError(
-        "the client's word has appeared in no list of the leader",
+        "the client's token, $WORD, did not appear in any of the leader's lists",
         where=f"{PROCFILE}:{line}",
         found=sanitize_lines(run.answer),
-        advice="let this line add one command with $WORD in it. A client that asks for its commands gets them as in "
-        "`echo set k $WORD | python client.py`. If the log is no list, add a method log() to the adapter",
+        advice="make this line submit one command that contains $WORD. If the client reads commands from "
+        "stdin, pipe them in, as in `echo set k $WORD | python client.py`. If the log is not a "
+        "list, add a method log() to the adapter",
     )

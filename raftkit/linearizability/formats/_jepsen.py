@@ -127,7 +127,7 @@ def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool, quoted
         if ended_name and kind_of(ended_name) is not kind:
             raise ValueError(f"this process invoked {show_value(name)}, but ends {show_value(ended_name)}")
         if ended_key and show_value(ended_key[0]) != show_value(key[0] if key else None):
-            raise ValueError("this operation ends with another key than it was invoked with")
+            raise ValueError("this operation is invoked with one key, but ends with another")
         value = answer if value is None else value  # a client may choose what it writes after the invocation
     if quoted:
         value, answer = _with_quotes((value, answer), quoted)
@@ -151,7 +151,7 @@ def _parts(event: JepsenEvent, has_pairs: bool) -> tuple[Any, list[Any], Any]:
     """Return the operation's name, a list with its key if it has one, and its value."""
     if event.function == "txn":
         if event.key is not NO_KEY:
-            raise ValueError("a transaction has its key in its step, and cannot have :key")
+            raise ValueError("a transaction cannot have :key, because its step names the key")
         match event.value:
             case ((name, key, *value),) if len(value) <= 1:
                 return name, [key], value[0] if value else None

@@ -72,7 +72,7 @@ class AbnormalResult:
             kind="ProcessDied",
             summary=reason,
             variant=describe_exit_code(code),
-            expected="the implementation does not end this process: the test runs in it, too",
+            expected="the implementation does not exit the process, because the test runs in the same process",
             observed=reason,
             advice=advice_for_death(code),
             details=self._details(process),
@@ -103,7 +103,10 @@ class AbnormalResult:
             verdict, failure = error.verdict, error.failure
         failure = replace(failure, details=self._details(process))
         if is_spent and (flood := LastEvents(self.request.trace_file).flood(self.request.mode.clock_factor)):
-            advice = "find the loop that sends again at once, and why it does not end; `raftkit logs` shows the replies"
+            advice = (
+                "find the loop that resends without waiting, and find out why it never ends; `raftkit "
+                "logs` shows the replies"
+            )
             failure = replace(failure, observed=flood, advice=advice)
         return self._result(verdict, failure.summary, failure, process)
 
@@ -112,7 +115,7 @@ class AbnormalResult:
         return Verdict.ERROR, Failure(
             kind="HarnessLimit",
             summary=f"raftkit itself needed more than {limits}, so the test has no result",
-            expected="a run that raftkit can simulate and judge within these limits",
+            expected="a run that raftkit can simulate and check within these limits",
             observed="this says nothing about the correctness of the implementation",
             advice="raise --cpu-limit and --memory-limit, or send fewer or shorter messages",
         )
@@ -141,7 +144,7 @@ class AbnormalResult:
             summary=f"raftkit's extra runs of this code needed more than {limits}, so the test has no result",
             expected="short runs, such as the one that learns the names in messages, stay within these limits",
             observed="still running; the stack below shows where",
-            advice="find work or data that grows without end, or raise --cpu-limit and --memory-limit",
+            advice="look for work or data that grows without bound, or raise --cpu-limit and --memory-limit",
         )
 
     def noise(self, what: str, process: Process) -> Result:
@@ -180,7 +183,7 @@ class AbnormalResult:
             summary=reason,
             expected="a verdict about the implementation",
             observed="no verdict, because raftkit failed",
-            advice="this says nothing about your code: please report this text, and the command that repeats the run",
+            advice="this says nothing about your code: please report this message and the command that repeats the run",
             details=text.strip(),
         )
         return self._result(Verdict.ERROR, reason, failure, process)

@@ -211,7 +211,8 @@ class RunnerClient:
         # With the paper's names there is no such run. So that the names decide no verdict, the test itself must.
         result = self.run(request.under(has_no_lessons=True), about, on_log, on_failure)
         warning = (
-            "the run that learns the names in messages has exceeded its limits, so the test ran without it"
+            "the extra run that learns your RPCs' field names exceeded its limits, so the test ran "
+            "without those names"
         )
         return replace(result, warnings=(*result.warnings, warning))
 

@@ -117,7 +117,7 @@ def has_open_blame(failure: Failure | None) -> bool:
 def without_line(result: Result, what_happened: str) -> Result:
     """Return a failed result that says what has become of its instrumented run, such as "was killed"."""
     assert result.failure is not None
-    note = f"the second run, which looks for the line, {what_happened}"
+    note = f"the rerun to find the faulty line {what_happened}"
     return replace(result, failure=replace(result.failure, watch_note=note))
 
 

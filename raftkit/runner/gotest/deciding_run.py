@@ -171,7 +171,7 @@ class SeedRuns:
         stall = self._proved_stall(run)
         if not stall:
             return replace(run, ending=excused(failure, self.mode.named_condition or Harshness.SLOW_PLACES))
-        proof = f"slowness cannot excuse this: {stall}"
+        proof = f"delays alone cannot explain this: {stall}"
         observed = f"{failure.observed}; {proof}" if failure.observed else proof
         return replace(run, ending=replace(run.ending, failure=replace(failure, observed=observed)))
 

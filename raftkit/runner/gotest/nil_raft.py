@@ -32,5 +32,5 @@ def with_nil_raft(failure: Failure, dump: str, stack: Stack) -> Failure:
         observed=f"the tester itself called {call[1]} on a nil *Raft, at {stack.testers_place}. The tester of 2021 "
         "does that if it crashes a server whose last ApplyMsg it has not handled yet",
         details=stack_text("a goroutine", testers),
-        advice=f"this can fail a correct Raft under go test, too; to be safe, let {call[1]} return if rf == nil",
+        advice=f"this can make a correct Raft fail under go test, too; to be safe, make {call[1]} return if rf == nil",
     )

@@ -37,9 +37,9 @@ def _polling_loop(place: str, at_ns: int) -> Remark:
     return Remark(
         kind="PollingLoop",
         summary=f"the loop at {place} polls without sleeping, so go test may fail",
-        expected="a goroutine that has nothing to do leaves the processor to the others",
-        observed="it spun for a second or more in all. raftkit pauses such a loop, but under go test it uses a "
-        "whole core, and can make other goroutines late",
-        advice="sleep for about 10 ms in each turn, without holding a lock, or wait on a sync.Cond or a channel",
+        expected="a goroutine that has nothing to do sleeps or blocks, so that others can run",
+        observed="the loop spun for at least a second in total. raftkit pauses such a loop, but under go "
+        "test it uses a whole core, and can delay other goroutines",
+        advice="sleep for about 10 ms in each iteration, without holding a lock, or wait on a sync.Cond or a channel",
         at_ns=at_ns,
     )

@@ -35,7 +35,7 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
     """
     raft = raft_beside(package)
     if shared_name(package.folder.name) in WITHOUT_RAFT or raft is None or not has_make(raft.path.parent):
-        why = "these tests use no Raft with a function Make"
+        why = "these tests do not use a Raft with a Make function"
         if mode.checks_rules:
             say([(f"warning: no rules are checked, because {why}", "yellow")])
         if raft is None or shared_name(package.folder.name) in WITHOUT_RAFT:

@@ -177,9 +177,9 @@ def out_of_memory(limit_bytes: int, where: FailureLocation) -> Failure:
         kind=MEMORY_LIMIT,
         summary=f"used far more than {limit} of memory (--memory-limit changes the limit)",
         where=where,
-        expected=f"during a test, the use of memory grows by at most {limit}",
+        expected=f"during a test, memory use grows by at most {limit}",
         observed="no memory was left",
-        advice="find what grows without end: a log that is never shortened, or threads that never end",
+        advice="look for unbounded growth: a log that is never trimmed, or threads that never end",
     )
 
 
@@ -243,7 +243,7 @@ def _never_released(ended: StuckThread, behind: Sequence[StuckThread]) -> Failur
         summary=f"server {ended.server} took a lock{place} and never released it",
         expected="a thread releases each lock that it takes, even if a function returns early or raises an exception",
         observed=f"{ended.name!r} has ended and still holds the lock; {behind[-1].name!r} waits for this lock",
-        advice=f"when {ended.name!r} ended, the lock should have been free, and was held",
+        advice=f"release the lock before {ended.name!r} ends",
         servers=(ended.server,),
         evidence=Evidence(lock_left_ns=ended.ended_ns) if ended.ended_ns >= 0 else None,
     )
@@ -257,7 +257,7 @@ def _held_over_put(thread: StuckThread, chain: Sequence[StuckThread]) -> Failure
         summary=f"server {thread.server} holds a lock while it waits in apply_ch.put()",
         expected="no lock is held during put: the service may call snapshot() before it takes the next message",
         observed="the service is in snapshot(), which waits for that lock",
-        advice="during apply_ch.put, the lock should have been free, and was held",
+        advice="release the lock before apply_ch.put",
         servers=(thread.server,),
     )
     return with_threads(failure, dict.fromkeys([thread, *chain]))
@@ -291,9 +291,9 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
         expected="a thread that holds a threading.Lock releases it before it takes the same lock again",
         observed=f"{thread.name!r} waits for itself"
         + (f"; also waiting for {thread.name!r}: {waiting}" if waiting else ""),
-        advice=f"{called[1]}(...) is called, and not passed to the thread: write target={called[1]}, args=(...)"
+        advice=f"{called[1]}(...) is called instead of being passed to the thread: write target={called[1]}, args=(...)"
         if (called := _CALLED_TARGET.search(thread.stack))
-        else "at this line, the lock should have been free, and was held by the same thread",
+        else "release the lock before this line, or do not take it a second time",
         servers=(thread.server,),
     )
     return with_threads(failure, dict.fromkeys([thread, *behind]))
@@ -322,7 +322,7 @@ def internal_error(error: Exception) -> Failure:
         variant=str(error),
         expected="no exception inside raftkit",
         observed="this run proves nothing about the implementation",
-        advice="this says nothing about your code: please report this text, and the command that repeats the run",
+        advice="this says nothing about your code: please report this message and the command that repeats the run",
         details=traceback.format_exc(),
     )
 

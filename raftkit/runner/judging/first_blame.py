@@ -56,7 +56,7 @@ def _blame(verdict: Verdict, failure: Failure, location: Location) -> Blame:
     layers = _layers(failure, service) if verdict in _WITH_STACKS or failure.kind == "DataRace" else set()
     if len(layers) == 1 and (layer := layers.pop()) is not Layer.UNDECIDED:
         name = "Raft" if layer is Layer.RAFT else "the service"
-        return Blame(layer, Basis.LINE, f"the failure shows in a line of {name}")
+        return Blame(layer, Basis.LINE, f"the failure occurs in code of {name}")
     return Blame(Layer.UNDECIDED, Basis.NONE, "the test has not been repeated on raftkit's Raft")
 
 

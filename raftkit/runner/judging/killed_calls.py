@@ -10,7 +10,7 @@ from raftkit.model import Failure, Remark
 from raftkit.runner.judging.failures import with_threads
 from raftkit.worlds import AfterKillState
 
-_EXPECTED = "start() returns even after kill(): the course's tests of churn can call it then"
+_EXPECTED = "start() returns even after kill(): the course's churn tests can call it on a killed server"
 
 
 def stuck_start(remains: Sequence[AfterKillState]) -> Failure | None:
@@ -21,7 +21,7 @@ def stuck_start(remains: Sequence[AfterKillState]) -> Failure | None:
                 kind="LockedAfterKill",
                 summary=f"after kill(), start() of server {left.server} waits for a lock that is not released",
                 expected=_EXPECTED,
-                advice="look for a thread that has the lock when it ends, or begins to wait, because of kill()",
+                advice="look for a thread that exits or blocks after kill() while it still holds the lock",
                 servers=(left.server,),
             )
             return with_threads(failure, [left.stuck_start])
@@ -36,7 +36,7 @@ def raising_starts(remains: Sequence[AfterKillState], now_ns: int) -> list[Remar
             summary="start() fails if it is called after kill()",
             expected=_EXPECTED,
             observed=f"server {left.server}: {left.start_raised}",
-            advice="let start() of a killed server say that it does not lead",
+            advice="on a killed server, make start() report that the server is not the leader",
             at_ns=now_ns,
             servers=(left.server,),
         )

@@ -18,8 +18,8 @@ _BREAKPOINT_IGNORED = "breakpoint() was ignored: use `raftkit test -s` to stop t
 _ORDER_ASSUMED = Remark(
     kind="OrderAssumed",
     summary="late and repeated messages were not tested",
-    expected="an adapter says whether its real transport keeps the order",
-    observed="this one does not say, so it drops such messages",
+    expected="an adapter declares whether its real transport delivers messages in order",
+    observed="this adapter does not declare that, so late and repeated messages are dropped",
     advice="to test them, add `transport_keeps_order = False` to its class; "
     "write True if your transport never reorders or repeats a message",
     at_ns=0,

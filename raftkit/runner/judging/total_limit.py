@@ -78,7 +78,7 @@ def _timed_out(result: Result, limit_ns: int, before_ns: int) -> Result:
     failure = Failure(
         kind=TOTAL_LIMIT,
         summary=reason,
-        expected=f"all tests of a run together take at most {limit} of virtual time",
+        expected=f"all tests together take at most {limit} of virtual time",
         observed=f"{before_ns / SECOND:.1f} s for the tests before this one, "
         f"{_counted_ns(result) / SECOND:.1f} s for this one",
         advice="find the slowest tests: does it take too long to elect a leader, or to commit a command?",

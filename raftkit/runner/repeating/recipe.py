@@ -86,7 +86,10 @@ def use_recorded_go(tested: Implementation, spec: str = "") -> list[str]:
         return []
     from raftkit.worlds.go import use_version
 
-    note = f"that run was built with {tested.go}, which is not on PATH; with another Go, a seed may differ"
+    note = (
+        f"that run was built with {tested.go}, which is not on PATH; with another Go version, the same "
+        "seed may give a different run"
+    )
     return [] if use_version(tested.go) else [note]
 
 
@@ -121,7 +124,7 @@ def load_failure(folder: Path) -> SavedFailure:
         )
     except OSError as error:
         raise NoSuchRun(
-            f"{file} cannot be read: {error.strerror}", advice="`raftkit runs` lists the runs that are here"
+            f"{file} cannot be read: {error.strerror}", advice="`raftkit runs` lists the stored sessions"
         ) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise NoSuchRun(f"{file} is damaged: {error}") from None

@@ -174,7 +174,10 @@ def why_level_only_hides(language: Language, schedule: int) -> str:
     if Ability.INLINE not in language.can:
         return f"in {language.title}, --log-level only hides lines; to get more, set the level in your code"
     if not schedules.FREE_PYTHON_LOGS.is_in(schedule):
-        return f"under --schedule={schedule}, --log-level has no effect on logging, whose lines would change the run"
+        return (
+            f"under --schedule={schedule}, --log-level has no effect on the logging module, because extra "
+            "log lines would change the run"
+        )
     return ""
 
 

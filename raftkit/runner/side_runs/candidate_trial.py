@@ -51,7 +51,7 @@ def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
         expected="a candidate has voted for itself, so it refuses all other candidates of its term (Raft §5.2)",
         observed=f"server {voter} asked for votes in term {vote.term} at t={seconds(asked_ns)}, and voted for server "
         f"{candidate} at t={seconds(vote.at_ns)}",
-        witness=f"a copy of S{voter} began an election on its own, and then also voted for S{candidate}",
+        witness=f"a clone of S{voter} began an election on its own, and then also voted for S{candidate}",
         servers=(voter,),
         term=vote.term,
         evidence=Evidence(double_vote_ns=vote.at_ns),

@@ -19,7 +19,7 @@ from raftkit.runner.request import RunRequest
 SEEDS, NEEDED_SEEDS = 3, 2
 MOST_SITES = 3
 """The harm of a wrong save mostly shows at once, so only the sites of the latest crashes are tried."""
-SEVERAL = "It takes a crash right after a save, but raftkit cannot tell which save"
+SEVERAL = "The failure needs a crash right after a save, but raftkit cannot tell which save"
 
 Run = Callable[[RunRequest], Result]
 Sites = tuple[str, ...] | None
@@ -83,5 +83,5 @@ def _suspects(failure: Failure) -> list[SaveCrash]:
 
 def _described(crash: SaveCrash) -> str:
     save = f"the save{site_text(crash.site)}" if crash.site else "a save"
-    then = ". An earlier InstallSnapshot to it was still on its way" if crash.has_old_request else ""
+    then = ". An earlier InstallSnapshot to that server was still in flight" if crash.has_old_request else ""
     return f"At t={seconds(crash.at_ns)}, S{crash.server} crashed after {save}{then}"

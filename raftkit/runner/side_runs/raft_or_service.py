@@ -67,7 +67,7 @@ def with_final_blame(
             with suppress(TraceError):
                 return within_limits(search, EXPLAINING_LIMITS)
         except PastLimits:
-            note = f"the cause is left out: finding it needs more than {limits_text(EXPLAINING_LIMITS)}"
+            note = f"no cause is shown: finding it needs more than {limits_text(EXPLAINING_LIMITS)}"
             blamed = replace(unexplained, watch_note=note)
     return replace(result, failure=blamed)
 
@@ -110,7 +110,7 @@ class _Comparison:
         for seed in seeds:
             if self._is_alike(self._result(self._on_reference, seed)):
                 which = "the same seed" if seed == self._request.seed else f"seed {seed}"
-                text = f"on raftkit's Raft, the test fails in this way, too ({which})"
+                text = f"on raftkit's Raft, the test fails in the same way ({which})"
                 return Blame(Layer.SERVICE, Basis.REFERENCE, text, is_final=True)
         return None
 
@@ -163,5 +163,5 @@ class _Comparison:
         else:
             text = f"on raftkit's Raft, {pluralize(passed, 'seed')} passed, which is too few to decide"
             if self._on_own:
-                text += f": on your Raft, {failed} of {len(self._on_own)} other seeds fail in this way"
+                text += f": on your Raft, {failed} of {len(self._on_own)} other seeds fail in the same way"
         return Blame(Layer.UNDECIDED, Basis.NONE, f"not decided: {text}", is_final=is_final)

@@ -183,9 +183,9 @@ def _entries_not_saved(success: Success) -> Failure:
         summary=f"server {success.follower} accepted index {success.index} without saving it",
         expected="the log is saved before the reply (Raft §5.1, Figure 2)",
         observed=f"server {success.follower} answered server {success.leader} with success at "
-        f"t={seconds(success.at_ns)}. A copy of server {success.follower}, started from the state that was saved "
-        f"at that time, refuses the entries after index {success.index}",
-        advice=f"at the reply, the saved log should have had index {success.index}, but a restart does not find it",
+        f"t={seconds(success.at_ns)}. A clone of server {success.follower}, started from the "
+        f"state that was saved at that time, refuses the entries after index {success.index}",
+        advice=f"persist the log before replying: after a restart, index {success.index} is missing",
         servers=(success.follower, success.leader),
         index=success.index,
     )

@@ -140,19 +140,19 @@ def _forgotten_vote(
     return _vote_not_saved(vote)
 
 
-_ZERO = "a voted_for of 0 should have counted as a vote for server 0, and counted as no vote"
+_ZERO = "a voted_for of 0 is a vote for server 0, but your code treats it as no vote"
 
 
 def _after_restart(vote: Vote) -> str:
-    return f"after a restart, voted_for should have been {vote.candidate}, but {vote.rival} got the vote"
+    return f"after a restart, voted_for must still be {vote.candidate}, but server {vote.rival} got the vote"
 
 
 def _votes_twice(vote: Vote, *, is_about_zero: bool) -> Failure:
     """``is_about_zero``: it keeps a vote for the rival."""
     voter, rival = f"server {vote.voter}", f"server {vote.rival}"
-    seen = f"{_voted(vote)}. Then {rival} asked a copy of {voter}, and the copy voted for {rival} too"
+    seen = f"{_voted(vote)}. Then {rival} asked a clone of {voter}, and the clone voted for {rival} too"
     advice = (
-        f"in term {vote.term}, voted_for should have stayed {vote.candidate}, but {vote.rival} got the vote"
+        f"in term {vote.term}, voted_for must stay {vote.candidate}, but server {vote.rival} got the vote"
     )
     if is_about_zero:
         seen += f". A vote for {rival} is kept, but a vote for server 0 is not"
@@ -174,8 +174,8 @@ def _vote_not_read(vote: Vote, *, is_about_zero: bool) -> Failure:
     """``is_about_zero``: a vote for the rival outlives a restart."""
     voter, rival = f"server {vote.voter}", f"server {vote.rival}"
     seen = (
-        f"{_voted(vote)}, and saved this vote. A copy of {voter}, started from the saved state, votes for {rival} in "
-        "the same term"
+        f"{_voted(vote)}, and saved this vote. A clone of {voter}, started from the saved state, "
+        f"votes for {rival} in the same term"
     )
     advice = _after_restart(vote)
     if is_about_zero:
@@ -199,9 +199,9 @@ def _vote_not_saved(vote: Vote) -> Failure:
         kind="VoteNotSaved",
         summary=f"server {vote.voter} granted its vote for term {vote.term} without saving it",
         expected="voted_for and current_term are saved before the reply (Raft §5.1, Figure 2)",
-        observed=f"{_voted(vote)}. A copy of server {vote.voter}, started from the state that was saved at that time, "
-        f"votes for server {vote.rival} in the same term",
-        advice=f"at the reply, the saved voted_for should have been {vote.candidate}, but the vote was not saved",
+        observed=f"{_voted(vote)}. A clone of server {vote.voter}, started from the state that was saved "
+        f"at that time, votes for server {vote.rival} in the same term",
+        advice=f"persist voted_for before replying: the vote for {vote.candidate} was not saved",
         servers=(vote.voter, vote.candidate, vote.rival),
         term=vote.term,
         evidence=Evidence(second_vote=SecondVote(vote.at_ns, after_restart=True)),

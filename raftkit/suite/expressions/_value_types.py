@@ -73,7 +73,7 @@ DURATIONS = _want(
 TRUTH = _want("a condition, `true` or `false`", ValueKind.TRUTH, schema=("boolean", "string"))
 CHANCE = _want("a percentage, such as `10%`", ValueKind.PERCENTAGE, schema=("string",))
 COMMAND = _want(
-    "a command: a number, a range of numbers, `random`, or a quoted string",
+    "a command: a number, a range of numbers, `random`, or a text in quotation marks",
     *(ValueKind.NUMBER, ValueKind.TEXT, ValueKind.NUMBERS),
 )
 NUMBERS = _want(

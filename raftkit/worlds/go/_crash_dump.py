@@ -181,8 +181,8 @@ def looped(dump: CrashDump, limits: Limits) -> RunFailed:
         variant=_function(functions[-1]) if functions else "",
         expected="the loop calls time.Sleep, or waits on a channel or a sync.Cond",
         observed=f"in {limits.idle_seconds:g} s of real time, no virtual time passed; the stack below shows where",
-        advice="add time.Sleep(10 * time.Millisecond) to the loop, or wait on a sync.Cond; without a change, this code "
-        "runs only with --clock real, as slowly as the lab's own tests",
+        advice="add time.Sleep(10 * time.Millisecond) to the loop, or wait on a sync.Cond; as it is, this "
+        "code runs only with --clock real, as slowly as the lab's own tests",
         details=dump.stack,
         verdict=Verdict.BUSY,
     )

@@ -173,7 +173,7 @@ def _wait(running: subprocess.Popen[Any]) -> int:
     except subprocess.TimeoutExpired:
         raise MachineFault(
             f"the build did not end within {BUILD_SECONDS / 60:g} minutes",
-            advice="run it again when the machine has less to do",
+            advice="run it again when the machine is less busy",
         ) from None
     finally:
         if running.poll() is None:

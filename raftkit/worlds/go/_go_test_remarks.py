@@ -15,7 +15,7 @@ LONGEST_QUOTE = 280
 _COMPLAINT = re.compile(r"(?P<file>\S.*?\.(?:go|s)):(?P<line>\d+):(?:\d+:)? (?P<text>.*)")
 _TOO_NEW = re.compile(r" requires go[\d.]+ or later \(module is ")
 _ADVICE_BY_WORDS = {
-    "-lang was set": "raise the go line of go.mod; if your course grades with its own go.mod, do without that feature",
+    "-lang was set": "raise the go line of go.mod; if your course grades with its own go.mod, avoid that feature",
     "go.mod file not found": "a lab without go.mod needs GO111MODULE=off, and GOPATH set to the folder above src",
 }
 _USUAL_ADVICE = "run go test in the package's folder, and correct what it reports"
@@ -45,7 +45,7 @@ def vet_remark(complaints: Sequence[str]) -> Remark:
     return Remark(
         kind="VetFinding",
         summary=f"go vet finds a mistake at {place}, so go test would fail",
-        expected="go test runs some checks of go vet first, and no test if they fail",
+        expected="go test runs some go vet checks first, and runs no tests if they fail",
         observed=shorten(text, LONGEST_QUOTE) + more,
         advice="correct that line, even if it only prints debug output",
         at_ns=0,

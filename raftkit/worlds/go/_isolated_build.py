@@ -59,7 +59,7 @@ def refuse_outside_files(root: Path) -> None:
     for file in root.rglob("*"):
         is_source = file.suffix in BUILT or file.name in ("go.mod", "go.work")
         if is_source and file.is_symlink() and not is_inside(file, root):
-            raise _outside(root, file, f"a link {file.relative_to(root)} that leads out of {root.name}/")
+            raise _outside(root, file, f"a link {file.relative_to(root)} that points outside {root.name}/")
 
 
 def refuse_outside_modules(modules: list[RequiredModule], root: Path, cache: Path) -> None:

@@ -78,6 +78,6 @@ def _not_the_labs(file: Path, found: str, fork: CourseFork) -> ContractError:
         found=found,
         wanted=WANTED.format_map(fork.names),
         advice="keep the lab's parameters; their types may be in other packages, as in raftapi.ApplyMsg. "
-        "If your course has other names, give them in a comment: //raftkit:names YourName=Make. "
+        "If your course has other names, declare them in a comment: //raftkit:names YourName=Make. "
         f"{OWN_TESTS}",
     )

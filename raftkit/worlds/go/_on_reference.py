@@ -69,7 +69,7 @@ def put_reference(
     files = reader.package(package)
     struct, make = find(files, "type Raft"), find_function(files, "Make")
     if struct is None or make is None or len(make.parameters) < 4:
-        raise _needs(package, "a Raft that is made in another way than the lab's")
+        raise _needs(package, "a Raft that is constructed differently from the lab's")
     fields = {field.name: field.type for field in struct.fields if field.name}
     given = _given_fields(fields, make)
     methods = {

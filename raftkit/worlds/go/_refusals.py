@@ -49,7 +49,7 @@ def needs_own_tester(package: Path, said: str, missed: dict[str, Path]) -> Contr
         f"{package.name}/ {needs if missed else general}",
         where=str(package),
         found=compiler_errors(said),
-        wanted="code that uses Persister and labrpc only as the course hands them out, and nothing of the tester",
+        wanted="code that uses Persister and labrpc only as the course hands them out, and does not use the tester",
         advice=f"move what you need to your own files, and use the course's methods. {OWN_TESTS}",
     )
 
@@ -68,7 +68,7 @@ def with_mismatches(reader: GoReader, package: Path, *errors: ContractError) -> 
     ]
     advice = errors[0].advice if errors else "keep the lab's names; you may add other fields and methods"
     if "adapter.Library" in said:
-        advice = "see `raftkit docs library`; `raftkit new --adapter --go DIR` makes an adapter that runs"
+        advice = "see `raftkit docs go-adapters`; `raftkit new --adapter --go DIR` creates a working adapter"
     else:
         advice += f". If your Raft has another interface, {GO_ADAPTER}"
     return all_mismatches(f"{package.name}/", [*errors, *more], where=str(package), advice=advice)
@@ -87,7 +87,7 @@ def _needs_packages(package: Path, said: str) -> ContractError | None:
         found=re.sub(
             r"^go: finding .*\n|: module lookup disabled by GOPROXY=off", "", said, flags=re.MULTILINE
         ),
-        wanted="their source: raftkit downloads nothing",
+        wanted="their source code on this machine: raftkit downloads nothing",
         advice=_how_to_get(names[0], root),
         refusal=Refusal.MISSING_MODULE if (root / "go.mod").is_file() else Refusal.OTHER,
     )

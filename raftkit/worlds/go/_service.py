@@ -119,7 +119,7 @@ def _observe(seen: Replacements, reader: GoReader, package: Path, *, asks: bool)
 
 def _unobservable(package: Path, wanted: str) -> ContractError:
     return ContractError(
-        f"raftkit cannot see what passes between the service and {package.name}/",
+        f"raftkit cannot observe the calls between the service and {package.name}/",
         where=str(package),
         found="no such function",
         wanted=wanted,

@@ -183,7 +183,7 @@ def _advice(accesses: list[GoAccess], variable: str, reader: GoReader) -> str:
     if any(each.is_in_message and not each.is_write for each in accesses):
         return "give the message its own copy of each slice and map: Call reads them while no lock is held"
     if any(each.is_in_message for each in accesses):
-        return "give each Call its own reply, and read that only after Call has returned"
+        return "give each Call its own reply, and read the reply only after Call has returned"
     if any(each.is_write and f"close({variable})" in each.source for each in accesses):
         return f"close {variable} in the goroutine that sends on it, after its last send"
     if any(each.is_write and any(FOR_READING in lock for lock in each.locks) for each in accesses):
@@ -195,7 +195,8 @@ def _advice(accesses: list[GoAccess], variable: str, reader: GoReader) -> str:
         )
     if len(accesses) == 2 and accesses[0].locks & accesses[1].locks:
         return (
-            f"each place holds another {locks[0]}, perhaps that of another server: take the same lock at both"
+            f"the two places hold different instances of {locks[0]}, perhaps of different servers: "
+            "take the same lock at both"
         )
     return (
         f"hold {locks[0].removesuffix(FOR_READING)} at both places"

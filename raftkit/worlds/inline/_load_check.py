@@ -80,7 +80,7 @@ def _check_raft(module: ModuleType, location: Location) -> None:
 
 
 _OWN_NETWORK = f"If your Raft has its own network or storage, {ADAPTER}"
-_AS_PROGRAM = f"raftkit imports this file, and gives it no command line. {_OWN_NETWORK}"
+_AS_PROGRAM = f"raftkit imports this file without command-line arguments. {_OWN_NETWORK}"
 _FOR_MAIN = (
     'remove this call, or put it below `if __name__ == "__main__":`; what you log is in the trace anyway'
 )
@@ -178,7 +178,7 @@ def _after_raising(error: BaseException, summary: str) -> str:
             "isolated code can only read files; without --isolate, a library may write while it is imported"
         )
     return (
-        "remove the lines with get_ipython(): they are commands of a notebook"
+        "remove the lines with get_ipython(): they work only in a notebook"
         if "'get_ipython'" in summary
         else ""
     )
@@ -192,7 +192,7 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     if name == location.path.stem:
         return f"here, {name} means this file. If you mean a package, rename the file, and give its new path to --impl"
     if type(error).__name__ == "PackageNotFoundError":
-        return "a copy has no metadata; install the library: pip install ITS_FOLDER"
+        return "a copied package has no metadata; install the library: pip install ITS_FOLDER"
     if not isinstance(error, ModuleNotFoundError) or not name.isidentifier():
         return "import modules and packages in the same folder by their names"
     if (location.path.parent / f"{name}.py").is_symlink():

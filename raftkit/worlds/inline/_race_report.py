@@ -68,7 +68,9 @@ def _advice(server: "Server", race: Race) -> str:
     locks = [_name(server, lock) for lock in (*race.earlier.held, *race.later.held)]
     guard = f"hold {locks[0]} at both places" if locks else "take the same lock at both places"
     copies = "" if race.attribute else ", or give a copy to the other thread"
-    return f"{guard}{copies}; `raftkit docs race` has other ways, and says what to do if a flag needs no lock"
+    return (
+        f"{guard}{copies}; `raftkit docs race` lists other fixes, and says what to do if a flag needs no lock"
+    )
 
 
 def _held(server: "Server", held: tuple[BaseLock, ...]) -> str:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 ENDS_THE_PROCESS = ("os._exit", "os.abort")
 _USES_COROUTINE = re.compile(r"'coroutine'|non-iterable coroutine|never awaited")
 """Python says so when code takes a coroutine for its result, as in ``'coroutine' object has no attribute 'term'``."""
-_FORGOTTEN_AWAIT = "write `await` before the call that has returned this coroutine"
+_FORGOTTEN_AWAIT = "write `await` before the call that returned this coroutine"
 
 
 def report_raised(server: "Server", place: str, error: BaseException) -> None:
@@ -170,12 +170,11 @@ def _report_outside(
         f"If your Raft has its own network or storage, {ADAPTER}"
     )
     if server.folder is not None:
-        expected = (
-            "an adapter sends messages by self.send, and writes only in self.folder or by self.persister"
-        )
+        expected = "an adapter sends messages with self.send, and writes only in self.folder or through self.persister"
         advice = (
-            f"keep files in self.folder ({server.folder.files.path}), by open, os, mmap or sqlite3, and send messages "
-            "by self.send. `raftkit docs library#files` lists what the folder offers"
+            f"keep files in self.folder ({server.folder.files.path}), using open, os, mmap or "
+            "sqlite3, and send messages with self.send. `raftkit docs library#files` lists the "
+            "supported operations"
         )
     server.world.emit(
         ServerRaised(

@@ -145,7 +145,7 @@ def ended(code: int | None, words: CrashOutput) -> RunFailed:
         observed=how,
         advice="read what the program last wrote on stderr; `raftkit why` shows more of it"
         if words.output
-        else "the program wrote nothing on stderr; let it print what goes wrong",
+        else "the program wrote nothing on stderr; make it print its errors there",
         details=words.details,
         verdict=Verdict.CRASHED,
     )

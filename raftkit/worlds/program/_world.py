@@ -448,7 +448,7 @@ class ProgramWorld:
                 "",
                 expected=nonsense.wanted,
                 advice=nonsense.advice
-                or "`raftkit docs protocol` has all messages, and a very small example program",
+                or "`raftkit docs protocol` lists all messages, and has a small example program",
                 observed=nonsense.line,
             )
         )

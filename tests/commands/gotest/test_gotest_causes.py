@@ -200,10 +200,10 @@ def test_a_second_run_that_differs_is_not_used(lab, monkeypatch):
     monkeypatch.setenv("BUG", "varies")
     test = results(lab, TEST, *ONCE)[TEST]
     assert (test["verdict"], test["trace_file"], test["failure"]["explanation"]) == ("failed", "", None)
-    assert "printed other lines" in test["warnings"][0]
+    assert "printed different lines" in test["warnings"][0]
     assert "no source is shown" in test["failure"]["watch_note"]
-    assert "printed other lines" in said(lab, "timeline")[1]
-    assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed other lines") == 1
+    assert "printed different lines" in said(lab, "timeline")[1]
+    assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed different lines") == 1
 
 
 @pytest.mark.nightly

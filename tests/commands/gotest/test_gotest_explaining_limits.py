@@ -25,6 +25,7 @@ def test_the_warning_names_the_limits_and_no_half_trace_stays(tmp_path):
     ).explain(first, tmp_path, lambda: False)
     assert (result.verdict, result.failure.summary) == (Verdict.FAILED, "no agreement")
     assert (
-        "no trace and no cause: explaining it needs more than 0.01 s of processor time" in result.warnings[0]
+        "cannot trace or explain TestX: explaining it needs more than 0.01 s of processor time"
+        in result.warnings[0]
     )
     assert not (tmp_path / "trace.jsonl").exists()

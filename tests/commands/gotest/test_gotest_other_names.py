@@ -32,7 +32,7 @@ def test_what_the_taps_cannot_see_is_left_out_and_named(what):
     run = [taps.Unseen(0, what, "it has another name"), *MISREAD[what]]
     assert objection(tapped(*run[1:])) == objection(tapped(*run, schedule=5)) is not None
     assert objection(tapped(*run)) is None
-    assert "it has another name, so raftkit leaves out the check" in tapped(*run).judge_groups().blind_spot
+    assert "it has another name, so raftkit skips the check" in tapped(*run).judge_groups().blind_spot
 
 
 def test_the_other_checks_go_on():
@@ -79,9 +79,10 @@ def test_the_taps_notice_other_names(tmp_path, monkeypatch):
         'func TestOwn(t *testing.T) { TestBasicAgree2B(t); t.Fatal("failed to reach agreement") }\n'
     )
     failed = run_raftkit("gotest", "TestOwn", "--seed", "1", timeout=600)
-    assert (failed.returncode, "TestOwn has no cause: " in failed.stdout + failed.stderr) == (1, True), (
-        failed.stdout
-    )
+    assert (failed.returncode, "raftkit cannot explain TestOwn: " in failed.stdout + failed.stderr) == (
+        1,
+        True,
+    ), failed.stdout
     done = run_raftkit("gotest", "TestSnapshotInstallCrash2D", "--oracles", "all", "--seed", "1", timeout=600)
     screen = " ".join((done.stdout + done.stderr).split())
     assert done.returncode == 0, screen

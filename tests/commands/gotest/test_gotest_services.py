@@ -94,7 +94,7 @@ def test_a_request_that_is_executed_twice_is_named_with_both_indexes(repeating):
         "service",
         "executed_again",
     )
-    assert failure["blame"]["text"] == "raftkit saw no broken rule of Raft in this run"
+    assert failure["blame"]["text"] == "raftkit saw no violation of Raft's rules in this run"
     value, *indexes = re.search(
         r"append\(k, '(<\d+>)'\).* indexes (\d+) and (\d+)", told["broken_by"]
     ).groups()

@@ -150,7 +150,7 @@ def test_a_failure_is_explained_by_one_more_run_that_must_equal_the_stored_one(g
     assert runs == ["all", "all"]
     assert same.failure.code.file.endswith("replication.go")
     assert other.failure.code is None
-    assert other.warnings[-1].endswith("printed other lines")
+    assert other.warnings[-1].endswith("printed different lines")
 
 
 @pytest.mark.parametrize(

@@ -73,7 +73,7 @@ def test_the_editor_makes_no_difference(read, encode):
     ("d: python node.py || true", "`||`", "one command"),
     ("d: python node.py 'a", "not closed", "close it"),
     ("d: python node.py \\", "backslash", "one line"),
-    ("d: python node.py \u201ca\u201d", "quote for prose", "instead"),
+    ("d: python node.py \u201ca\u201d", "typographic quote", "instead"),
     ("d: python node.py \x1b[2J", "U+001B", "remove it"),
     ("d: python -c pass", "option -c", "name a script"),
     ("d: go run .", "`go`", "python FILE"),

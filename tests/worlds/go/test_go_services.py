@@ -249,5 +249,5 @@ def test_a_service_that_needs_more_than_the_reference_has_is_refused(
 @pytest.mark.slow
 def test_a_raft_whose_start_cannot_be_observed_is_refused(tmp_path: Path) -> None:
     lab = changed(LAB, {"raft/raft.go": ("(rf *Raft) Start(", "(rf *Raft) Propose(")}, tmp_path)
-    with pytest.raises(ContractError, match="cannot see what passes between the service and raft/"):
+    with pytest.raises(ContractError, match="cannot observe the calls between the service and raft/"):
         put_service(Replacements(tmp_path), reader(), locate(str(lab), service=True), Clock.VIRTUAL)

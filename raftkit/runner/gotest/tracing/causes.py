@@ -86,9 +86,7 @@ def explained_in_raft(
         seen = RunHistory([*events[: check.line], end])
         recording = recording_until(check.line)
         if recording is None:
-            own = replace(
-                own, watch_note="the second run, which looks for the line, left no recording of Raft"
-            )
+            own = replace(own, watch_note="the rerun to find the faulty line recorded nothing about Raft")
         explained, states = explain(
             replace(result, failure=own), seen, recording, go_package=package, copies=written.copies(events)
         )
@@ -213,7 +211,7 @@ def before_limit(result: Result, stop_ns: int) -> Result | None:
     failure = result.failure
     if not (failure and failure.explanation and failure.explanation.cause in _OF_LOCKS):
         return None
-    note = f"{SHOWN_UP_TO}{seconds(stop_ns)}; the test still waited for a lock at its limit"
+    note = f"{SHOWN_UP_TO}{seconds(stop_ns)}; the test was still waiting for a lock at its time limit"
     return replace(result, failure=replace(failure, watch_note=note))
 
 
@@ -226,7 +224,7 @@ def _without_cause(
     assert written.blindness is not None
     write_states(result.trace_file, [], changes_of(recording, events))
     line, reason = written.blindness
-    note = f"no cause is sought, because {reason} (t={seconds(events[line - 1].at_ns)})"
+    note = f"raftkit did not look for a cause, because {reason} (t={seconds(events[line - 1].at_ns)})"
     rule = rule_of(failure.kind)
     told = failure.explanation or Explanation(source=rule.source, rule=rule.text)
     if objection and objection.line < line:
@@ -267,7 +265,7 @@ def _if_after(found: Failure, line: int) -> Failure:
         cause_ns=None,
         also_seen=(told.broken_by, *told.also_seen),
     )
-    note = "no source is shown: raftkit found no wrong step after that entry was made"
+    note = "no source is shown: raftkit found no violation after that entry was created"
     return replace(found, explanation=told, code=None, fields=(), advice="", witness="", watch_note=note)
 
 

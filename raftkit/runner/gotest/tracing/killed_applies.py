@@ -64,7 +64,8 @@ def with_killed_apply(
     what = f"a snapshot up to index {apply.index}" if apply.is_snapshot else f"index {apply.index}"
     explanation = replace(
         OWN_CHECK,
-        rule="This tester keeps one log for a server and its successor, so a killed Raft must stop applying.",
+        rule="This tester records a server's applied commands in one log across restarts, so a killed "
+        "Raft must stop applying.",
         broken_by=f"a killed Raft of {name} applied {what} at t={seconds(apply.at_ns)}, after {name} had restarted",
         moments=(
             ExplanationStep(text=f"the tester kills {name}", at_ns=kill.at_ns, line=kill_line),

@@ -51,7 +51,8 @@ def needed_request(repeat: Callable[[LastPause], Repeated], events: Sequence[Eve
         if not fails(request, NOT_HELD) and fails(request, HELD_LONGER):
             held_ms = round((request.until_ns - request.at_ns) / MS)
             return NeededPause(
-                text=f"At t={seconds(request.at_ns)}, a request was held for {held_ms} ms, until just after a restart",
+                text=f"At t={seconds(request.at_ns)}, a request was delayed for {held_ms} ms, until just "
+                "after a restart",
                 lines=(),
                 trace_line=max(1, sum(event.at_ns <= request.at_ns for event in events)),
             )

@@ -67,6 +67,6 @@ class LabNames:
                         # For example, a fork's Make may have parameters that only its own tester knows.
                         why = str(error).partition("\n")[0]
                         self._refusal = (
-                            f"raftkit cannot run this Raft by itself to learn the names in messages: {why}"
+                            f"raftkit cannot run this Raft by itself to learn its RPCs' fields: {why}"
                         )
         return None

@@ -35,7 +35,7 @@ def check_rules(
     try:
         return within_limits(partial(_check, reader, ended, seeks_stall, sources, rerun), EXPLAINING_LIMITS)
     except PastLimits:
-        return _unread(f"that needs more than {limits_text(EXPLAINING_LIMITS)}")
+        return _unread(f"checking them needs more than {limits_text(EXPLAINING_LIMITS)}")
     except NoTrace as error:
         return _unread(str(error))
     except (RunCancelled, MachineFault):

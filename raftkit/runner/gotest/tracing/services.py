@@ -106,7 +106,7 @@ def _first_blame(written: WrittenTrace, *, has_raft: bool) -> Blame:
     elif written.left_out:
         text = f"not all rules of Raft were checked: {written.left_out}"
     else:
-        text = "raftkit saw no broken rule of Raft in this run"
+        text = "raftkit saw no violation of Raft's rules in this run"
     return Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)
 
 
@@ -147,7 +147,7 @@ def _with_last_line(
         told = replace(OWN_CHECK, call=told.call, moments=told.moments, key_lines=told.key_lines)
     owner = "" if last.machine is None else f", on {last.owner}"
     layer, place = (Layer.RAFT, "of") if last.is_inside_raft else (Layer.SERVICE, "above")
-    blame = Blame(layer, Basis.LINE, f"the failure shows in a line {place} Raft{owner}", is_final=True)
+    blame = Blame(layer, Basis.LINE, f"the failure occurs in code {place} Raft{owner}", is_final=True)
     return replace(failure, code=line, blame=blame, explanation=told)
 
 
@@ -227,9 +227,7 @@ def _without_stuck_call(history: RunHistory, operations: Operations, stacks: Fin
         cause = pace(history, list(operations.values()))
         # A loop above the clerk, such as that of a lock, may go on for ever with calls that all return.
         waits = threads_of_call([each for each in stacks.threads if each.machine is None], None, None, None)
-        return replace(
-            told, waits=waits, cause=cause.name, broken_by=f"no call of a clerk is stuck: {cause.text}"
-        )
+        return replace(told, waits=waits, cause=cause.name, broken_by=f"no clerk call is stuck: {cause.text}")
     return replace(told, waits=threads_of_call(stacks.threads, None, None, None))
 
 

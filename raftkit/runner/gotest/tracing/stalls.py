@@ -82,7 +82,10 @@ def _stuck_raft(events: Sequence[Event], connected: list[int], since_ns: int) ->
             due = max(due, event.index) if is_due else due
     for server in connected:
         if (index := applied.get(server, 0)) < due:
-            return f"S{server} has applied only up to index {index} of {due}, although S{leader} leads and reaches it"
+            return (
+                f"S{server} has applied only up to index {index} of {due}, although the leader, "
+                f"S{leader}, can reach it"
+            )
     return ""
 
 
@@ -106,4 +109,4 @@ def _stuck_clerk(events: Sequence[Event], since_ns: int) -> str:
     if not starts or not all(each and (each.server, each.index) in applied for each in starts):
         return ""
     first = next(iter(waiting.values()))
-    return f"C{first.client}'s call of t={seconds(first.at_ns)} has not returned, although Raft has applied its index"
+    return f"C{first.client}'s call at t={seconds(first.at_ns)} has not returned, although Raft has applied its index"

@@ -32,7 +32,7 @@ class TapReader:
         """The Raft that is tested, or lies below the tested service."""
         raft = raft_beside(self._package)
         if raft is None or not has_make(raft.path.parent):
-            raise NoTrace("its module has no Raft with a function Make")
+            raise NoTrace("its module has no Raft with a Make function")
         return raft
 
     @cached_property

@@ -329,7 +329,7 @@ class TappedRun:
             names = dict.fromkeys(name for each in unread for name in each.oracles)
             checks = "all checks of messages" if judge.is_silenced else ", ".join(names)
             reasons += [
-                f"raftkit cannot read all messages of this Raft ({unread[0].instead}), so it leaves out {checks}",
+                f"raftkit cannot read all messages of this Raft ({unread[0].instead}), so it skips {checks}",
                 self._setting.learning_error(),
             ]
         if any(reasons):

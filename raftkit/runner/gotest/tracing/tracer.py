@@ -206,7 +206,7 @@ class Tracer:
         return replace(
             result,
             failure=failure,
-            warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"),
+            warnings=(*result.warnings, f"raftkit cannot trace or explain {result.id}: {why}"),
         )
 
     def _explain(self, result: Result, file: Path, repeat: _Repeat) -> Result:
@@ -251,7 +251,7 @@ class Tracer:
                 return explained
         if explained := self._step_until(None, result, file, repeat):
             return explained
-        raise NoTrace("a second run of its seed did not take the same wrong step")
+        raise NoTrace("a second run of its seed did not repeat the violation")
 
     def _step_until(self, stop_ns: int | None, result: Result, file: Path, repeat: _Repeat) -> Result | None:
         assert result.failure is not None
@@ -311,7 +311,7 @@ class Tracer:
             return replace(traced, failure=result.failure)
         if run.tapped.unseen.reason and not has_service and not run.written.objection:
             # The explainer would take what the trace lacks for the cause, as in "S0 has never applied index 1".
-            warning = f"{result.id} has no cause: {run.written.blind_spot}"
+            warning = f"raftkit cannot explain {result.id}: {run.written.blind_spot}"
             return replace(traced, warnings=(*result.warnings, warning))
         if group is None:
             if above and has_service and (recording := self._service_recording(run)):
@@ -366,7 +366,7 @@ class Tracer:
             has_raft=bool(run.tapped.layout.groups),
         )
         if run.stop_ns and run.end_ns >= run.stop_ns:
-            note = f"{SHOWN_UP_TO}{seconds(run.stop_ns)}; the call was still open at the limit"
+            note = f"{SHOWN_UP_TO}{seconds(run.stop_ns)}; the call had not returned by the time limit"
             return replace(failure, watch_note=note)
         return failure
 
@@ -537,7 +537,7 @@ def _difference(first: Result, first_outline: str, second: ProcessResult, *, is_
     if second.lab_ns != first.lab_ns or not (is_same_verdict or is_broken_rule(first)):
         return "ended at another time"
     is_same = first_outline == outline(readable_output(second.output, COMPARED_BYTES))
-    return "" if is_same else "printed other lines"
+    return "" if is_same else "printed different lines"
 
 
 def outline(output: str) -> str:

@@ -21,7 +21,7 @@ _LEFT_OUT = {
     "commands": "the checks of applied commands",
     "snapshots": "the check that no index is skipped",
     "saved snapshots": "the check that no index is skipped",
-    "saves": f"the checks of saving ({', '.join(_ORACLES_OF_SAVES)})",
+    "saves": f"the checks of persistence ({', '.join(_ORACLES_OF_SAVES)})",
 }
 _WRONG_TAPS = {"commands": taps.TookCommand, "snapshots": taps.TookSnapshot}
 
@@ -75,4 +75,4 @@ class UnseenParts:
             return ""
         checks = ", ".join(dict.fromkeys(_LEFT_OUT[what] for what in self._reasons))
         why = next(iter(self._reasons.values()))
-        return f"{why:.100}, so raftkit leaves out {checks} and the rules on fields"
+        return f"{why:.100}, so raftkit skips {checks} and the state invariants"

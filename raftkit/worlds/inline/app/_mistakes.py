@@ -19,7 +19,7 @@ from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 from raftkit.worlds.missing_modules import NOT_FOUND
 
 SHOWN = 12
-_PAGE = "`raftkit docs library#apps`"
+_PAGE = "`raftkit docs apps`"
 _IN_COMMAND = "in the Procfile or in the adapter's argv()"
 _ADD_GETTERS = "add to the adapter, with the app's own names:"
 _SHELVES_IN_MEMORY = """\
@@ -57,7 +57,7 @@ def cannot_start(
         )
     if refused_imports and isinstance(error, AttributeError | NameError):  # it has caught the ImportError
         message = f"the app imports {refused_imports[0]}, which raftkit does not simulate, and then ends with {summary}"
-        advice = f"let the app start without {refused_imports[0]}, if it has another way to run.\n{_OTHER_NETWORKS}"
+        advice = f"start the app without {refused_imports[0]}, if it can run without that module.\n{_OTHER_NETWORKS}"
         return ContractError(message, where=shlex.join(argv), found=details.rstrip(), advice=advice)
     return ContractError(
         f"the app ends at its first start, with {summary}",
@@ -74,8 +74,9 @@ def _advice_on_start(error: BaseException, details: str) -> str:
         return f"set that variable: put {name}=VALUE before the command in the Procfile, or into the adapter's env()"
     if isinstance(error, FileNotFoundError) and isinstance(error.filename, str):
         return (
-            "paths begin at the folder of the Procfile and the adapter. Correct this one, add the file to the project, "
-            f"or give it in the adapter:\ndef files(self): return {{{error.filename!r}: TEXT}}"
+            "paths are relative to the folder of the Procfile and the adapter. Correct the path, add "
+            "the file to the project, or supply the file in the adapter:\n"
+            f"def files(self): return {{{error.filename!r}: TEXT}}"
         )
     if isinstance(error, ImportError) and "relative import" in safe_str(error):
         return f"start it as a module, as in `python -m package.node`, {_IN_COMMAND}"
@@ -95,7 +96,7 @@ def unfit_package(name: str, version: str, oldest: str, lack: str) -> ContractEr
     return ContractError(
         f"raftkit cannot simulate {name} {version}",
         found=lack or f"it is older than {oldest}",
-        advice=f"install a version that fits:\n{install_command([wanted])}",
+        advice=f"install a supported version:\n{install_command([wanted])}",
     )
 
 
@@ -108,7 +109,7 @@ def no_such_program(argv: Sequence[str]) -> ContractError:
     return ContractError(
         "the adapter's argv() names no program in the adapter's folder",
         found=shlex.join(argv) or "an empty list",
-        advice='begin it with a file, such as "node.py", with "-m" and a module, or with "uvicorn"',
+        advice='begin the list with a file, such as "node.py", with "-m" and a module, or with "uvicorn"',
     )
 
 
@@ -118,7 +119,7 @@ def never_listens(port: int, ports: list[int], argv: Sequence[str], stack: str, 
         return ContractError(
             f"the app listens at port {', '.join(map(str, ports))}, but its address has the port {port}",
             where=shlex.join(argv),
-            advice="give it that port in argv(), or write its own addresses into the adapter:\n"
+            advice="pass the app that port in argv(), or write the app's own addresses into the adapter:\n"
             f'def address(self, i): return f"127.0.0.1:{{{ports[0]} + i}}"',
         )
     return ContractError(
@@ -191,11 +192,12 @@ def not_simulated(what: str, call: str, frame: FrameType) -> ContractError:
 
 def _unseen_database(call: str) -> ContractError:
     module = call.partition(".")[0]
-    advice = f"let the app save with open() or sqlite3, or turn {module} off and add `saves = False` to the adapter"
+    advice = f"make the app save with open() or sqlite3, or turn {module} off and add `saves = False` to the adapter"
     if module == "shelve":
         advice = (
-            "let the app save with open() or sqlite3. Or test it without\nrestarts: "
-            f"add `saves = False` to the adapter, and above its class:\n{_SHELVES_IN_MEMORY}"
+            "make the app save with open() or sqlite3. Or test it without\n"
+            "restarts: add `saves = False` to the adapter, and above its class:\n"
+            f"{_SHELVES_IN_MEMORY}"
         )
     return ContractError(
         f"the app saves with {module}, whose writes and syncs raftkit cannot see", advice=advice
@@ -232,7 +234,7 @@ def wrong_variable(getter: str, fitting: Sequence[AppVariable]) -> ContractError
     if not fitting:
         return ContractError(
             f"the adapter's {getter}() never changes, unlike the app's requests",
-            advice=f"let it read the variable that has the {TITLES[getter]}:\n{_getter_line(getter, [])}",
+            advice=f"make it return the variable that holds the {TITLES[getter]}:\n{_getter_line(getter, [])}",
         )
     if getter == "is_leader" and type(fitting[0].value) is int:
         return unclear_leader_number(fitting[0])
@@ -368,7 +370,7 @@ def word_not_in_log(answer: str) -> ContractError:
     return ContractError(
         "no word that submit() gave to a leader has appeared in its log",
         found=answer,
-        advice="let submit(), or the Procfile's line `client`, send what a client would, "
-        "with the word unchanged in the command. "
-        "If raftkit reads the wrong log, add a getter log() to the adapter",
+        advice="make submit(), or the Procfile's `client` line, send a client request whose command "
+        "contains the token ($WORD) unchanged. If raftkit reads the wrong log, add a getter log() "
+        "to the adapter",
     )
