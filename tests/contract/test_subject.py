@@ -133,7 +133,7 @@ def test_a_raft_that_does_not_fit_is_refused(name: str, text: str, page: str, tm
 def test_a_go_library_is_told_how_to_get_an_adapter(tmp_path: Path) -> None:
     """Its go.mod lies in the package, where a lab has none."""
     write(tmp_path, {"raft.go": GO, "go.mod": "module example.org/raft\n"})
-    with pytest.raises(ContractError, match=r"raftkit docs library"):
+    with pytest.raises(ContractError, match=r"raftkit docs go-adapters"):
         locate(".", cwd=tmp_path)
 
 

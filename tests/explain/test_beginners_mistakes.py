@@ -67,7 +67,7 @@ def test_a_target_that_is_called_and_not_passed_to_its_thread(tmp_path: Path) ->
     )
     said = paragraph(run(file), file)
 
-    assert "is called instead of being passed to the thread: write target=self._run_call," in said
+    assert "is called, not passed to the thread: write target=self._run_call," in said
     assert "RLock" not in said
 
 

@@ -74,4 +74,4 @@ def test_a_stored_run_is_not_taken_for_the_users_setting(monkeypatch):
     monkeypatch.setenv("GOTOOLCHAIN", toolchain.version)
     assert "GOTOOLCHAIN" in why_chosen(toolchain, None)
     use_version(toolchain.version)
-    assert "stored run" in why_chosen(toolchain, None)
+    assert "stored session" in why_chosen(toolchain, None)

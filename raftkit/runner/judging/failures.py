@@ -291,7 +291,7 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
         expected="a thread that holds a threading.Lock releases it before it takes the same lock again",
         observed=f"{thread.name!r} waits for itself"
         + (f"; also waiting for {thread.name!r}: {waiting}" if waiting else ""),
-        advice=f"{called[1]}(...) is called instead of being passed to the thread: write target={called[1]}, args=(...)"
+        advice=f"{called[1]}(...) is called, not passed to the thread: write target={called[1]}, args=(...)"
         if (called := _CALLED_TARGET.search(thread.stack))
         else "release the lock before this line, or do not take it a second time",
         servers=(thread.server,),

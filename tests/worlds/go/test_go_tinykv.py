@@ -117,6 +117,6 @@ def test_a_failure_in_the_checkout_names_the_students_line(tmp_path: Path) -> No
     line = (checkout / "raft/raft.go").read_text().splitlines().index("\t\tr.Vote = 0") + 1
     done = run_raftkit("test", "TestManyElections2A", "--seed", "1", "-j", "1", cwd=checkout, timeout=300)
     assert done.returncode == 1, done.stdout + done.stderr
-    assert "2D its 2C" in done.stdout
+    assert "2D tests project 2C" in done.stdout
     assert f"raft/raft.go:{line} in handleRequestVote (> marks the violation)" in done.stdout
     assert " → 0\n" in done.stdout
