@@ -182,7 +182,7 @@ def test_links_and_replacements_stay_in_the_module(course: Course, tmp_path: Pat
     location = copy_lab(tmp_path, {})
     link, mod = location.path.with_name("leak.go"), location.roots[0] / "go.mod"
     link.symlink_to(course.folder / "other/src/raft/raft.go")
-    with pytest.raises(ContractError, match=r"a link raft/leak\.go that leads out"):
+    with pytest.raises(ContractError, match=r"a link raft/leak\.go that points outside"):
         build(location, Clock.VIRTUAL, isolate=True)
     link.unlink()
     mod.write_text(f"{mod.read_text()}\nrequire other v1.0.0\nreplace other => {course.folder}/other/src\n")
