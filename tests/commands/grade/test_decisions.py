@@ -106,7 +106,7 @@ def test_what_was_decided_counts_and_is_told(folder: Path) -> None:
     }  # fmt: skip
     assert {student for student, _, _ in pool.made} == {"twice", "two"}
     assert "12.5 points set by hand: shown in the lab" in (folder / "out/grades.csv").read_text()
-    assert "20% deducted: two days late" in (folder / "out/moodle.csv").read_text()
+    assert "20% less: two days late" in (folder / "out/moodle.csv").read_text()
     assert "two days late" in (folder / "out/index.html").read_text()
 
 
@@ -160,7 +160,7 @@ def test_a_reason_may_have_commas_colons_and_number_signs(folder: Path, body: st
     decisions = Decisions(folder / "decisions.yaml")
     decisions.applied(delivered(folder))
     grade = decisions.graded(plain_grade("few"), NO_LATE_RULE, Attempt(name=""))
-    assert grade.decision == "3 points deducted: late, ill: see mail #4"
+    assert grade.decision == "3 points less: late, ill: see mail #4"
 
 
 TABLE = """\
@@ -244,9 +244,7 @@ def test_a_grading_without_decisions_has_nothing_to_remember() -> None:
     assert (decisions.record.shown, decisions.outdated("a")) == ({}, [])
 
 
-@pytest.mark.parametrize(
-    ("field", "told"), [("points", "1 point set by hand"), ("minus", "1 point deducted")]
-)
+@pytest.mark.parametrize(("field", "told"), [("points", "1 point set by hand"), ("minus", "1 point less")])
 def test_one_point_is_told_in_the_singular(folder: Path, field: str, told: str) -> None:
     assert told in [one.decision for one in grade(folder, f"few: {{{field}: 1}}").students]
 
@@ -322,5 +320,5 @@ def test_late_days_follow_from_the_deliverys_dates_and_an_extension_from_a_decis
     book = grade(folder, "Lab 2_d: {late: 1, reason: ill}")
     assert [one.points for one in book.students] == [40, 36, 28, 36]
     assert [one.decision for one in book.students] == [
-        "", "1 day late, 10% deducted", "3 days late, 30% deducted", "1 day late, 10% deducted: ill",
+        "", "1 day late, 10% less", "3 days late, 30% less", "1 day late, 10% less: ill",
     ]  # fmt: skip

@@ -75,6 +75,6 @@ def test_a_grading_goes_on_with_its_roster_and_decisions(lab: Path, raftkit: Com
     told = raftkit(
         "grade", "class", "--rubric", "rubric.yaml", "--out", "grades", "--trust", "-j", "1", "--resume"
     )
-    assert "decided: 3 points deducted: copied a part\n" in told
+    assert "decided: 3 points less: copied a part\n" in told
     assert json.loads((lab / "grades/grades.json").read_text())["is_complete"]
     assert (lab / "grades/grades.csv").read_text() == (lab / "whole/grades.csv").read_text()

@@ -72,14 +72,12 @@ def _told(decision: Decision, days: int, cost: Fraction) -> Iterator[str]:
     if decision.tests:  # without a name or a number: students read this, and a test may be hidden
         yield f"{pluralize(len(decision.tests), 'test')} with points set by hand"
     if days:
-        price = (
-            f"{float(cost * 100):g}% deducted" if cost else "but this rubric has no deduction for late days"
-        )
+        price = f"{float(cost * 100):g}% less" if cost else "but this rubric has no deduction for late days"
         yield f"{days} {'day' if days == 1 else 'days'} late, {price}"
     if decision.share:
-        yield f"{float(decision.share * 100):g}% deducted"
+        yield f"{float(decision.share * 100):g}% less"
     if decision.minus:
-        yield f"{_points_text(decision.minus)} deducted"
+        yield f"{_points_text(decision.minus)} less"
 
 
 def _points_text(points: Fraction) -> str:
