@@ -14,8 +14,10 @@ _PYTHON_EDITS = (
     # The original docstring would give the fix away.
     (
         "commit what a majority has, if it is of our own term (Raft §5.4.2).\n\n"
-        "        Figure 8: an entry of an *earlier* term can be on a majority and yet be overwritten, by a server with a\n"
-        "        later last term, for which that majority would vote. It refuses such a server over an entry of our own.\n"
+        "        Figure 8: an entry of an *earlier* term can be on a majority and yet be overwritten, "
+        "by a server with a\n"
+        "        later last term, for which that majority would vote. "
+        "It refuses such a server over an entry of our own.\n"
         "        ",
         "commit what a majority has.",
     ),

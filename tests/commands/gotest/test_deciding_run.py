@@ -9,13 +9,14 @@ from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, RunMode, V
 from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.deciding_run import SeedRuns
-from raftkit.runner.gotest.harsh import proves_bug
+from raftkit.runner.gotest.harsh import excused, proves_bug
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.purpose import ForRuleCheck
 from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
+from raftkit.runner.judging.failures import traced_reason
 from raftkit.runner.purpose import ForVariation, ForVerdict
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))
@@ -200,3 +201,12 @@ def test_which_ends_prove_a_bug_however_slow_the_run_was(tmp_path, kind, variant
 )
 def test_which_waits_are_a_deadlock(tmp_path, state, frames, is_bug):
     assert proves(tmp_path, "TestLimitExceeded", "", state, frames) is is_bug
+
+
+def test_the_trace_of_an_excused_run_keeps_its_recorded_wording():
+    ending = excused(Failure(kind="TestFailed", summary="no leader"), Harshness.SLOW_PLACES)
+    assert ending.failure.summary.startswith("injected pauses")
+    assert (
+        traced_reason(ending.failure)
+        == "Inconclusive: slow places can cause this in a correct lab: no leader"
+    )
