@@ -233,7 +233,7 @@ class OracleRunner:
         if not record.doubtful_votes or record.candidates_refuse or not record.bounds_excuses:
             return ()
         skipped = NotJudged(
-            what="a copy of the server that becomes a candidate on its own, and then answers a RequestVote",
+            what="a clone of the server that becomes a candidate on its own, and then answers a RequestVote",
             instead="a server asked for votes and granted one in the same term, and may have voted twice",
             oracles=("one_vote",),
         )
@@ -243,8 +243,8 @@ class OracleRunner:
     def _untried_saves(self) -> tuple[NotJudged, ...]:
         return tuple(
             NotJudged(
-                what="a copy of the server that answers a RequestVote by its saved state, right after its start",
-                instead=f"a {kind} may have been saved before its request came, and no copy has told",
+                what="a clone of the server that answers a RequestVote from its persisted state, right after it starts",
+                instead=f"a {kind} may have been persisted before its request arrived, and no clone could confirm that",
                 oracles=("saved_first",),
             )
             for kind, is_kept in self.record.excused.items()
