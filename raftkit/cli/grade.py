@@ -96,8 +96,8 @@ def grade(
             metavar="PERCENT",
             help="Grade Python submissions faster, by running the checks inside the submission's process. A "
             "submission could then fake a pass, so raftkit repeats PERCENT of the passing runs (such as "
-            "10%) with the checks in a separate process. A faked pass keeps its points if this random "
-            "sample finds no cheating.",
+            "10%) with the checks in a separate process. If one of these differs, raftkit repeats all "
+            "of that student's passing runs. A faked pass outside the random sample can go unnoticed.",
             show_default=False,
         ),
     ] = "",

@@ -105,7 +105,9 @@ OUTPUT_NAMES = ("--output", "--out", "-o")
 
 ImplOption = Annotated[str | None, typer.Option(metavar="SPEC", help=RUN_OPTIONS["--impl"])]
 ApartOption = Annotated[bool, typer.Option("--apart", help=RUN_OPTIONS["--apart"])]
-OraclesOption = Annotated[OracleSet, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--oracles"])]
+OraclesOption = Annotated[
+    OracleSet, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--oracles"], show_default=False)
+]
 RaceOption = Annotated[bool, typer.Option("--race", help=RUN_OPTIONS["--race"])]
 PreemptOption = Annotated[bool, typer.Option("--preempt", help=RUN_OPTIONS["--preempt"])]
 RemarksOption = Annotated[
@@ -211,7 +213,8 @@ LastFailedOption = Annotated[
     typer.Option(
         "--last-failed",
         "--lf",
-        help="Rerun earlier failures and findings with their seeds and options, except those that have passed since.",
+        help="Rerun the tests that failed or broke a rule of Raft, with the same seeds and options. Tests "
+        "that have passed since then are left out.",
     ),
 ]
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]

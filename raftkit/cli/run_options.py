@@ -47,8 +47,8 @@ class CommonOptions:
             "--runs",
             "-n",
             metavar="N",
-            help="Run each test N times, with consecutive seeds. Default: 1 for gotest, 100 for stress and "
-            "chaos; no limit with --for, -x or -l.",
+            help="Run each test N times, with consecutive seeds. Default: 100, or 1 for raftkit gotest. "
+            "With --for, -x or -l, the default is no limit.",
         ),
     ] = ""
     seed: Annotated[

@@ -25,7 +25,8 @@ def stress(
             metavar="NAMES",
             autocompletion=complete_tests,
             help="Parts (2A), tests (TestFigure82C) or suite files (my.yaml). Default: 2A to 2D, and any "
-            "optional features that your Raft supports. With --resume: the session to continue.",
+            "optional features that your Raft supports. With --resume: the results folder or id of the "
+            "earlier command to continue.",
         ),
     ] = None,
     keyword: KeywordOption = "",

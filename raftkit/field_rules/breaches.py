@@ -137,7 +137,8 @@ class Breach(Enum):
         "install every snapshot that ends after commit_index, however long the log is")
 
     NOT_SAVED = SAFETY, paper.PERSISTENCE, (), "sent a message before persisting", (
-        "complete this change and persist it before sending any reply or request, and before another thread can see it")
+        "after changing the term, the vote or the log, persist it before you send a message, and before another "
+        "thread can see it")
     NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, (), "lost state at a restart", (
         "after a restart, restore the term, the vote, the log, and the snapshot's index and term")
     SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, (), "saved a log without its snapshot", (

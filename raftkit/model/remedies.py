@@ -11,8 +11,8 @@ REFUSE_OLD_TERM = (
     "refuse a request whose term is below current_term: change nothing, and reply with current_term"
 )
 ONE_APPLIER = (
-    "send to the service from one thread only, and wake it whenever commit_index grows. Under the lock, it copies "
-    "the entries after last_applied and advances last_applied. It then unlocks and sends them"
+    "send to the service from one thread only, and wake it whenever commit_index grows. In that thread, lock, copy "
+    "the entries after last_applied, and advance last_applied. Then unlock and send them"
 )
 SNAPSHOT_BY_APPLIER = (
     "in InstallSnapshot, only install, advance commit_index and wake the applier thread. Only the applier sets "

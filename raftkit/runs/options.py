@@ -9,8 +9,8 @@ from raftkit.model.log_levels import log_level_text
 from raftkit.support.option_values import duration_text, size_text
 
 WHICH_ORACLES = (
-    "Which checks to run. all: also check Raft's rules at every message. lab: only the checks that the course's "
-    "tests make."
+    "Which checks to run. lab: only the checks that the course's tests make. all: also check every message "
+    "against Raft's rules."
 )
 RUN_OPTIONS = {
     "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, or "
@@ -25,11 +25,11 @@ RUN_OPTIONS = {
     "--isolate": "Run the implementation in an isolated process. Use this for code that you do not trust.",
     "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
     "its own process.",
-    "--oracles": f"{WHICH_ORACLES} State invariants (rules about your servers' variables) are checked in some "
-    "passing runs, or in every passing run if you type --oracles all.",
+    "--oracles": f"{WHICH_ORACLES} With all, raftkit also checks state invariants (rules about your servers' "
+    "variables) in every passing run. The default is like all, but checks state invariants in only some runs.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
-    "--no-held-calls": "Some tests inject pauses into your code. With this option, they do not delay RPCs "
-    "before the arguments are serialized. Grading never delays them.",
+    "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
+    "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-warnings": "Treat warnings and findings as failures. A finding is a violation of Raft's rules in "
     "a run that passed.",

@@ -125,7 +125,7 @@ def test_failures_of_one_cause_are_one_paragraph_with_a_list_of_tests(lab, raftk
     output = raftkit("test", "2A.yaml", "--seed", "7").stdout
 
     assert output.count("Broken: it broke") == 1
-    assert "  tests   3 tests: TestFirst2A, TestSecond2A, TestThird2A\n" in output
+    assert "  tests   seen in 3 tests: TestFirst2A, TestSecond2A, TestThird2A\n" in output
 
 
 def test_the_screen_json_and_why_begin_with_the_same_defect(lab, raftkit) -> None:

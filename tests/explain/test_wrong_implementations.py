@@ -222,7 +222,7 @@ def test_a_snapshot_that_goes_back_in_time(tmp_path):
 
     in_order(
         seen,
-        "service took a snapshot up to index 9",
+        "service made a snapshot up to index 9",
         "at index 11",
         "gave its service a snapshot up to index 9",
     )

@@ -115,7 +115,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "  cause   S0 did it",
         "  code    raft.go:131 in f (not fully implemented yet)",
         "  repeat  raftkit test C2C --seed 1",
-        "  tests   2 tests: C2C, D2C",
+        "  tests   seen in 2 tests: C2C, D2C",
         "  more    `raftkit why c2c`, `raftkit timeline c2c`, `raftkit debug c2c`",
         "FAIL  0 passed, 4 failed  src/raft1  seed 1",
     ]

@@ -185,5 +185,5 @@ def _request_clause(write: Write) -> str:
     got = write.message_at_hand()
     if got is None or (call := got.delivered) is None:
         return ""
-    end = f", which ends at index {call.covered_index}" if call.is_append else ""
+    end = f" (the request ends at index {call.covered_index})" if call.is_append else ""
     return f", while handling {got.request_text}{end}"

@@ -113,8 +113,8 @@ class MessageWitness:
 
 
 def _sentence(contradiction: Contradiction, who: str) -> str:
-    text = f"{who}'s messages confirm it: at t={seconds(contradiction.step.at_ns)}, {contradiction.text}"
+    text = f"seen in {who}'s messages: at t={seconds(contradiction.step.at_ns)}, {contradiction.text}"
     entry = contradiction.entry
     if entry is None:
         return text
-    return f"{text}, but its earlier messages showed term {entry.term} at index {entry.index}"
+    return f"{text}, although {who} had index {entry.index} of term {entry.term} earlier"

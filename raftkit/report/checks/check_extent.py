@@ -151,7 +151,7 @@ class CheckExtent:
             messages = f", only the messages of {pluralize(self.only_messages, 'run')}"
             return f"checked no state invariants{messages if self.only_messages else ''}"
         fewest = f"{self.fewest_rules} to " if self.fewest_rules < self.most_rules else ""
-        runs = pluralize(self.with_fields, "run")
+        runs = f"{format_count(self.with_fields)} of the runs"
         others = (
             f", and the messages of {format_count(self.only_messages)} more" if self.only_messages else ""
         )

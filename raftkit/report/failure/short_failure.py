@@ -131,7 +131,11 @@ def short_report(
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *(_whole(*row) for row in faster_rows(record.repeat, failure)),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
-        *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_tests else []),
+        *(
+            _row("tests", f"seen in {_tests(alike)}", room, LONGEST_HEAD)
+            if len(alike) > 1 and detail.has_tests
+            else []
+        ),
         *(
             _row("likely", f"the same cause in {_tests(likely)}", room, LONGEST_HEAD)
             if likely and detail.has_tests

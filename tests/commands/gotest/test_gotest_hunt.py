@@ -114,7 +114,8 @@ def test_a_finding_has_its_line_and_fails_nothing(hunt):
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
     line, runs = finding["failure"]["code"]["line"], finding["among"]
     assert (
-        f"(replication.go:{line}). This happened in {finding['count']} of {runs} extra runs." in last_screen
+        f"(replication.go:{line}). This happened in {finding['count']} of {runs} runs that raftkit added."
+        in last_screen
     )
 
 
@@ -141,7 +142,7 @@ def test_runs_shows_a_finding(lab, hunt):
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
     assert (
-        f"seed {FIRST_CHECKED} with injected pauses  in {finding['count']} of {finding['among']} extra runs"
+        f"seed {FIRST_CHECKED} with injected pauses  in {finding['count']} of {finding['among']} runs that raftkit added"
         in shown
     )
     assert finding["repeat"] in shown
@@ -195,7 +196,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
     assert checked["runs"] > checked["with_slow_places"] >= 5
     rules = checked["rules"]
     assert (
-        f"no findings; checked {rules} of {rules} state invariants in {checked['with_fields']} run"
+        f"no findings; checked {rules} of {rules} state invariants in {checked['with_fields']} of the runs"
         in done.stdout
     )
     shown = run_raftkit("runs", "show", cwd=tmp_path).stdout
@@ -205,7 +206,7 @@ def test_a_clean_hunt_says_how_many_runs_were_checked(tmp_path):
 @in_go
 def test_a_single_checked_run_says_so_too(tmp_path):
     done, report = gotest(tmp_path, HUNT[0], "--oracles", "all", "--impl", str(LAB))
-    assert (report["checked"]["with_fields"], "state invariants in 1 run" in done.stdout) == (1, True)
+    assert (report["checked"]["with_fields"], "state invariants in 1 of the runs" in done.stdout) == (1, True)
 
 
 def test_rules_cannot_be_checked_in_real_time(tmp_path):

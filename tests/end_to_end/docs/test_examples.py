@@ -33,11 +33,13 @@ RUN_HERE = (
     "race.md",
     "results.md",
     "suites.md",
+    "upgrade.md",
 )
 """Pages whose commands run below."""
 READ_BY = {
     "CONTRIBUTING.md": "end_to_end/wheel/test_wheel.py",
     "README.md": "end_to_end/docs/test_pages.py",
+    "apps.md": "worlds/app/test_new_app_adapter.py",
     "contract.md": "end_to_end/docs/test_pages.py",
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
     "engineer.md": "end_to_end/docs/test_guides.py",
@@ -46,6 +48,8 @@ READ_BY = {
     "grading.md": "commands/grade/test_grading_page.py",
     "json.md": "end_to_end/docs/test_editor_task.py",
     "kv.md": "cli/test_kv_in_commands.py",
+    "go-adapters.md": "worlds/go/test_go_libraries.py",
+    "go-tutorial.md": "end_to_end/docs/test_tutorial.py",
     "library.md": "worlds/program/test_adapter.py",
     "linearizability.md": "linearizability/test_linearizability_page.py",
     "logging.md": "end_to_end/log_lines/test_log_records.py",

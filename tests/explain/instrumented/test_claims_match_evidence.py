@@ -208,7 +208,7 @@ def test_a_save_in_a_new_goroutine_is_shown_with_the_rule_that_it_breaks(save: s
 @slow
 def test_a_missing_save_is_asked_for_in_the_term_that_the_check_names(tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", (SAVES_VOTE, ""))
-    assert failure.advice.startswith("complete this change and persist it")
+    assert failure.advice.startswith("after changing the term, the vote or the log, persist it")
     assert failure.explanation.servers == failure.servers[:1]
     assert failure.term > 1
     assert f"in term {failure.term} " in failure.explanation.broken_by

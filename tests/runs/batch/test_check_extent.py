@@ -49,16 +49,16 @@ def screen_of(progress):
 @pytest.mark.parametrize(
     ("checks", "runs", "line"),
     [
-        ((WHOLE, WHOLE), 2, f"no findings; checked {ALL} of {ALL} state invariants in 2 runs\n"),
+        ((WHOLE, WHOLE), 2, f"no findings; checked {ALL} of {ALL} state invariants in 2 of the runs\n"),
         (
             (WHOLE, IN_PART),
             2,
-            f"no findings; checked 3 to {ALL} of {ALL} state invariants in 2 runs: no log\n",
+            f"no findings; checked 3 to {ALL} of {ALL} state invariants in 2 of the runs: no log\n",
         ),
         (
             (IN_PART, MESSAGES),
             2,
-            f"no findings; checked 3 of {ALL} state invariants in 1 run: no log\n",
+            f"no findings; checked 3 of {ALL} state invariants in 1 of the runs: no log\n",
         ),
         ((MESSAGES,), 1, "checked no state invariants, only the messages of 1 run"),
         ((NOTHING,), 0, "checked no state invariants: no Make\n"),
@@ -92,7 +92,7 @@ def test_a_screen_gets_one_row_and_a_pipe_all_reasons():
         reason="no log",
         why_no_crashes="no Make",
     )
-    start = "no findings; checked 3 of 16 state invariants in 1 run"
+    start = "no findings; checked 3 of 16 state invariants in 1 of the runs"
     assert extent.screen_lines(is_clean=True, width=80) == [f"{start}; see `raftkit runs show`"]
     assert extent.screen_lines(is_clean=True, width=None) == [
         f"{start}: no log; crashes after saves were not fully tested: no Make"
@@ -103,7 +103,7 @@ def test_each_kind_of_fact_has_a_short_line():
     rules = {"rules": 16, "fewest_rules": 16, "most_rules": 16}
     faults = {"with_slow_places": 26, "only_tester": 5, "with_crashes": 2, "why_no_crashes": "no Make"}
     assert CheckExtent(runs=31, with_fields=8, only_messages=23, **rules, **faults).lines(is_clean=True) == [
-        "no findings; checked 16 of 16 state invariants in 8 runs, and the messages of 23 more",
+        "no findings; checked 16 of 16 state invariants in 8 of the runs, and the messages of 23 more",
         "added pauses to 31 runs, and crashes after saves to 2 runs",
         "crashes after saves were not fully tested: no Make",
     ]
@@ -119,7 +119,7 @@ def test_neither_a_finding_nor_a_failure_hides_the_line(tmp_path, has_finding, h
     if has_failure:
         broke = FailureSignature.of(Failure(kind="CheckFailed", summary="1 == 2"))
         progress.add(Entry(test="T", seed=1, verdict=Verdict.FAILED, broke=broke))
-    assert f"\nchecked 3 of {ALL} state invariants in 1 run: no log\n" in screen_of(progress)
+    assert f"\nchecked 3 of {ALL} state invariants in 1 of the runs: no log\n" in screen_of(progress)
 
 
 def test_the_rate_of_a_wrong_step_leaves_out_the_runs_without_fields(tmp_path):

@@ -202,7 +202,7 @@ def test_only_servers_that_start_are_drafted(project, others, names):
     ("build: ., volumes: ['./other:/app/conf']", {"other/a.json": "1", "conf/a.json": "2"}, "services.a.volumes", "other"),
     ("", {"compose.yaml": cluster("build: .", "c2: {build: ., command: ./join.sh}")}, "services.c2.command", "join.sh"),
     ("", {"compose.yaml": cluster("build: .", "d: {build: ., volumes: ['./src:/settings']}")}, "services.d.volumes", "differ only in their files"),
-    ("", {"compose.yaml": cluster("build: .", "d: {build: ., configs: [four]}")}, "services.d.configs", "differ only in their files"),
+    ("", {"compose.yaml": cluster("build: .", "d: {build: ., configs: [four]}")}, "services.d.configs", "different files"),
     ("build: ., profiles: [cluster]", {}, "services.a.profiles", "COMPOSE_PROFILES"),
     ("build: ., environment: [A=$COMPOSE_PROJECT_NAME]", {}, "services.a.environment", "COMPOSE_PROJECT_NAME"),
     ("build: .", {"Dockerfile": "\n" * 30_000 + "WORKDIR abc\n" * 300}, "services.a.build", "a path"),
