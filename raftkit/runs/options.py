@@ -26,7 +26,8 @@ RUN_OPTIONS = {
     "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
     "its own process.",
     "--oracles": f"{WHICH_ORACLES} With all, raftkit also checks state invariants (rules about your servers' "
-    "variables) in every passing run. The default is like all, but checks state invariants in only some runs.",
+    "variables) in every passing run. The default is like all, but checks state invariants in only a few "
+    "runs or none; see raftkit docs findings.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
     "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
     "changes the arguments meanwhile. This option turns those delays off, as grade always does.",

@@ -57,7 +57,7 @@ def finding_rate(count: int, among: int, checked_runs: int) -> str:
     """Return ``in 20 of 45 checked runs``. A run that only the tester has judged is no checked run."""
     if among <= checked_runs:
         return f"in {format_count(count)} of {pluralize(among, 'checked run')}"
-    return f"in {format_count(count)} of {pluralize(among, 'run')} that raftkit added"
+    return f"in {format_count(count)} of {pluralize(among, 'extra run')} that raftkit added"
 
 
 def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) -> list[str]:

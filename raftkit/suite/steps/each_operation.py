@@ -25,7 +25,7 @@ class EachOperation(Step):
 
     within: Expression = value(
         DURATION,
-        "No round begins after this time; a warning then says that points may be untried.",
+        "No round begins after this time; a warning then says that some points may be untested.",
     )
     servers: Expression | None = value(SERVERS, "Which servers may crash. Default: all.", optional=True)
     again: Expression = value(

@@ -114,7 +114,7 @@ def test_a_finding_has_its_line_and_fails_nothing(hunt):
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
     line, runs = finding["failure"]["code"]["line"], finding["among"]
     assert (
-        f"(replication.go:{line}). This happened in {finding['count']} of {runs} runs that raftkit added."
+        f"(replication.go:{line}). This happened in {finding['count']} of {runs} extra runs that raftkit added."
         in last_screen
     )
 
@@ -142,7 +142,7 @@ def test_runs_shows_a_finding(lab, hunt):
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
     assert (
-        f"seed {FIRST_CHECKED} with injected pauses  in {finding['count']} of {finding['among']} runs that raftkit added"
+        f"seed {FIRST_CHECKED} with injected pauses  in {finding['count']} of {finding['among']} extra runs that raftkit added"
         in shown
     )
     assert finding["repeat"] in shown

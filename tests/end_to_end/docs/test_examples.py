@@ -39,7 +39,7 @@ RUN_HERE = (
 READ_BY = {
     "CONTRIBUTING.md": "end_to_end/wheel/test_wheel.py",
     "README.md": "end_to_end/docs/test_pages.py",
-    "apps.md": "worlds/app/test_new_app_adapter.py",
+    "apps.md": "worlds/app/test_app_sockets.py",
     "contract.md": "end_to_end/docs/test_pages.py",
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
     "engineer.md": "end_to_end/docs/test_guides.py",
