@@ -61,8 +61,8 @@ def run_tests(
             metavar="NAMES",
             autocompletion=complete_tests,
             help="Parts (2A or 3A, kv), tests (TestFigure82C) or suite files (my.yaml, my.yaml::TestX). "
-            "Default: parts 2A to 2D, and the tests of any optional features that your Raft has. If "
-            "those pass, chaos tests follow, which inject many faults. In the folder of a key/value "
+            "Default: parts 2A to 2D. If those pass, raftkit continues with chaos tests, which inject many "
+            "faults, and with the tests of any optional features that your Raft has. In the folder of a key/value "
             "service, the default is kv.",
         ),
     ] = None,

@@ -32,8 +32,8 @@ RUN_OPTIONS = {
     "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
     "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
-    "--fail-on-warnings": "Treat warnings and findings as failures. A finding is a violation of Raft's rules in "
-    "a run that passed.",
+    "--fail-on-warnings": "Treat findings, and warnings about poor behaviour such as too many heartbeats, as "
+    "failures. A finding is a violation of Raft's rules in a run that passed. Other warnings never fail a test.",
     "--clock": "The clock: virtual or real. Use real for a Go lab with a busy loop. Runs in real time cannot be "
     "repeated.",
     "--clock-factor": "Make the servers' clocks run N times as fast. Use this if your election timeouts are "

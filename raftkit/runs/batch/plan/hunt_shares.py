@@ -1,7 +1,7 @@
 """How a hunt shares out its work: one row for each kind of further run of the lab's own test.
 
 Work is counted in events, of which about 100,000 take a second; see ``raftkit/runner/gotest/work.py``. The shares come
-from trials on published labs, and ``docs/reference/findings.md`` must follow a change.
+from trials on published labs.
 
 - Plain runs are the unit. Only they give the failure rate, and only they showed a lost wake-up in one of those labs.
 - Harsh runs are as cheap as plain ones. In ten labs with 19 mistakes, slow places showed 14 in 20 s, held calls 4, and

@@ -5,7 +5,7 @@ a few of its functions (see ``seams``). To add a package, write such a file, and
 ``NETWORK_PACKAGES`` in the simulator, and a pair of programs to the tests of conformance.
 
 As on a real network, a new gRPC channel to a server that is down or cut off does not become ready, closing a channel
-cancels its open calls, and an HTTP reply leaves as soon as it is written. ``docs/reference/library.md`` has the main
+cancels its open calls, and an HTTP reply leaves as soon as it is written. ``docs/reference/apps.md`` has the main
 differences, and these are the minor ones:
 
 - When a partition ends, an attempt to connect that has begun still fails, unless it is a gRPC call with

@@ -17,7 +17,7 @@ The harness keeps the order of each connection, and sends again what it has lost
 A reply is matched to its request by the connection, by a field such as ``request_id``, by the thread that has read
 the request, and last by the order. If a doubt remains, the trace shows the reply's fields under ``data``.
 
-``docs/reference/library.md`` has the main differences from Linux, and these are the minor ones:
+``docs/reference/apps.md`` has the main differences from Linux, and these are the minor ones:
 
 - A random delay above 200 ms hits each direction of a connection at most once. TCP would pause longer after each
   loss.
