@@ -19,7 +19,9 @@ from raftkit.cli.options import (
 )
 
 
-@with_option_groups(fail_on_remarks="Count a run with a warning as failed.")
+@with_option_groups(
+    fail_on_remarks="Fail a run that has a warning about poor behaviour, such as too many heartbeats."
+)
 def grade(
     submissions: Annotated[
         Path,

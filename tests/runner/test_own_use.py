@@ -61,7 +61,7 @@ def run(tmp_path: Path, body: str, steps: str, limits: Limits, mode: RunMode | N
         child.close()
 
 
-BUSY_HARNESS = "{repeat: 400, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
+BUSY_HARNESS = "{repeat: 1000, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
 
 
 @pytest.mark.slow

@@ -58,10 +58,10 @@ __all__ = [
 ]
 
 BEYOND_RAFT = {
-    "handler_not_woken": "Raft delivered the command to the service, at the index that start() returned",
+    "handler_not_woken": "Raft delivered the command to the service, at the index that it had assigned",
     "clerk_stopped": "the clerk is not waiting for any server",
     "unreachable_server": "the clerk asks only a server that it cannot reach",
-    "denied_retry": "Raft committed an earlier attempt of this Put, at the index that start() returned",
+    "denied_retry": "Raft committed an earlier attempt of this Put, at the index that it had assigned",
 }
 """Causes that no Raft can have a part in, and why."""
 LAST_STEPS = 6

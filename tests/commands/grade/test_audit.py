@@ -140,6 +140,22 @@ def test_a_pass_that_differs_in_anything_repeats_all_claims(folder: Path, forged
     assert ada.audit_difference.endswith("the two runs differ")
 
 
+def test_a_reworded_note_on_a_skipped_check_is_no_difference(folder: Path) -> None:
+    """A claim may have been stored before an upgrade, and be audited after it."""
+
+    class RewordingPool(ClaimingPool):
+        def outcome(self, task: GradingTask) -> GradingOutcome:
+            outcome = super().outcome(task)
+            if outcome.result is None:
+                return outcome
+            words = "old" if outcome.is_claim else "new"
+            skipped = (NotJudged(what=words, instead=words, oracles=("one_vote",)),)
+            return replace(outcome, result=replace(outcome.result, not_judged=skipped))
+
+    (ada,) = graded(folder, RewordingPool(), audit=QUARTER).students
+    assert (ada.points, claims_of(ada), ada.audit_difference) == (40, 6, "")
+
+
 def test_claims_earn_nothing_until_a_killed_audit_is_resumed(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

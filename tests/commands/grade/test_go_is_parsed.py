@@ -184,7 +184,7 @@ def test_a_method_that_is_added_to_the_persister_is_kept_and_a_changed_one_is_no
     own |= raft(imports=imports, more=f"func _(p *{kind}) bool {{ return p.HasState() }}")
     copy = laid_out(tmp_path, own, {name: teachers})
     assert ((copy.root / name).read_text(), named(copy)) == (teachers, ())
-    assert copy.notes[-1] == "your additions to these files were kept: Persister.HasState, isLong"
+    assert copy.notes[-1] == "kept from your versions of those files: Persister.HasState, isLong"
     assert build_tests(
         Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path
     ).path.exists()

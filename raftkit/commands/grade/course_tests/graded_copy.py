@@ -82,7 +82,7 @@ def lay_out(
     notes = [
         _note("replaced by the course's files", own.replaced),
         _note("not used in the course's tests", own.left_out),
-        _note("your additions to these files were kept", own.for_persister),
+        _note("kept from your versions of those files", own.for_persister),
         _note("a crash resets these added fields of the Persister", own.reset_fields),
     ]
     suspicions = _suspicions(own, target, labs, isolate) if prepared.implementation.endswith(".go") else ()

@@ -282,10 +282,15 @@ def _difference(earlier: JournalEntry, result: Result) -> str:
     run = f"{result.id} with seed {result.seed} was reported as passed by the submission"
     if result.verdict is not Verdict.PASSED:
         return f"{run}, but the audit's verdict is {result.verdict.value}"
-    claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.slow_ns, earlier.not_judged
-    if claimed != (result.trace_digest, result.lab_ns, result.slow_ns, result.not_judged):
+    claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.slow_ns, _skipped_checks(earlier)
+    if claimed != (result.trace_digest, result.lab_ns, result.slow_ns, _skipped_checks(result)):
         return f"{run}; it passed in the audit too, but the two runs differ"
     return ""
+
+
+def _skipped_checks(run: JournalEntry | Result) -> list[tuple[str, ...]]:
+    """The names, without the sentences: another release may word those differently."""
+    return [each.oracles for each in run.not_judged]
 
 
 def _needs_package(look: JournalEntry) -> bool:
