@@ -150,7 +150,7 @@ def test_a_reworded_note_on_a_skipped_check_is_no_difference(folder: Path) -> No
                 return outcome
             words = "old" if outcome.is_claim else "new"
             skipped = (NotJudged(what=words, instead=words, oracles=("one_vote",)),)
-            return replace(outcome, result=replace(outcome.result, not_judged=skipped))
+            return msgspec.structs.replace(outcome, result=replace(outcome.result, not_judged=skipped))
 
     (ada,) = graded(folder, RewordingPool(), audit=QUARTER).students
     assert (ada.points, claims_of(ada), ada.audit_difference) == (40, 6, "")
