@@ -32,8 +32,8 @@ slow = pytest.mark.slow
     ("mutant", "test", "witness"),
     [
         ("does_not_save_its_vote", "TestMinorityStorm", "started from its saved state, votes for S"),
-        ("forgets_its_log", "TestPersist12C", "votes for a candidate that lacks index"),
-        ("keeps_a_tail", "TestRejoin2B", "votes for a candidate that lacks index"),
+        ("forgets_its_log", "TestPersist12C", "votes for a candidate without index"),
+        ("keeps_a_tail", "TestRejoin2B", "votes for a candidate without index"),
         ("checks_no_term_at_prev", "TestRejoin2B", "'s messages: at t="),
         ("counts_old_votes", "TestOldVotesChaos", "the replies had granted it"),
     ],
@@ -127,7 +127,7 @@ def test_a_copy_starts_from_the_disk_of_the_heartbeat_that_a_commit_relies_on(tm
     run = run_with_fields(overtaken_by_heartbeats(tmp_path, saves_at_once=False), "TestPersist12C")
     failure = run.result.failure
     assert (failure.kind, failure.variant) == ("AnsweredBeforeSaving", "entry")
-    assert f"votes for a candidate that lacks index {failure.index}" in failure.witness
+    assert f"votes for a candidate without index {failure.index}" in failure.witness
     later_events = run.events[failure.evidence.promise.line :]
     assert failure.servers[0] in {event.server for event in later_events if type(event) is Persisted}
 
