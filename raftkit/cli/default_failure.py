@@ -2,7 +2,10 @@
 
 from typing import NamedTuple
 
-RUN_FORMS = "A session ('last' or its id), one run (<session>/<test>-<seed>),"
+RUN_FORMS = (
+    "A session (the runs of one command: 'last', or an id from raftkit runs), "
+    "one run (<session>/<test>-<seed>),"
+)
 DEFAULT_FAILURE = "Default: the last session's first failure, or else the latest unfixed failure."
 
 

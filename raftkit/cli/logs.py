@@ -114,7 +114,7 @@ def logs(
     """Show a run as text, with one column for each server.
 
     Examples:
-      raftkit logs                         # the last session's first failure
+      raftkit logs                         # the latest failure
       raftkit logs --around-failure 300ms  # only the last 300 ms
       raftkit logs -j VOTE,LEAD --term 3   # only the election of term 3
 

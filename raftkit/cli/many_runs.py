@@ -45,7 +45,8 @@ class ManyRuns:
         bool,
         typer.Option(
             "--resume",
-            help="Continue the last session, or the session whose id or folder you give as the argument.",
+            help="Continue the last command. To continue another one, give its results folder as the argument, "
+            "or its id from raftkit runs.",
         ),
     ] = False
     dask: DaskOption = ""
@@ -55,7 +56,7 @@ class ManyRuns:
         typer.Option(
             metavar="WHICH",
             help="Which runs keep their trace or output: few (three per kind of failure), failing or all. "
-            "Default: few; failing for gotest with one seed.",
+            "Default: few.",
         ),
     ] = ""
     archive: Annotated[bool, typer.Option("--archive", "-a", hidden=True, help="The same as --keep all.")] = (

@@ -47,8 +47,7 @@ class CommonOptions:
             "--runs",
             "-n",
             metavar="N",
-            help="Run each test N times, with consecutive seeds. Default: 100, or 1 for raftkit gotest. "
-            "With --for, -x or -l, the default is no limit.",
+            help="Run each test N times, with consecutive seeds. Default: 100, or no limit with --for, -x or -l.",
         ),
     ] = ""
     seed: Annotated[

@@ -24,8 +24,8 @@ def stress(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or suite files (my.yaml). Default: 2A to 2D, and any "
-            "optional features that your Raft supports. With --resume: the results folder or id of the "
+            help="Parts (2A), tests (TestFigure82C) or suite files (my.yaml). Default: 2A to 2D, and "
+            "extras such as membership changes if your Raft has them. With --resume: the results folder or id of the "
             "earlier command to continue.",
         ),
     ] = None,

@@ -62,8 +62,8 @@ def run_tests(
             autocompletion=complete_tests,
             help="Parts (2A or 3A, kv), tests (TestFigure82C) or suite files (my.yaml, my.yaml::TestX). "
             "Default: parts 2A to 2D. If those pass, raftkit continues with chaos tests, which inject many "
-            "faults, and with the tests of any optional features that your Raft has. In the folder of a key/value "
-            "service, the default is kv.",
+            "faults, and then tests extras such as membership changes, if your Raft has them. In the folder "
+            "of a key/value service, the default is kv.",
         ),
     ] = None,
     last_failed: LastFailedOption = False,

@@ -25,15 +25,15 @@ RUN_OPTIONS = {
     "--isolate": "Run the implementation in an isolated process. Use this for code that you do not trust.",
     "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
     "its own process.",
-    "--oracles": f"{WHICH_ORACLES} With all, raftkit also checks state invariants (rules about your servers' "
-    "variables) in every passing run. The default is like all, but checks state invariants in only a few "
-    "runs or none; see raftkit docs findings.",
+    "--oracles": "Which checks to run. By default, raftkit checks every message against Raft's rules, and may also "
+    "check your servers' variables in a sample of the runs. all: check the variables in every passing run. "
+    "lab: make only the checks of the course's tests.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
     "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
     "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
-    "--fail-on-warnings": "Treat findings, and warnings about poor behaviour such as too many heartbeats, as "
-    "failures. A finding is a violation of Raft's rules in a run that passed. Other warnings never fail a test.",
+    "--fail-on-warnings": "Also fail if a passing run breaks a rule of Raft (a finding), or gets a warning about "
+    "poor behaviour, such as too many heartbeats.",
     "--clock": "The clock: virtual or real. Use real for a Go lab with a busy loop. Runs in real time cannot be "
     "repeated.",
     "--clock-factor": "Make the servers' clocks run N times as fast. Use this if your election timeouts are "

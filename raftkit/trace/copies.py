@@ -117,7 +117,7 @@ class CopyTrial:
             return SILENCE
         if answers[0].is_granted:
             return _broken(
-                promise, f"votes for a candidate without index {promise.index} of term {promise.term}"
+                promise, f"votes for a candidate that lacks index {promise.index} of term {promise.term}"
             )
         # A log that ends in a later term refuses the long log, too, whether or not it has the entry (Figure 8).
         return SILENCE if answers[1].is_granted or not answers[2].is_granted else Testimony(is_kept=True)
@@ -166,4 +166,4 @@ class CopyTrial:
 
 
 def _broken(promise: Promise, deed: str) -> Testimony:
-    return Testimony(False, f"a clone of S{promise.server}, started from its saved state, {deed}")
+    return Testimony(False, f"raftkit cloned S{promise.server} from its disk; the clone {deed}")

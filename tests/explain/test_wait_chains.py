@@ -97,13 +97,13 @@ def test_a_cycle_is_told_once():
         at("start locks", wanted_lock="m"), holder, *[at("sender locks", wanted_lock="m")] * 100
     ) == [
         "Start holds rf.mu, and waits to send on rf.wake[peer] at 3",
-        "sender would read rf.wake[peer], but waits for r.mu at 7",
+        "sender should read rf.wake[peer], but waits for r.mu at 7",
     ]
 
 
 def test_a_reader_on_another_server_does_not_count():
     assert chain(at("start sends"), at("sender locks", machine=1)) == [
-        "sender would read rf.wake[peer], but is not running; see 6"
+        "sender should read rf.wake[peer], but is not running; see 6"
     ]
 
 
@@ -121,7 +121,7 @@ def test_a_channel_is_followed_through_a_parameter_but_not_into_a_closure_or_to_
 def test_a_helper_sends_on_the_channel_that_its_caller_has_passed():
     assert chain(at("await reads")) == ["commit sends on rf.done, but is not running; see 31"]
     called = at("helper sends", stack=at("helper sends").stack + at("commit notifies").stack)
-    assert chain(called) == ["await would read ch, but is not running; see 35"]
+    assert chain(called) == ["await should read ch, but is not running; see 35"]
 
 
 def test_a_select_waits_for_each_of_its_channels():

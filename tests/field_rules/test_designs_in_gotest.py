@@ -77,7 +77,7 @@ def checked(package, test):
 def test_the_safe_design_passes_all_rules_also_across_unseen_snapshots(package):
     code, screen = checked(package, "TestSnapshotBasic2D")
     assert code == 0, screen
-    assert re.search(r"\b(\d+) of \1 rules", screen), screen
+    assert re.search(r"\b(\d+) of \1 state invariants", screen), screen
 
 
 def test_a_copy_shows_that_a_save_lacks_the_vote(package):

@@ -31,9 +31,9 @@ slow = pytest.mark.slow
 @pytest.mark.parametrize(
     ("mutant", "test", "witness"),
     [
-        ("does_not_save_its_vote", "TestMinorityStorm", "started from its saved state, votes for S"),
-        ("forgets_its_log", "TestPersist12C", "votes for a candidate without index"),
-        ("keeps_a_tail", "TestRejoin2B", "votes for a candidate without index"),
+        ("does_not_save_its_vote", "TestMinorityStorm", "the clone votes for S"),
+        ("forgets_its_log", "TestPersist12C", "votes for a candidate that lacks index"),
+        ("keeps_a_tail", "TestRejoin2B", "votes for a candidate that lacks index"),
         ("checks_no_term_at_prev", "TestRejoin2B", "'s messages: at t="),
         ("counts_old_votes", "TestOldVotesChaos", "the replies had granted it"),
     ],
@@ -93,7 +93,7 @@ def test_without_a_copy_only_a_plain_fact_fails_a_test(tmp_path, monkeypatch):
 )
 def test_a_copy_confirms_a_missed_save(mutant, tmp_path):
     failure = run_with_fields(raft_of(mutant, tmp_path), "TestPersist12C").result.failure
-    assert failure.witness.startswith(f"a clone of S{failure.servers[0]}")
+    assert failure.witness.startswith(f"raftkit cloned S{failure.servers[0]}")
 
 
 def overtaken_by_heartbeats(folder, *, saves_at_once):
@@ -127,7 +127,7 @@ def test_a_copy_starts_from_the_disk_of_the_heartbeat_that_a_commit_relies_on(tm
     run = run_with_fields(overtaken_by_heartbeats(tmp_path, saves_at_once=False), "TestPersist12C")
     failure = run.result.failure
     assert (failure.kind, failure.variant) == ("AnsweredBeforeSaving", "entry")
-    assert f"votes for a candidate without index {failure.index}" in failure.witness
+    assert f"votes for a candidate that lacks index {failure.index}" in failure.witness
     later_events = run.events[failure.evidence.promise.line :]
     assert failure.servers[0] in {event.server for event in later_events if type(event) is Persisted}
 

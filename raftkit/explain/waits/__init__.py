@@ -4,7 +4,7 @@
 
     S1's handler at replication.go:24 in AppendEntries [lock] ×1,060
     └ Start holds rf.mu, and waits to send on rf.wake at raft.go:108
-    └ sender would read rf.wake, but waits for rf.mu at raft.go:143
+    └ sender should read rf.wake, but waits for rf.mu at raft.go:143
 
 A chain states facts, and blames nobody. It is made of the threads' stacks and the syntax of their lines, so it is the
 same for a Raft and a service, in Go and in Python. An instrumented run also knows who has taken a lock, and which

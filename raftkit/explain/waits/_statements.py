@@ -19,7 +19,7 @@ class Blocking(Enum):
         self.state, self.waiting, self.waking = state, waiting, waking
 
     LOCK = "lock", "waits for {}", "holds {}"
-    SEND = "send", "waits to send on {}", "would read {}"
+    SEND = "send", "waits to send on {}", "should read {}"
     RECEIVE = "receive", "waits to read {}", "sends on {}"
     WAIT = "wait", "waits on {}", "signals {}"
     SIGNAL = "running", "is", ""

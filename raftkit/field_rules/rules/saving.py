@@ -163,7 +163,7 @@ def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write
         Field.LOG: f"the entry at index {_first_unsaved_index(place.state, saved)}",
     }[write.variable]
     left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
-    text = f"{write.who} wrote {what} {write.when}, but had not persisted it when it {left}"
+    text = f"{write.who} set {what} in memory {write.when}, but had not persisted it when it {left}"
     step = Omitted(write, SAVES, function=SAVES, shown_by=is_save, otherwise=write)
     return WrongStep(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
 

@@ -109,7 +109,7 @@ def marked(failure):
 def test_handlers_wait_for_a_reader_that_has_ended(fail):
     _, screen = fail("deaf", "TestRejoin2B")
     assert re.search(
-        r"in AppendEntries \[send\] ×\d+\n +rf.heard <- true\n +└ listener would read rf.heard, but has ended",
+        r"in AppendEntries \[send\] ×\d+\n +rf.heard <- true\n +└ listener should read rf.heard, but has ended",
         screen,
     )
     assert not re.search("(?m)^  (fields|note) ", screen)
@@ -120,7 +120,7 @@ def test_a_test_that_only_takes_too_long_names_the_holder_of_the_lock(fail):
     failure, screen = fail("deadlock", "TestUnreliableAgree2C", "--test-limit", "15s")
     assert marked(failure) == "rf.wake <- true"
     assert re.search(
-        r"Start holds rf.mu, and waits to send .*\n.*sender would read rf.wake, but waits for rf.mu", screen
+        r"Start holds rf.mu, and waits to send .*\n.*sender should read rf.wake, but waits for rf.mu", screen
     )
 
 

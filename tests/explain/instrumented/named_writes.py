@@ -155,9 +155,9 @@ _WRONG_WRITES: dict[str, _Fits] = {
 }
 """Sentences that object to a write, each with a test of whether a record is that write."""
 _OTHER_WRITES: dict[str, _Fits] = {
-    r"(?:wrote|moved to) term (\d+)": lambda write, said: write.new == int(said[2]),
-    r"wrote its vote for S(\d+) in term \d+": lambda write, said: write.new == int(said[2]),
-    r"wrote the entry at index \d+": lambda write, _: bool(write.added_terms),
+    r"(?:set|moved to) term (\d+)": lambda write, said: write.new == int(said[2]),
+    r"set its vote for S(\d+) in term \d+": lambda write, said: write.new == int(said[2]),
+    r"set the entry at index \d+": lambda write, _: bool(write.added_terms),
     r"trimmed its log for a snapshot up to index \d+": lambda write, _: write.deletes_entries,
     r"moved the start of its log (?:from index \d+ to|to index) (\d+)": lambda write, said: (
         write.new == int(said[2])
@@ -168,7 +168,7 @@ _OTHER_WRITES: dict[str, _Fits] = {
 
 def _check_sentences(text: str, code: Code | None, writes: list[RawWrite]) -> Iterator[Claim]:
     for pattern, fits in (_WRONG_WRITES | _OTHER_WRITES).items():
-        for said in re.finditer(rf"S(\d+) {pattern} at t=(?P<time>[\d.]+)s", text):
+        for said in re.finditer(rf"S(\d+) {pattern}(?: in memory)? at t=(?P<time>[\d.]+)s", text):
             at_moment = [
                 write for write in writes if write.server == int(said[1]) and write.has_time(said["time"])
             ]

@@ -160,4 +160,4 @@ def test_a_lost_entry_does_not_explain_a_crash_before_the_start_of_the_log(tmp_p
 def test_the_missing_save_is_that_of_the_entry_which_the_check_names(tmp_path):
     failure = blamed(tmp_path, "2C::TestPersist32C", NO_SAVE)
     assert failure.index == 2
-    assert "wrote the entry at index 2" in failure.explanation.broken_by
+    assert "set the entry at index 2" in failure.explanation.broken_by

@@ -34,7 +34,7 @@ def test_handlers_that_wait_for_a_reader_that_has_ended_are_one_line(tmp_path):
     failure = watch(raft, "TestAgree", tmp_path).blamed()
     (waiting,) = failure.explanation.waits
     assert (waiting.is_handler, waiting.text, waiting.count > 1) == (True, "self._heard.put(1)", True)
-    assert links(failure)[0].startswith("_listen would read self._heard, but has ended")
+    assert links(failure)[0].startswith("_listen should read self._heard, but has ended")
     assert all(fact.is_background for fact in failure.fields)
 
 
@@ -48,7 +48,7 @@ def test_the_service_is_a_link_while_it_calls_snapshot(tmp_path, monkeypatch, is
     assert run.recording.is_complete is not is_recording_full
     assert links(run.blamed()) == [
         "_run_applier holds self._lock, and waits to send on self._apply_ch at",
-        "the caller of snapshot() would read self._apply_ch, but waits for self._lock at",
+        "service (in snapshot) should read self._apply_ch, but waits for self._lock at",
     ]
 
 
