@@ -87,7 +87,7 @@ def test_two_followers_that_time_out_together_show_a_bug(tmp_path, monkeypatch, 
     assert run([*command, "--later-timeouts", "1"]) == 1
     told = capsys.readouterr().out
     assert "S0 is cut off" in told
-    assert re.search(r"At t=\S+, S\d draws its \w+ timeout\.", told)
+    assert re.search(r"At t=\S+, S\d picks its \w+ timeout\.", told)
     assert "no run with fewer changes fails" in told
     assert run(["test", "explored.yaml", "--seed", "1", "--impl", "yields.py"]) == 1
     assert run(["test", "explored.yaml", "--seed", "1", "--impl", "yields.py", "--isolate"]) == 1
