@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 RUN_FORMS = (
-    "A session (the runs of one command: 'last', or an id from raftkit runs), "
+    "A session (the runs of one command: 'last', or an id that 'raftkit runs' lists), "
     "one run (<session>/<test>-<seed>),"
 )
 DEFAULT_FAILURE = "Default: the last session's first failure, or else the latest unfixed failure."

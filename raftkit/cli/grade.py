@@ -96,9 +96,9 @@ def grade(
         str,
         typer.Option(
             metavar="PERCENT",
-            help="Grade Python submissions faster, by running the checks inside the submission's process. A "
-            "submission could then fake a pass, so raftkit repeats PERCENT of the passing runs (such as "
-            "10%) with the checks in a separate process. If one of these differs, raftkit repeats all "
+            help="Grade Python submissions faster, by running the tests and the submission in one process "
+            "instead of two. A submission could then fake a pass, so raftkit repeats PERCENT of the passing "
+            "runs (such as 10%) in separate processes. If one of these differs, raftkit repeats all "
             "of that student's passing runs. A faked pass outside the random sample can go unnoticed.",
             show_default=False,
         ),

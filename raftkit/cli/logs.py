@@ -122,7 +122,7 @@ def logs(
     ...". For a failed test, the pager opens at the event that caused the failure, or at the end if the cause is
     unknown.
 
-    Each line has a topic. Your log messages have the topic that your code gives them, or else their level. A lost
+    Each line has a topic. If your code gives a log message no topic, its level is used, such as INFO. A lost
     message has both DROP and its usual topic.
 
     Topics:

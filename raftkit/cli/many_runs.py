@@ -46,7 +46,7 @@ class ManyRuns:
         typer.Option(
             "--resume",
             help="Continue the last command. To continue another one, give its results folder as the argument, "
-            "or its id from raftkit runs.",
+            "or its id. The command 'raftkit runs' lists the ids.",
         ),
     ] = False
     dask: DaskOption = ""

@@ -138,7 +138,9 @@ JobsOption = Annotated[
 DaskOption = Annotated[
     str,
     typer.Option(
-        metavar="ADDRESS", help="Run on the Dask cluster at this address, such as tcp://scheduler:8786."
+        metavar="ADDRESS",
+        help="Spread the runs over several machines with Dask, a Python library for clusters. Give the address "
+        "of its scheduler, such as tcp://scheduler:8786.",
     ),
 ]
 

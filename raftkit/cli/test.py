@@ -60,7 +60,8 @@ def run_tests(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A or 3A, kv), tests (TestFigure82C) or suite files (my.yaml, my.yaml::TestX). "
+            help="Parts (2A to 2D, also called 3A to 3D; kv for the key/value lab), tests (TestFigure82C) or "
+            "suite files (my.yaml, my.yaml::TestX). "
             "Default: parts 2A to 2D. If those pass, raftkit continues with chaos tests, which inject many "
             "faults, and then tests extras such as membership changes, if your Raft has them. In the folder "
             "of a key/value service, the default is kv.",

@@ -26,7 +26,7 @@ RUN_OPTIONS = {
     "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
     "its own process.",
     "--oracles": "Which checks to run. By default, raftkit checks every message against Raft's rules, and may also "
-    "check your servers' variables in a sample of the runs. all: check the variables in every passing run. "
+    "check each server's state (term, vote, log) in some runs. all: check the state in every passing run. "
     "lab: make only the checks of the course's tests.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
     "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "

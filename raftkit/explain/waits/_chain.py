@@ -141,7 +141,7 @@ class WaitGraph:
         """Say what a thread has to do with a wait, and what it does instead of ending it."""
         function, duty = self._source.name_of(waker.stack[-1]), awaited.kind.waking.format(awaited.name)
         if self._is_its_service(waker, thread, awaited):
-            function = f"service (in {function})"
+            function = f"service (calling {function})"
         joint = "and" if awaited.kind in (Blocking.LOCK, Blocking.CALL) else "but"
         return WaitLink(
             function=function if waker.machine == home else f"S{waker.machine}'s {function}",

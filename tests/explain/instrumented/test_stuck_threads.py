@@ -48,7 +48,7 @@ def test_the_service_is_a_link_while_it_calls_snapshot(tmp_path, monkeypatch, is
     assert run.recording.is_complete is not is_recording_full
     assert links(run.blamed()) == [
         "_run_applier holds self._lock, and waits to send on self._apply_ch at",
-        "service (in snapshot) should read self._apply_ch, but waits for self._lock at",
+        "service (calling snapshot) should read self._apply_ch, but waits for self._lock at",
     ]
 
 
