@@ -61,7 +61,7 @@ def test_changed_code_is_named_and_a_moved_folder_runs_nothing(tmp_path, monkeyp
 
     monkeypatch.chdir(shutil.copytree(tmp_path / "lab", tmp_path / "sent", symlinks=True))
     refused = run_raftkit("logs", TEST)
-    assert (refused.returncode, refused.stdout, "has been moved" in refused.stderr) == (4, "", True)
+    assert (refused.returncode, refused.stdout, "was moved" in refused.stderr) == (4, "", True)
 
 
 @pytest.mark.nightly

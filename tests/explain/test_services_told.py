@@ -26,7 +26,7 @@ SERVICES = {
     "renumbers_after_a_refusal": ("TestLostRepliesStormKV", "executed_again", "commands differ"),
     "restores_an_old_snapshot": ("TestLateSnapshotsStormKV", "write_missing", "given a snapshot"),
     "trusts_the_index": ("TestCutOffLeaderStormKV", "never_committed", "never delivered"),
-    "waits_for_ever": ("TestCutOffLeaderStormKV", "index_lost", "another command"),
+    "waits_for_ever": ("TestCutOffLeaderStormKV", "index_lost", "a different command"),
 }
 """By mutant: a test that convicts it, the cause, and words of its text."""
 FIRST_SEEDS = {"remembers_only_the_newest": 2}

@@ -115,7 +115,7 @@ def test_until_goes_back_also_after_the_end(failure):
     assert re.fullmatch(r"t=1\.0\d+s on S2", before)
     assert again == before
     assert "has ended before that" in late
-    assert "Write a time" in wrong
+    assert "Give a time" in wrong
 
 
 def test_step_stays_in_the_users_code(own_failure):
@@ -159,7 +159,7 @@ def test_other_code_is_announced(own_failure):
     first, _ = session(own_failure, "exit", "--impl", str(LAB), code=1)
     assert "another implementation" in first
     assert "differs from the recorded one" in first
-    assert "that the report marks" not in first
+    assert "This is the statement that the report marks" not in first
 
 
 @pytest.mark.nightly

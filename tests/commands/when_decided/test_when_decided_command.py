@@ -191,7 +191,7 @@ def test_a_single_failure_without_a_cause_is_searched_in_a_terminal(failed: Path
             output += data
     os.close(ours)
     assert process.wait() == 1
-    assert b"  decided    This failure does not depend on luck: " in output
+    assert b"  decided    This failure does not depend on chance: " in output
     assert list(tmp_path.glob(".raftkit/runs/last/*/decided.json"))
 
 

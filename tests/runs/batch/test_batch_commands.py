@@ -270,11 +270,12 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
     assert len(journal()) == batch.tests
 
 
-@pytest.mark.nightly
+@pytest.mark.slow
 def test_with_resume_the_other_options_are_followed(batch, monkeypatch):
     same = "--seed 2 --test-limit 30s --fail-on-warnings -o out"
     batch.run(f"{same} -n 1", 0)
     batch.resume(f"{same} -n 2 --keep all", 0)
+    batch.resume("out --fail-on-remarks", 0)
     assert [each.seed for each in journal() if each.folder] == [3] * batch.tests
     monkeypatch.setenv("FLAKY", "1")
     assert "seeds 2..3," in batch.resume("out", 0)
@@ -291,7 +292,7 @@ def test_what_cannot_be_continued_is_refused_with_the_command_that_can(batch):
     assert "list of seeds, so -n" in batch.resume("out -n 3", 4)
     assert "list of seeds, so --loop" in batch.resume("out --loop", 4)
     assert "Leave out --seeds" in batch.resume("out --seeds 1", 4)
-    assert " run 'nowhere'" in batch.resume("nowhere", 4)
+    assert " session 'nowhere'" in batch.resume("nowhere", 4)
     text = batch.source.read_text()
     batch.source.write_text(f"{text}\n")
     try:

@@ -105,6 +105,7 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
         "--seeds": options.seeds == spec.seeds.listed,
         "--sequential": spec.in_turn,
         "--condition": is_same["--harsh"],
+        "--fail-on-warnings": is_same["--fail-on-remarks"],
         "--real": options.mode.clock is spec.mode.clock,
         "--oracles": is_same["--oracles"] and (is_same["--checks-rules"] or not knows_checks),
         "--test-limit": options.limits.test_ns == spec.limits.test_ns,
