@@ -16,15 +16,15 @@ from typing import NamedTuple
 ROOT = Path(__file__).resolve().parents[1]
 TABLE = ROOT / "tests/durations.tsv"
 
-GATE_SECONDS = 3900
+GATE_SECONDS = 1780
 """The budget for the slow tests of ``.ci/run``. See "Keep the gate short" in README.md."""
-SHARD_SECONDS = 2800
+SHARD_SECONDS = 1280
 """The budget for one shard of ``make test-all``."""
 UNRECORDED_TEST_SECONDS = 5
 """What a slow test counts until its file is recorded again: more than most of them take."""
-QUICK_SECONDS = 0.35
+QUICK_SECONDS = 0.16
 """What the quick tests of a file count in a shard."""
-LOWEST_DEPENDENCIES_SECONDS = 400
+LOWEST_DEPENDENCIES_SECONDS = 180
 """The first shard also runs ``.ci/lowest-dependencies``."""
 
 

@@ -61,7 +61,8 @@ def run(tmp_path: Path, body: str, steps: str, limits: Limits, mode: RunMode | N
         child.close()
 
 
-BUSY_HARNESS = "{repeat: 1000, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
+BUSY_HARNESS = "{repeat: 950, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
+"""Nearly as many steps as a test may take, so that even a fast machine needs more than the limit below."""
 
 
 @pytest.mark.slow
