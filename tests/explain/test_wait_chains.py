@@ -113,7 +113,7 @@ def test_a_thread_that_waits_at_the_other_end_has_another_channel():
 
 def test_a_channel_is_followed_through_a_parameter_but_not_into_a_closure_or_to_a_namesake():
     assert chain(at("ask sends"), at("closure sleeps"), at("elect locks")) == [
-        "elect reads votes, but waits for rf.mu at 19"
+        "elect should read votes, but waits for rf.mu at 19"
     ]
     assert chain(at("other reads")) == []
 

@@ -201,7 +201,7 @@ def test_the_cause_of_a_crash_says_what_was_raised_before_it_lists_values(tmp_pa
 def test_a_save_in_a_new_goroutine_is_shown_with_the_rule_that_it_breaks(save: str, tmp_path: Path) -> None:
     failure = in_go(tmp_path, "2C::TestPersist12C", (SAVES_VOTE, save))
     assert save in shown(failure)
-    assert "before sending any reply or request" in failure.advice
+    assert "before you send a message" in failure.advice
 
 
 @pytest.mark.nightly
