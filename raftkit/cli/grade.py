@@ -20,7 +20,8 @@ from raftkit.cli.options import (
 
 
 @with_option_groups(
-    fail_on_remarks="Fail a run that has a warning about poor behaviour, such as too many heartbeats."
+    fail_on_remarks="Fail a run that has a warning about poor behaviour, such as too many heartbeats. "
+    "This has no effect on the course's own Go tests."
 )
 def grade(
     submissions: Annotated[

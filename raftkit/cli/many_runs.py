@@ -45,8 +45,8 @@ class ManyRuns:
         bool,
         typer.Option(
             "--resume",
-            help="Continue the last command. To continue another one, give its results folder as the argument, "
-            "or its id. The command 'raftkit runs' lists the ids.",
+            help="Continue the last stress or chaos session. To continue another one, give its results folder "
+            "or its id as the argument. The command 'raftkit runs' lists the ids.",
         ),
     ] = False
     dask: DaskOption = ""
