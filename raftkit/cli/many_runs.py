@@ -45,8 +45,9 @@ class ManyRuns:
         bool,
         typer.Option(
             "--resume",
-            help="Continue the last stress or chaos session. To continue another one, give its results folder "
-            "or its id as the argument. The command 'raftkit runs' lists the ids.",
+            help="Continue the last stress or chaos session; 'raftkit chaos' refuses a stress session. "
+            "To continue another one, give its results folder or its id as the argument. "
+            "The command 'raftkit runs' lists the ids.",
         ),
     ] = False
     dask: DaskOption = ""
