@@ -25,6 +25,7 @@ RELEASED = {
     6: (),
     7: (),
     8: (),
+    9: (),
 }  # fmt: skip
 """The oracles that came with each schedule that a release has had. Never add a name to one of these rows."""
 TEST = SuiteTest(id="", part="", title="", suite="", line=0, servers=3, steps=())

@@ -13,7 +13,7 @@ from stored_copies import STORED, lay_out
 from raftkit.cli.commands import run
 from raftkit.suite import suites_dir
 
-collect_ignore = [f"v{number}" for number in range(1, 12)]  # their suites are data
+collect_ignore = [f"v{number}" for number in range(1, 13)]  # their suites are data
 
 PROGRAMS_OF_V5 = ("class", "files", "go", "forgets_its_log.py", "reference.py", "rubric.yaml")
 """The data since v6 was made with these, and does not store them again."""
@@ -32,7 +32,7 @@ def lab(release: str, same_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Lay out the data of a release, and go there."""
     folder = same_path / "lab"
     lay_out(STORED / release / "lab", folder)
-    for name in PROGRAMS_OF_V5 if release in ("v6", "v7", "v8", "v9", "v10", "v11") else ():
+    for name in PROGRAMS_OF_V5 if release in ("v6", "v7", "v8", "v9", "v10", "v11", "v12") else ():
         lay_out(STORED / "v5/lab" / name, folder / name)
     paths = {b"@LAB@": folder, b"@SUITES@": suites_dir(), b"@PACKAGES@": Path(sysconfig.get_path("purelib"))}
     for file in folder.rglob("*"):

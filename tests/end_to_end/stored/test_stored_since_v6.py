@@ -6,6 +6,7 @@ has an app, a hunt with a finding, the lists of ``--last-failed``, what a defect
 v9 (1.4.0, 9ad7921b) adds findings on fields, of ``stress`` and of ``test``.
 v10 (1.5.0, 899d7988) adds a finding from the crashes after saves, and a failure that needs a pause at a crash.
 v11 (1.6.0, cd20ad14) adds runs with ``--condition``, structured log records, and apps with TCP and XML-RPC.
+v12 (1.7.0, 2b5bb052) has the same, and adds what ``test_stored_v12.py`` tests.
 ``whole/`` has what the same commands wrote when they made all their runs, and the digests of runs under the release's
 schedule.
 """
@@ -23,7 +24,7 @@ from test_stored_v5 import entries, folder_of, runs
 from raftkit.worlds.sandbox import Level, isolation_here
 
 Command = Callable[..., str]
-SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6, "v10": 7, "v11": 8}
+SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6, "v10": 7, "v11": 8, "v12": 9}
 PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
 GOTEST, SERVICE = "failed/TestPersist12C-1", "service/TestAppend3A-1"
 PYTHON_PAUSE, GO_PAUSE = ".raftkit/runs/2*/TestCrashStorm-1", ".raftkit/runs/2*/TestLateMessagesStorm-1"
@@ -36,6 +37,7 @@ PAUSE_AT_CRASH = "failed/TestCrashUnderLoad-1000000000002"
 """Under schedule 7, ``gotest --harsh`` holds goroutines only around crashes if the seed is as large as this one."""
 DELAYED_CALL, CONDITION_CRASHES = "hunt/TestShares-90000004+held-calls", "failed/TestCrashUnderLoad-2"
 LOST_SNAPSHOT = "saves/TestCrashAfterEachSnapshot-7790141"
+SHRUNK = ".raftkit/runs/2*/TestDelays-2"
 
 SHOWN = {
     ("v6", PYTHON): ["lacks the committed entry at index 1", "self.log = Log()"],
@@ -65,6 +67,14 @@ SHOWN = {
     ("v11", STRESS_FINDING): ["S2 forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
     ("v11", LOST_SNAPSHOT): ["S0 left a gap", "its saved snapshot is missing"],
     ("v11", CONDITION_CRASHES): ["index out of range", "S1 was held for 122 ms", "Meanwhile it was killed"],
+    ("v12", DELAYED_CALL): ["index out of range", "before an RPC's arguments were serialized"],
+    ("v12", STRESS_FINDING): ["forgot its vote within a term", "clears_its_vote.py:417 in _follow"],
+    ("v12", LOST_SNAPSHOT): ["left a gap", "its saved snapshot is missing"],
+    ("v12", CONDITION_CRASHES): ["index out of range", "S1 was paused for 122 ms", "Meanwhile it was killed"],
+    ("v12", SHRUNK): [
+        "leads term 1 without the votes of a majority",
+        "only S0 and S1 of 5 servers had voted",
+    ],
 }
 """What the release said about each failure."""
 DIGESTS = {
@@ -147,7 +157,11 @@ def test_an_interrupted_batch_goes_on(
     raftkit(command, "--resume", name, "-j", "1", code=int(is_corrected))
     assert journal.read_text().startswith(before)
     assert runs(journal) == whole
-    if release in ("v10", "v11"):  # their hunts have every kind of further run that their schedules know
+    if release in (
+        "v10",
+        "v11",
+        "v12",
+    ):  # their hunts have every kind of further run that their schedules know
         assert further_runs(journal) == further_runs(lab / f"whole/{name}.jsonl")
 
 
@@ -206,7 +220,7 @@ def test_the_crashes_of_a_hunt_stay_in_their_batch_and_on_the_list(lab: Path, ra
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.parametrize("release", ["v11"])
+@pytest.mark.parametrize("release", ["v11", "v12"])
 def test_a_condition_stays_in_its_batch_and_on_the_list(lab: Path, raftkit: Command) -> None:
     assert "10 runs, 1 finding" in raftkit("gotest", "--resume", "hunt", "-j", "1")
     for test, impl, seed in (("TestShares", "shares", 90000004), ("TestCrashUnderLoad", "torn", 2)):

@@ -35,6 +35,7 @@ def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
         "v9.yaml",
         "v10.yaml",
         "v11.yaml",
+        "v12.yaml",
     ],
 )
 def test_all_that_a_release_offered_is_still_there(file: str) -> None:

@@ -1,0 +1,1 @@
+../../v9/lab/clears_its_vote.py

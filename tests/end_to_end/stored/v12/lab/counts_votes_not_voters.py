@@ -1,0 +1,1 @@
+../../v1/lab/counts_votes_not_voters.py

@@ -1,0 +1,1 @@
+../../../../v9/lab/fields/TestReElection2A-1+checked+vote_cleared/suite.yaml

@@ -1,0 +1,1 @@
+bob: {tests: {TestInitialElection2A: 7}, reason: a slow election}

@@ -1,0 +1,1 @@
+../../../../../../v11/lab/grades/solution/students/solution/junit.xml

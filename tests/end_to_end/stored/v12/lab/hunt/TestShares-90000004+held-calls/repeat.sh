@@ -1,0 +1,10 @@
+#!/bin/sh
+# runtime error: index out of range [1] with length 1
+folder=$(cd "$(dirname "$0")" && pwd)
+if ! { cd "$(dirname "$0")/../.." && [ -e hunt/TestShares-90000004+held-calls/repeat.sh ] && [ -e shares/raft ]; } 2>/dev/null; then
+    echo "This folder or the tested code has been moved. Run: raftkit replay '$folder' --impl PATH_OF_THE_CODE" >&2
+    exit 4
+fi
+PATH="$PATH":/usr/bin
+export GOTOOLCHAIN=go1.27.3
+exec raftkit gotest TestShares --impl shares --condition=held-calls --seed 90000004 --schedule=9 "$@"

@@ -1,0 +1,1 @@
+../../v11/lab/logs_records.py

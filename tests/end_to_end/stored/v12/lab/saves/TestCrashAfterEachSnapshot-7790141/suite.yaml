@@ -1,0 +1,1 @@
+../../../../v10/lab/saves/TestCrashAfterEachSnapshot-3867432/suite.yaml

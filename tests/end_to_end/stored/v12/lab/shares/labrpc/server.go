@@ -1,0 +1,1 @@
+../../../../v5/lab/go/labrpc/server.go

@@ -1,0 +1,1 @@
+../../../../v11/lab/shares/raft/share.go

@@ -1,0 +1,1 @@
+../../../../v10/lab/torn/raft/crashes_test.go

@@ -1,0 +1,1 @@
+../../../../v3/lab/go/raft/log.go

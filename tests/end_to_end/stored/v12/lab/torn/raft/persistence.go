@@ -1,0 +1,1 @@
+../../../../v4/lab/go/raft/persistence.go

@@ -1,0 +1,58 @@
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl reference.py --seeds 1:
+  TestLateMessagesStorm-1: 2e42c4997bf087f75c6037ed084aee9dc79ead46d19fbeb780fa844d5bdd32a4
+  TestRejoin2B-1: e178480af8d59772503913a1b2f7e554e26b321ff81fa59c3c95f7b9526440dd
+  TestSnapshotCrashStorm-1: 8ad84087ade286a2e441e34096816b387d6d680ba5b1adc4afeaabea20d15067
+  TestSwarm6-1: deb4a000254ce30be8b01be7f553767b62935540d25f13068500bc23dbcc146b
+  TestUnreliableAgree2C-1: 7f8c41f7ef2d77fc713f126d4003316a19ea90913d46da544bc3f9167575d737
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl go --seeds 1:
+  TestLateMessagesStorm-1: caa4b1ce371c21d17f07674f60dec7c3717333a1af0622cf10f08efcab9fac2a
+  TestRejoin2B-1: d3bc2a80fba443985e34b5938958643855f53e01ea4f8e60db6c20e9cf52b0cd
+  TestSnapshotCrashStorm-1: 379dbf8152faa9c4909282200c9d50ee352b6b5623f50ddb171992ed7e3db722
+  TestSwarm6-1: e35774dcc25fb402608641404164e55f6a263ada87a2d0ea3c5ef3d8021c7ecc
+  TestUnreliableAgree2C-1: 98097d1871805411a1c7f1abf2f2bcbe9daad089663a369994c354ab88af4bff
+stress TestRejoin2B TestUnreliableAgree2C TestLateMessagesStorm TestSnapshotCrashStorm TestSwarm6 --impl files --seeds 1:
+  TestLateMessagesStorm-1: 436660e15c8f7d617b6767a03b17aaa0ea68cbed96f4578faa1df3c760164f7e
+  TestRejoin2B-1: 443d3d53750be69d9861f05d799b27a03e274fa92fc1c7b354c04d65521fa603
+  TestSnapshotCrashStorm-1: a8aca043d2b7c0ef5eaba2323c9db67fa57075d42b013756f5e2b8c59f8c1532
+  TestSwarm6-1: 0d734d723ac11589f55e0885da7f1138d8dae61d616accb57d4936b6ff9651c8
+  TestUnreliableAgree2C-1: aaa2396f2dacb134da449bbd9ed6ede71d82a9a1e51b8e492072b4940de9a813
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_grpc --seeds 1:
+  TestLateMessagesStorm-1: 765579720dcb67677141c261fa2697837a06596c358eaab810f184cefbedbe3d
+  TestPersist12C-1: 9183e09e39dbc5519486c427f7b9b95f9dcd70bbaec174afcb0879989b3cc89d
+  TestReElection2A-1: 7fda5d55015ce5e91050d827c49bd137e7a88c21e037b6982d688057f967161b
+  TestRejoin2B-1: 5a1af36cdb5aa5b8222b91af73affc4a67633bed1e95ea9721b7515354185ec7
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_fastapi --seeds 1:
+  TestLateMessagesStorm-1: b81f191c6f31b17d83c057f03228124d8ecb3977a7cb1a9d9699b8f982c60c11
+  TestPersist12C-1: 3a3e96abd317ad4d61df980d41542ae43a9b94c54a78a71b3fe309e8e9975799
+  TestReElection2A-1: 98a629bdd9ec23cab6ecf910acebbd4a0d32b5210797dae79442c37b521f129b
+  TestRejoin2B-1: b73a849f51983d3a70d0ca775cf05253e0d2ee7bc602e99bfcce54f010dd1d7d
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_tcp --seeds 1:
+  TestLateMessagesStorm-1: b118cdf6d6dcf679fb898f324e5539960a4f3753594cbfb565c04930f2715155
+  TestPersist12C-1: 5517ca4903baf46c110b7325da40992d7eed9946b9383274c1fb6d392dcd2da6
+  TestReElection2A-1: bb4d28df0443da4c036d22f4c3377ab10f5b8bb85c978972569ea7a91808b3c5
+  TestRejoin2B-1: d3a851fd6538a3fb9e6bea128688d5c50f886e8a9a507ee79a8eb201b12a80fe
+stress TestReElection2A TestRejoin2B TestPersist12C TestLateMessagesStorm --impl with_xmlrpc --seeds 1:
+  TestLateMessagesStorm-1: cd2eb791e2b06d432ec4586dc7f85351d82faeeb3e674cb632a6e74410002219
+  TestPersist12C-1: 8014010e0344af576c4de7dbd16b8498b53a131c32b70cb7a6ecbb56fe6046d5
+  TestReElection2A-1: 84a766a7c4585ab18746115022bb9d996d097a505f3400497e76779a7d7c0e68
+  TestRejoin2B-1: df692d3ef1fa2c47c4f44efb17c407b48c728ad9cc9ed25d435d766dc206e9f6
+stress TestUnreliableOneKey3A --impl reference.py --seeds 1:
+  TestUnreliableOneKey3A-1: fab8387dd7c8593b664ad3833669bb2a6e0b53e4b549f92e6dfaa6a3916983c9
+chaos --harsh --impl reference.py --seeds 1:
+  TestChaos-1: 08bf520925203f09d0ab7b21e739c17cebd5cba15ba4690ca754d90c389d114c
+gotest TestReElection2A TestPersist12C --impl go --seed 1:
+  TestPersist12C-1: b013b4c8692a23632628ec1b114318c5ad46e3f655e5100dbd4687265646a76a
+  TestReElection2A-1: 481a78e7649627e300f1b244e752003d1c987061d9e6333d55394dd568c6ffeb
+gotest TestManyElections2A --harsh --impl go --seed 1:
+  TestManyElections2A-1: c1b19aee20162385d88c666d4aaaefe56e722f0d1f733bd6f11c571ec5f1ab5f
+stress TestCrashAfterEachSave TestCrashAfterEachSnapshot --impl go --seeds 1:
+  TestCrashAfterEachSave-1: bd1f1fa0dbdc9d9a52fd6c281dfd45ed2faab56f0be8239d5332b75277fa25fc
+  TestCrashAfterEachSnapshot-1: 473eaf5c3244b53022764069ad3641b18aaa274b3ad1400c0bf57aee286b2ed6
+gotest TestPersist12C --condition crashes --impl go --seed 1:
+  TestPersist12C-1: 9129b89d5b348bc326c693db956eebef2db70df78fc864fd5d3ea1615c160155
+gotest TestPersist12C --condition held-calls --impl go --seed 1:
+  TestPersist12C-1: 3e774799b231966e1b2c35c33714f8728114c94ea58d59be4bc5348320964608
+gotest TestPersist12C --condition slow-messages --impl go --seed 1:
+  TestPersist12C-1: 7a4ecb44a5d463d77327c915a9028afe83992b23b4af7100489ffcefb780d5a4
+stress TestReElection2A --impl logs_records.py --seeds 1:
+  TestReElection2A-1: 8c8f1bf28fb7a1bb901afafa7d571da213aef61d75012190523c57c853583d77

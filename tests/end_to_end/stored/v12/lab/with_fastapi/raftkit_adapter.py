@@ -1,0 +1,1 @@
+../../../v8/lab/with_fastapi/raftkit_adapter.py

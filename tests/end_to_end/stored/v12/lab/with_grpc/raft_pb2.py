@@ -1,0 +1,1 @@
+../../../v8/lab/forgetful/raft_pb2.py

@@ -1,0 +1,1 @@
+../../../v8/lab/forgetful/raftkit_adapter.py

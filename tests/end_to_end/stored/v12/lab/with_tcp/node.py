@@ -1,0 +1,1 @@
+../../../v11/lab/with_tcp/node.py

@@ -1,0 +1,1 @@
+../../../v11/lab/with_tcp/raftkit_adapter.py

@@ -1,0 +1,1 @@
+../../../v11/lab/with_xmlrpc/node.py
