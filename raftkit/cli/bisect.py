@@ -14,10 +14,8 @@ from raftkit.cli.options import (
     DiskOption,
     GoRunOption,
     JobsOption,
-    JsonOption,
     KeywordOption,
     OraclesOption,
-    OutputOption,
     PreemptOption,
     RaceOption,
     SeedsOption,
@@ -28,9 +26,10 @@ from raftkit.cli.options import (
     read_filter,
     refuse_jobs_with,
 )
+from raftkit.cli.output_options import JsonOption, OutputOption
 from raftkit.model import USUAL_MODE, DiskModel, OracleSet
-from raftkit.support.files import remove_reports
 from raftkit.support.option_values import parse_seeds
+from raftkit.support.output_files import remove_reports
 
 
 def bisect(

@@ -8,7 +8,6 @@ import typer
 
 from raftkit.cli.naming import name_tests_as_asked
 from raftkit.cli.options import (
-    OUTPUT_NAMES,
     ImplOption,
     JobsOption,
     parse_jobs,
@@ -16,7 +15,9 @@ from raftkit.cli.options import (
     parse_or_refuse,
     whole_number,
 )
+from raftkit.cli.output_options import OUTPUT_NAMES, output_file
 from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
+from raftkit.support.output_kinds import SUITE
 from raftkit.support.paths import advice_on_code, is_code
 
 MOST_COMMANDS, MOST_FAULTS, MOST_TIMEOUTS = 10, 4, 20
@@ -80,9 +81,14 @@ def explore(
         typer.Option("--resume", help="Continue an interrupted search, with unchanged code and options."),
     ] = False,
     output: Annotated[
-        Path,
-        typer.Option(*OUTPUT_NAMES, metavar="FILE", help="Where to save the first failing run."),
-    ] = Path("explored.yaml"),
+        Path | None,
+        typer.Option(
+            *OUTPUT_NAMES,
+            metavar="FILE",
+            parser=output_file(SUITE),
+            help="Where to save the first failing run. Default: explored.yaml.",
+        ),
+    ] = None,
 ) -> int:
     """Try all runs of a small cluster, within bounds, until one fails. Python only.
 

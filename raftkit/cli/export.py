@@ -1,7 +1,5 @@
 """``raftkit export``: a trace for other people's viewers."""
 
-import contextlib
-import os
 import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -11,8 +9,11 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
-from raftkit.cli.options import OUTPUT_NAMES, duration_ns, parse_option
+from raftkit.cli.options import duration_ns, parse_option
+from raftkit.cli.output_options import OUTPUT_NAMES, output_file
 from raftkit.cli.tracing import traced_source
+from raftkit.support.output_files import OutputFile, refusal_of
+from raftkit.support.output_kinds import EXPORT
 from raftkit.support.workflow_commands import escape_commands
 
 if TYPE_CHECKING:
@@ -36,7 +37,12 @@ def export(
     ] = False,
     output: Annotated[
         Path | None,
-        typer.Option(*OUTPUT_NAMES, metavar="FILE", help="The output file. Default: standard output."),
+        typer.Option(
+            *OUTPUT_NAMES,
+            metavar="FILE",
+            parser=output_file(EXPORT),
+            help="The output file. Default: standard output.",
+        ),
     ] = None,
     start: Annotated[
         str, typer.Option("--from", metavar="TIME", help="Begin at this virtual time, such as 2.1s.")
@@ -75,17 +81,9 @@ def _write(lines: Iterator[str], output: Path | None) -> None:
         for line in lines:
             sys.stdout.write(escape_commands(f"{line}\n"))
         return
-    is_special = output.exists() and not output.is_file()
-    target = output if is_special else output.with_name(f".{output.name}.{os.getpid()}.tmp")
     try:
-        with open(target, "w", encoding="utf-8", errors="replace") as file:
+        with OutputFile(output, EXPORT).open() as file:
             for line in lines:
-                file.write(f"{line}\n")
-        if not is_special:
-            os.replace(target, output)
+                file.write(f"{line}\n".encode(errors="replace"))
     except OSError as error:
-        raise typer.BadParameter(f"{output} cannot be written: {error.strerror}", param_hint="-o") from None
-    finally:
-        if not is_special:
-            with contextlib.suppress(OSError):
-                target.unlink()
+        raise typer.BadParameter(refusal_of(output, error), param_hint="-o") from None

@@ -17,6 +17,7 @@ from raftkit.cli.options import (
     parse_option,
     refuse_jobs_with,
 )
+from raftkit.cli.output_options import output_path
 
 
 @with_option_groups(
@@ -39,7 +40,10 @@ def grade(
         ),
     ],
     out: Annotated[
-        Path, typer.Option("--out", "--output", "-o", metavar="DIR", help="Folder for the results.")
+        Path,
+        typer.Option(
+            "--out", "--output", "-o", metavar="DIR", parser=output_path, help="Folder for the results."
+        ),
     ],
     jobs: JobsOption = "",
     dask: DaskOption = "",

@@ -9,7 +9,9 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.options import parse_option
+from raftkit.cli.output_options import output_file, output_path
 from raftkit.report.screen.terminal import print_error, print_text
+from raftkit.support.output_kinds import GRADESCOPE_RESULTS
 
 
 def init_gradescope(
@@ -43,6 +45,12 @@ def init_gradescope(
     print_text(f"  (cd {shlex.quote(str(folder))} && zip -r ../autograder.zip .)")
 
 
+def _results_file(text: str) -> Path:
+    if not Path(text).parent.exists():
+        return output_path(text)  # the autograder makes the folder
+    return output_file(GRADESCOPE_RESULTS)(text)
+
+
 def autograder(
     submission: Annotated[Path, typer.Argument(metavar="DIR", help="The submission.")],
     rubric: Annotated[
@@ -51,7 +59,9 @@ def autograder(
     results: Annotated[
         Path,
         typer.Option(
-            metavar="FILE", help="Where to write the results for Gradescope. Updated after each run."
+            metavar="FILE",
+            parser=_results_file,
+            help="Where to write the results for Gradescope. Updated after each run.",
         ),
     ],
     deadline: Annotated[str, typer.Option(metavar="TIME", help="Stop after this much real time.")] = "540s",

@@ -8,7 +8,6 @@ import typer
 from raftkit.cli.help_text import options
 from raftkit.cli.options import (
     DaskOption,
-    OutputOption,
     PageOption,
     filter_options,
     is_typed,
@@ -19,6 +18,7 @@ from raftkit.cli.options import (
     read_limits,
     refuse_jobs_with,
 )
+from raftkit.cli.output_options import OutputOption
 from raftkit.cli.run_options import CommonOptions
 from raftkit.model import RunMode
 from raftkit.support.option_values import parse_duration, parse_seed, parse_seeds

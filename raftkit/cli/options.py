@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from pathlib import Path
 from typing import Annotated, TypeVar
 
 import typer
@@ -15,7 +14,6 @@ from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, DiskModel, Limits, Ora
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.report.screen.color import ColorChoice, set_color_choice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
-from raftkit.support.files import take_standard_output
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
 
 _T = TypeVar("_T")
@@ -100,8 +98,6 @@ MOST_JOBS = 1024
 _XDIST_ALL_CORES = ("auto", "logical")
 """The values of pytest-xdist's ``-n`` that ask for one worker for each core."""
 JOBS_NAMES = ("--jobs", "-j", "-p")
-OUTPUT_NAMES = ("--output", "--out", "-o")
-"""An option has the same names in every command. Of two long names, ``--help`` shows the first."""
 
 ImplOption = Annotated[str | None, typer.Option(metavar="SPEC", help=RUN_OPTIONS["--impl"])]
 ApartOption = Annotated[bool, typer.Option("--apart", help=RUN_OPTIONS["--apart"])]
@@ -168,26 +164,6 @@ MOST_RUNS = 100_000_000
 SeedsOption = Annotated[
     str,
     typer.Option(metavar="LIST", help="Which seeds to use, such as 1000..1999 or 1,2,5. Default: random."),
-]
-OutputOption = Annotated[
-    Path | None,
-    typer.Option(
-        *OUTPUT_NAMES,
-        metavar="DIR",
-        help="Folder for the results. Default: a new folder in .raftkit/runs.",
-    ),
-]
-JunitOption = Annotated[
-    Path | None,
-    typer.Option(metavar="FILE", help="Write the results to FILE as JUnit XML, for CI."),
-]
-JsonOption = Annotated[
-    Path | None,
-    typer.Option(
-        metavar="FILE",
-        help="Write the results to FILE as JSON. Use - for standard output.",
-        callback=take_standard_output,
-    ),
 ]
 ColorOption = Annotated[
     ColorChoice,

@@ -18,8 +18,6 @@ from raftkit.cli.options import (
     ImplOption,
     IsolateOption,
     JobsOption,
-    JsonOption,
-    JunitOption,
     MemoryLimitOption,
     OraclesOption,
     PreemptOption,
@@ -30,10 +28,11 @@ from raftkit.cli.options import (
     is_typed,
     log_level,
 )
+from raftkit.cli.output_options import JsonOption, JunitOption, refuse_same_file
 from raftkit.errors import RaftkitError
 from raftkit.model import SCHEDULE, Clock, DiskModel, OracleSet, RunMode
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
-from raftkit.support.files import check_writable, remove_reports
+from raftkit.support.output_files import remove_reports
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -90,12 +89,11 @@ class CommonOptions:
     ] = False
 
     def __post_init__(self) -> None:
-        # This comes first: after any refusal, nobody may take an earlier report for this command's.
+        # This comes first: after any later refusal, nobody may take an earlier report for this command's.
         remove_reports(self.json, self.junit)
         if self.quiet and self.verbose:
             raise typer.BadParameter("use only one of --quiet and --verbose", param_hint="--quiet")
-        check_writable("--json", self.json)
-        check_writable("--junit", self.junit)
+        refuse_same_file({"--json": self.json, "--junit": self.junit})
 
     def complete_mode(self, mode: RunMode) -> RunMode:
         """Add these options to the mode that a command has made of its other options."""

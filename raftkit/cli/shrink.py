@@ -8,8 +8,10 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run, name_tests_as_asked
-from raftkit.cli.options import OUTPUT_NAMES, JobsOption, parse_jobs, parse_option
+from raftkit.cli.options import JobsOption, parse_jobs, parse_option
+from raftkit.cli.output_options import OUTPUT_NAMES, output_file
 from raftkit.support.option_values import parse_duration, parse_seed
+from raftkit.support.output_kinds import SUITE
 
 USUAL_SECONDS = 60.0
 
@@ -51,6 +53,7 @@ def shrink(
         typer.Option(
             *OUTPUT_NAMES,
             metavar="FILE",
+            parser=output_file(SUITE),
             help="Where to save the smaller test. Default: <test>-<seed>.yaml.",
         ),
     ] = None,

@@ -26,6 +26,7 @@ from raftkit.cli.options import (
     refuse_beside,
     whole_number,
 )
+from raftkit.cli.output_options import output_path
 from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
 from raftkit.course.name_filter import NO_LAB_DEMANDS, NameFilter
 from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
@@ -39,6 +40,7 @@ from raftkit.support.option_values import (
     parse_seeds,
     parse_size,
 )
+from raftkit.support.output_files import make_folder
 
 LARGEST_COUNT = 1_000_000
 """The largest value of --maxfail and --durations."""
@@ -73,6 +75,7 @@ def run_tests(
         Path | None,
         typer.Option(
             metavar="DIR",
+            parser=output_path,
             help="Write every test's trace (a record of all its events) to DIR. By default, only failed tests "
             "keep a trace.",
         ),
@@ -284,9 +287,7 @@ def _check_folder(option: str, path: Path | None) -> None:
     """Create the folder of an option, and refuse it now if raftkit cannot write there."""
     try:
         if path is not None:
-            path.mkdir(parents=True, exist_ok=True)
-            (path / ".raftkit").touch()
-            (path / ".raftkit").unlink()
+            make_folder(path)
     except OSError as error:
         raise typer.BadParameter(
             f"raftkit cannot write in {path}: {error.strerror}; choose another folder", param_hint=option

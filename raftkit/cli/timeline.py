@@ -8,10 +8,12 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.options import OUTPUT_NAMES
+from raftkit.cli.output_options import OUTPUT_NAMES, output_file
 from raftkit.cli.tracing import traced_source
 from raftkit.errors import RaftkitError
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.output_files import free_path, may_replace
+from raftkit.support.output_kinds import TIMELINE
 
 
 def timeline(
@@ -29,6 +31,7 @@ def timeline(
         typer.Option(
             *OUTPUT_NAMES,
             metavar="FILE",
+            parser=output_file(TIMELINE),
             help="Where to write the page. Default: report.html in the trace's folder.",
         ),
     ] = None,
@@ -48,7 +51,8 @@ def timeline(
     # Traces that --trace keeps lie in one folder, under names of their own, without results.
     is_in_run = trace.name == TRACE_FILE
     result = trace.with_name(RESULT_FILE)
-    page = output or trace.with_name("report.html" if is_in_run else f"{trace.stem}.html")
+    usual_page = trace.with_name("report.html" if is_in_run else f"{trace.stem}.html")
+    page = output or free_path(usual_page, lambda path: may_replace(path, TIMELINE))
     try:
         write_report(trace, result if is_in_run and result.exists() else None, page)
     except OSError as error:

@@ -7,13 +7,14 @@ import typer
 
 from raftkit.cli.options import (
     JobsOption,
-    JsonOption,
     parse_jobs,
     parse_option,
     parse_or_refuse,
     whole_number,
 )
-from raftkit.support.files import remove_reports
+from raftkit.cli.output_options import JSON_HELP, output_file, output_path, refuse_same_file
+from raftkit.support.output_files import OutputFile, may_replace
+from raftkit.support.output_kinds import ZOO_JOURNAL, ZOO_MATRIX, ZOO_PAGE
 
 USUAL_SEEDS = 20
 MOST_SEEDS = 100_000
@@ -45,13 +46,19 @@ def zoo(
     ] = None,
     jobs: JobsOption = "",
     out: Annotated[
-        Path | None, typer.Option(metavar="FILE", help="Write the results to FILE as Markdown.")
+        Path | None,
+        typer.Option(
+            metavar="FILE", parser=output_file(ZOO_PAGE), help="Write the results to FILE as Markdown."
+        ),
     ] = None,
-    json: JsonOption = None,
+    json: Annotated[
+        Path | None, typer.Option(metavar="FILE", parser=output_file(ZOO_MATRIX), help=JSON_HELP)
+    ] = None,
     update: Annotated[
         Path | None,
         typer.Option(
             metavar="FILE",
+            parser=output_file(ZOO_MATRIX),
             help="Merge the results into FILE, which --json wrote earlier. Old results of a mutant are removed "
             "if its code has changed.",
         ),
@@ -71,7 +78,13 @@ def zoo(
     ] = False,
     folder: Annotated[
         Path,
-        typer.Option("--output", "-o", metavar="DIR", help="Folder for the results that --resume needs."),
+        typer.Option(
+            "--output",
+            "-o",
+            metavar="DIR",
+            parser=output_path,
+            help="Folder for the results that --resume needs.",
+        ),
     ] = Path(".raftkit/zoo"),
 ) -> int:
     """Run the suites on mutants, and show which suites catch which bugs.
@@ -79,10 +92,18 @@ def zoo(
     A mutant is a Raft with one planted bug. For each mutant, raftkit tries one seed after another until a test
     fails.
     """
+    from raftkit.commands.zoo.run_journal import RECORD_FILE
     from raftkit.commands.zoo.session import ZooOptions, run_zoo
 
-    if not (json and update and json.resolve() == update.resolve()):  # --update reads its file first
-        remove_reports(json)
+    if not may_replace(folder / RECORD_FILE, ZOO_JOURNAL):
+        raise typer.BadParameter(
+            f"{folder / RECORD_FILE} exists, and is not {ZOO_JOURNAL.name}\n  try: another folder",
+            param_hint="--output",
+        )
+    refuse_same_file({"--json": json, "--out": out})
+    refuse_same_file({"--update": update, "--out": out})
+    if json and not (update and json.resolve() == update.resolve()):  # --update reads its file first
+        OutputFile(json, ZOO_MATRIX).remove()
     if runs and seeds is not None:
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
     option, count = ("-n", runs or str(USUAL_SEEDS)) if seeds is None else ("--seeds", seeds)

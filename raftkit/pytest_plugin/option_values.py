@@ -12,7 +12,10 @@ from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.pytest_plugin.options import given_value
 from raftkit.runs.options import USUAL_LIMITS
 from raftkit.runs.test_session.settings import Settings
+from raftkit.support.machine_faults import fault_of
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_seeds, parse_size
+from raftkit.support.output_files import OutputFile, make_folder, parse_output_path, refusal_of
+from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.paths import impls_dir
 
 _Value = TypeVar("_Value")
@@ -45,8 +48,8 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
         spec=location.spec,
         folder=session_folder,
         limits=_limits(config),
-        trace_dir=_path(config, "--trace-dir"),
-        json=_path(config, "--result-json"),
+        trace_dir=_output_path(config, "--trace-dir", make_folder),
+        json=_output_path(config, "--result-json", lambda path: OutputFile(path, JSON_REPORT).check()),
         live_logs=bool(given_value(config, "--live-logs")),
         mode=_mode(config),
         check_determinism=bool(given_value(config, "--check-determinism")),
@@ -116,9 +119,20 @@ def _limits(config: pytest.Config) -> Limits:
     )
 
 
-def _path(config: pytest.Config, name: str) -> Path | None:
+def _output_path(config: pytest.Config, name: str, check: Callable[[Path], None]) -> Path | None:
+    """Return the path of an output, unless ``check`` raises OSError for it."""
     text: str | None = given_value(config, name)
-    return None if text is None else config.invocation_params.dir / text
+    if text is None:
+        return None
+    given_path = _parse(name, parse_output_path, text)
+    path = config.invocation_params.dir / given_path
+    try:
+        check(path)
+    except OSError as error:
+        # A full disk is not the user's mistake. The first write reports it.
+        if not fault_of(error):
+            raise pytest.UsageError(f"{name}: {refusal_of(given_path, error)}") from None
+    return path
 
 
 def given_seeds(config: pytest.Config) -> list[int]:

@@ -39,6 +39,11 @@ def states_file(trace_file: str | Path) -> Path:
     return Path(trace_file).with_suffix(".states")
 
 
+def second_trace_file(trace_file: str | Path) -> Path:
+    """Return where ``--check-determinism`` writes the trace of its second run."""
+    return Path(trace_file).with_suffix(".again.jsonl")
+
+
 def is_code(name: str) -> bool:
     """Whether a name is that of code, or of its folder: people write their Raft where the names of tests belong."""
     files = [Path(name), *(Path(name).glob("*.*") if name and Path(name).is_dir() else ())]

@@ -100,7 +100,7 @@ def test_timeline_blames_its_option_only_if_that_was_given(project):
     said("test my.yaml --test-limit 2s --seed 1 -j 1", 1)
     page = Path(".raftkit/runs/last/TestLong-1/report.html")
     page.unlink()
-    page.mkdir()
+    page.symlink_to("no folder/page.html")  # not even root can write there
     assert "add -o FILE" in said("timeline", 4)
     assert "add -o FILE" not in said(f"timeline -o {page}", 4)
 

@@ -9,6 +9,9 @@ import pytest
 from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.files.junit import JunitCase, JunitOutcome, command_junit_xml, junit_xml
 from raftkit.report.files.report_files import ReportFiles
+from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JSON_REPORT
 
 PASSED = CommandEnding(counts=Counts(passed=1))
 CASE = JunitCase(classname="2A", name="TestOne", seconds=1.5, outcome=None)
@@ -61,8 +64,9 @@ def test_a_lost_report_corrects_those_that_were_written_before_it(tmp_path: Path
         return replace(PASSED, troubles=tuple(files.lost))
 
     files = ReportFiles(ending)
-    files.add(tmp_path / "first", lambda: ending().word.encode())
-    files.add(tmp_path / "no folder/second", bytes, is_asked_for=is_asked_for)
+    files.add(AtomicFile(tmp_path / "first"), lambda: ending().word.encode())
+    second = tmp_path / "no folder/second"
+    files.add(OutputFile(second, JSON_REPORT) if is_asked_for else AtomicFile(second), bytes)
     files.write()
     assert (tmp_path / "first").read_text() == word
 

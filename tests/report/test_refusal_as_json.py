@@ -12,7 +12,7 @@ from raftkit.report.files.refusal import write_refusal
 
 
 def test_each_error_of_gos_compiler_is_a_problem_with_a_path_from_here(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftkit.support.files._used_streams", set())
+    monkeypatch.setattr("raftkit.support.output_files._used_streams", set())
     package = tmp_path / "src/raft"
     package.mkdir(parents=True)
     (package / "raft.go").touch()
@@ -35,7 +35,7 @@ def test_each_error_of_gos_compiler_is_a_problem_with_a_path_from_here(tmp_path,
 
 def test_a_file_behind_the_stream_keeps_its_lines(tmp_path, monkeypatch):
     """As after `--json - >> log`."""
-    monkeypatch.setattr("raftkit.support.files._used_streams", set())
+    monkeypatch.setattr("raftkit.support.output_files._used_streams", set())
     log = tmp_path / "log"
     log.write_text("earlier\n")
     with log.open("a") as output:

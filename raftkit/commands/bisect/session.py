@@ -1,5 +1,6 @@
 """A comparison of two versions on behalf of the command line."""
 
+import shutil
 from contextlib import ExitStack, closing
 from pathlib import Path
 
@@ -9,16 +10,23 @@ from raftkit.commands.bisect.summary import bisect_ending
 from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
 from raftkit.commands.stress.command import USUAL_RUNS, examine_folders, first_lines, matching_tests
 from raftkit.contract import locate
-from raftkit.model import Limits
+from raftkit.model import Limits, RunMode
 from raftkit.report.ending import EXITS
 from raftkit.report.screen.terminal import print_error, say
+from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import scope_for
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.runs.batch.loop import BatchLoop
 from raftkit.runs.batch.plan.options import BatchOptions, StopCondition
 from raftkit.runs.batch.plan.spec import BatchError, BatchSpec
 from raftkit.runs.batch.plan.subjects import name_tests
-from raftkit.runs.batch.record.batch_folder import begin, lock_run, run_folder
+from raftkit.runs.batch.record.batch_folder import (
+    begin,
+    lock_run,
+    refuse_used_folder,
+    refuse_users_folder,
+    run_folder,
+)
 from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY
 from raftkit.runs.batch.views.live_view import open_view
 from raftkit.runs.batch.views.reporters import JsonSummary
@@ -30,7 +38,9 @@ from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.shown_build import make_first_build
 from raftkit.suite import Test
 from raftkit.support.exit_codes import Exit
-from raftkit.support.files import check_writable
+from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JSON_REPORT
 
 
 def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) -> int:
@@ -39,7 +49,6 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
     Raises:
         RaftkitError: It cannot begin.
     """
-    check_writable("--json", options.json)
     if not (tests := matching_tests(options.names, options.fits)):
         print_error("no test matches")
         return Exit.NOTHING
@@ -70,13 +79,33 @@ def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
                 progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores())
             )
     if options.json:
-        progress.reports.add(options.json, JsonSummary(lambda: bisect_report(compared)).content)
+        progress.reports.add(
+            OutputFile(options.json, JSON_REPORT), JsonSummary(lambda: bisect_report(compared)).content
+        )
     progress.reports.add(
-        progress.folder / RUN_FILE, lambda: progress.run_report(verdict=compared.verdict), is_asked_for=False
+        AtomicFile(progress.folder / RUN_FILE), lambda: progress.run_report(verdict=compared.verdict)
     )
     progress.reports.write()
     say(bisect_ending(compared))
     return EXITS[compared.verdict]
+
+
+def _lay_out_versions(
+    labels: tuple[str, str], tests: list[Test], mode: RunMode, folder: Path
+) -> tuple[Implementation, Implementation]:
+    scope = scope_for(mode, tests)
+    try:
+        old = version(labels[0], folder / "old", tests, scope)
+        new = version(labels[1], folder / "new", tests, scope)
+        if old.has_same_code(new):
+            raise BatchError(f"{labels[0]} and {labels[1]} have the same code")
+        make_first_build(locate(old.spec), mode)
+    except BaseException:
+        # The next attempt would take these two folders for the user's.
+        shutil.rmtree(folder / "old", ignore_errors=True)
+        shutil.rmtree(folder / "new", ignore_errors=True)
+        raise
+    return old, new
 
 
 def _plan(
@@ -85,14 +114,10 @@ def _plan(
     seeds = options.new_seeds(USUAL_RUNS)
     folder = run_folder(options.output, seeds)
     if options.output:  # any other folder is new, and a comparison cannot be resumed
+        refuse_users_folder(folder, name_tests(tests))
         lock_run(folder, stack)
-    laid_out = folder / VERSIONS_FOLDER
-    scope = scope_for(options.mode, tests)
-    old = version(labels[0], laid_out / "old", tests, scope)
-    new = version(labels[1], laid_out / "new", tests, scope)
-    if old.has_same_code(new):
-        raise BatchError(f"{labels[0]} and {labels[1]} have the same code")
-    make_first_build(locate(old.spec), options.mode)
+        refuse_used_folder(folder)
+    old, new = _lay_out_versions(labels, tests, options.mode, folder / VERSIONS_FOLDER)
     spec = BatchSpec(
         versions=(old, new),
         tests=name_tests(tests),

@@ -11,6 +11,7 @@ from textwrap import wrap
 from raftkit.commands.explore.bounds import Bounds
 from raftkit.commands.explore.search import BrokenRun, Exploration
 from raftkit.commands.shrink.suite_tree import suite_text
+from raftkit.commands.suite_output import check_suite_path, write_suite
 from raftkit.contract import locate, title_of, with_tested_subclass
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
@@ -28,7 +29,8 @@ from raftkit.runs.batch.plan.subjects import name_of_raft
 from raftkit.runs.batch.record.folder_lock import FolderInUse, lock_folder
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.support.exit_codes import Exit
-from raftkit.support.files import check_writable
+from raftkit.support.output_files import free_path, may_replace
+from raftkit.support.output_kinds import SUITE
 from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.text import format_duration, pluralize, sanitize_line
 
@@ -51,7 +53,7 @@ class ExploreOptions:
     bounds: Bounds
     jobs: int | None
     resume: bool
-    output: Path
+    output: Path | None
     wider: tuple[str, ...] = ()
     """The arguments of the same search with one more fault; empty if no more faults are allowed."""
 
@@ -70,7 +72,8 @@ def run_explore(options: ExploreOptions) -> int:
             "raftkit explore works only for Python, because it must choose which server times out first. "
             "For a Go lab or another language, use `raftkit chaos`."
         )
-    check_writable("--output", options.output)
+    path = options.output or free_path(Path("explored.yaml"), lambda path: may_replace(path, SUITE))
+    check_suite_path(path)
     mode = RunMode(schedule=FIRST_SCHEDULE)  # the search chooses every fault, so no seed may add delays
     request = RunRequest(
         suite="", test="", implementation=location.spec, seed=SEED, limits=Limits(), mode=mode
@@ -95,7 +98,7 @@ def run_explore(options: ExploreOptions) -> int:
         _print_pass(screen, search)
         screen.line(_next_step(options, named))
         return Exit.PASSED
-    _print_failure(screen, search, broken, named, options.output)
+    _print_failure(screen, search, broken, named, path)
     return Exit.FAILED
 
 
@@ -186,7 +189,7 @@ def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named
     headline, *rest = short_report(record, screen.width)
     comment = [*story, _headline(broken.result), "", "To repeat the failure:", f"  {repeat}"]
     text = "".join(f"# {part}".rstrip() + "\n" for line in comment for part in wrap(line, WIDTH) or [""])
-    path.write_text(f"{text}\n{suite_text(broken.story.tree(search.bounds))}", encoding="utf-8")
+    write_suite(path, f"{text}\n{suite_text(broken.story.tree(search.bounds))}")
     faults = broken.story.faults
     screen.line("")
     screen.line(

@@ -16,7 +16,8 @@ from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.live_view import output_lines
 from raftkit.runs.batch.views.reporters import ResultFile, View
 from raftkit.runs.batch.views.summary import group_report, left_lines
-from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.processes.stats import command_seconds
 
 WRITE_SECONDS = 1.0
@@ -96,7 +97,7 @@ class JsonFile(ResultFile):
         if (
             progress.is_under_way
             and progress.seconds - self._written > WRITE_SECONDS
-            and not (file := AtomicFile(self._path)).is_special
+            and not (file := OutputFile(self._path, JSON_REPORT)).is_stream
         ):
             with suppress(OSError):  # the last write reports it
                 file.write(self.content())

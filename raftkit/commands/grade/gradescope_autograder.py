@@ -31,8 +31,9 @@ from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.suite import suites_dir
-from raftkit.support.files import AtomicFile
 from raftkit.support.machine_faults import container_memory_bytes
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import GRADESCOPE_RESULTS
 
 KEY = "submission"
 OWN_BYTES = 256 << 20
@@ -107,7 +108,9 @@ def grade_one(
         so_far = results_so_far(grading.students(KEY)[0], grading.done, grading.total)
         # Students see neither this field nor the output. A hidden test would hide their total, too.
         warnings = _for_staff(grading)
-        AtomicFile(results).write_value(so_far | ({"extra_data": {"warnings": warnings}} if warnings else {}))
+        if warnings:
+            so_far["extra_data"] = {"warnings": warnings}
+        OutputFile(results, GRADESCOPE_RESULTS).write_value(so_far)
 
     write()
     pool = DeadlinePool(is_over, write)

@@ -16,6 +16,7 @@ from raftkit.commands.shrink.search import Candidate, minimise
 from raftkit.commands.shrink.size import faults_of, measure, servers_of, size_change_text, steps_of
 from raftkit.commands.shrink.suite_tree import Tree, isolate_test
 from raftkit.commands.shrink.tree_runner import TreeRunner
+from raftkit.commands.suite_output import check_suite_path, write_suite
 from raftkit.contract import locate
 from raftkit.course.names import rename_tests
 from raftkit.errors import ContractError, RaftkitError
@@ -29,7 +30,7 @@ from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_sig
 from raftkit.runs.past.lookup import find_run
 from raftkit.runs.past.replay import plan_replay
 from raftkit.support.exit_codes import Exit
-from raftkit.support.files import check_writable
+from raftkit.support.output_files import free_path
 from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.text import pluralize, sanitize_line
 
@@ -156,8 +157,8 @@ def run_shrink(options: ShrinkOptions) -> int:
     with interrupt_on_signals():
         target = _named(options) if options.test else _kept(options, screen)
         name = rename_tests(target.request.test)
-        path = options.output or _free(Path(f"{name}-{target.request.seed}.yaml"))
-        check_writable("--output", path)
+        path = options.output or free_path(Path(f"{name}-{target.request.seed}.yaml"))
+        check_suite_path(path)
         request = target.request
         tree = isolate_test(
             Path(request.suite), request.test, request.mode.schedule, request.seed, find_test(request).servers
@@ -175,7 +176,7 @@ def run_shrink(options: ShrinkOptions) -> int:
             sizes = size_change_text(shrinking.before, measure(shrinking.best))
             origin = f"{name} of {relative_path(target.request.suite)}, seed {target.request.seed}"
             text = page(shrinking.best, shrinking.target, origin=origin, sizes=sizes, path=path)
-            path.write_text(text, encoding="utf-8")
+            write_suite(path, text)
             _last_lines(screen, shrinking, sizes, path, was_interrupted)
     return Exit.INTERRUPTED if was_interrupted else Exit.PASSED
 
@@ -223,15 +224,6 @@ def sound_for(request: RunRequest) -> str:
         return locate(str(impls_dir() / name)).spec
     except ContractError:  # the reference has been removed
         return ""
-
-
-def _free(path: Path) -> Path:
-    """Return the path, or a numbered variant of it that does not exist yet, so that no file is overwritten."""
-    number = 1
-    while path.exists():
-        number += 1
-        path = path.with_stem(f"{path.stem.rpartition('.')[0] or path.stem}.{number}")
-    return path
 
 
 def _shrink(screen: Screen, shrinking: Shrinking) -> bool:

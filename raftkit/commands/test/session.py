@@ -17,6 +17,8 @@ from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt, interr
 from raftkit.runs.open_failures import next_after_repeat
 from raftkit.runs.test_session.results import SessionResults
 from raftkit.support.exit_codes import Exit
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JUNIT_REPORT
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import sanitize_lines
 
@@ -69,7 +71,9 @@ def _conclude(options: Options, selection: Selection, results: SessionResults, r
     if options.junit:
         from raftkit.commands.test.junit import junit_report  # slow to import
 
-        results.final_reports.add(options.junit, partial(junit_report, results, selection.tests))
+        results.final_reports.add(
+            OutputFile(options.junit, JUNIT_REPORT), partial(junit_report, results, selection.tests)
+        )
     # A report that cannot be written changes the verdict, so the reports come before the screen.
     results.final_reports.write()
     reporter.print_last_screen(results, suggest_next_step=partial(_next_step, options, selection))

@@ -22,7 +22,7 @@ from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.runs.open_failures import FailedRuns
 from raftkit.suite import load_suite
 from raftkit.support.exit_codes import Exit
-from raftkit.support.files import remove_reports
+from raftkit.support.output_files import remove_reports
 from raftkit.support.paths import impls_dir
 
 SESSION_MODULES = (

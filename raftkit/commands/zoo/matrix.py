@@ -235,12 +235,14 @@ class _Matrix(msgspec.Struct, frozen=True):
 
 
 def read_known(path: Path, rows: Sequence[Mutant]) -> dict[tuple[str, str], Cell]:
-    """Read the cells of unchanged mutants from a file, by mutant and column; empty if the file is missing.
+    """Read the cells of unchanged mutants from a file, by mutant and column; empty if the file is missing or empty.
 
     Raises:
         ZooError: It is no matrix that ``raftkit zoo`` has written, or cannot be read.
     """
     try:
+        if path.stat().st_size == 0:
+            return {}
         matrix = msgspec.json.decode(path.read_bytes(), type=_Matrix)
     except FileNotFoundError:
         return {}

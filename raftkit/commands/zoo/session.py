@@ -32,7 +32,9 @@ from raftkit.runs.batch.record.folder_lock import lock_folder
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.support.exit_codes import Exit
-from raftkit.support.files import AtomicFile, check_writable
+from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import ZOO_MATRIX, ZOO_PAGE
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import pluralize
 
@@ -60,8 +62,6 @@ def run_zoo(options: ZooOptions) -> int:
     Raises:
         RaftkitError: There is no such mutant or column, or an output cannot be written.
     """
-    for name, path in (("--json", options.json), ("--out", options.out), ("--update", options.update)):
-        check_writable(name, path)
     folder = options.mutants or impls_dir() / "mutants"
     mutants = read_mutants(folder, options.names)
     is_service = any(defines_service(mutant.path) and not defines_raft(mutant.path) for mutant in mutants)
@@ -164,9 +164,9 @@ def _finish(options: ZooOptions, matrix: KillMatrix, screen: Screen, code: Exit)
     try:
         for path in (options.json, options.update):
             if path is not None:
-                AtomicFile(path).write_value(matrix.as_json())
+                OutputFile(path, ZOO_MATRIX).write_value(matrix.as_json())
         if code is not Exit.INTERRUPTED and options.out is not None:
-            options.out.write_text(page(matrix, options.out), encoding="utf-8")
+            OutputFile(options.out, ZOO_PAGE).write(ZOO_PAGE.sign(page(matrix, options.out).encode()))
         if code is not Exit.INTERRUPTED and options.headers:
             _write_headers(matrix, options.names)
     except OSError as error:
@@ -184,4 +184,4 @@ def _write_headers(matrix: KillMatrix, names: Sequence[str]) -> None:
         cells = {column.name: matrix.cells.get((mutant.name, column.name)) for column in matrix.columns}
         caught = {name: cell.caught for name, cell in cells.items() if cell is not None}
         if (changed := with_header(text, caught, [*COLUMNS])) != text:
-            mutant.path.write_text(changed, encoding="utf-8")
+            AtomicFile(mutant.path).write(changed.encode())  # a full disk must not cut off the source

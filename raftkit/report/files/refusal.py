@@ -9,7 +9,8 @@ from typing import Any, NamedTuple
 
 import raftkit
 from raftkit.errors import ContractError, RaftkitError
-from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.paths import relative_path
 from raftkit.support.text import sanitize_line, sanitize_lines
 
@@ -56,8 +57,11 @@ def write_refusal(error: RaftkitError, path: Path | None) -> None:
 
     A file stays absent: a script may take any file for the report of a run.
     """
-    if path is None or not AtomicFile(path).is_unused_stream:
+    if path is None:
+        return
+    file = OutputFile(path, JSON_REPORT)
+    if not file.is_unused_stream:
         return
     package = error.where if isinstance(error, ContractError) else ""
     with suppress(OSError):  # the user must still get the refusal itself
-        AtomicFile(path).write_value({"raftkit": raftkit.__version__, **refusal_json(str(error), package)})
+        file.write_value({"raftkit": raftkit.__version__, **refusal_json(str(error), package)})

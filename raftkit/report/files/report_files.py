@@ -2,10 +2,10 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 
 from raftkit.report.ending import CommandEnding
 from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
 from raftkit.support.paths import relative_path
 
 
@@ -13,7 +13,6 @@ from raftkit.support.paths import relative_path
 class _Report:
     file: AtomicFile
     content: Callable[[], bytes]
-    is_asked_for: bool
     written: CommandEnding | None = None
 
 
@@ -30,11 +29,11 @@ class ReportFiles:
         self._reports: list[_Report] = []
         self.lost: list[str] = []
 
-    def add(self, path: Path, content: Callable[[], bytes], *, is_asked_for: bool = True) -> None:
-        """Add a file. Its loss changes the ending only if the user has asked for it."""
-        self._reports.append(_Report(AtomicFile(path), content, is_asked_for))
+    def add(self, file: AtomicFile, content: Callable[[], bytes]) -> None:
+        """Add a file. Its loss changes the ending only if it is an ``OutputFile``, which the user has asked for."""
+        self._reports.append(_Report(file, content))
         # What goes into a pipe cannot be corrected, so it is written last.
-        self._reports.sort(key=lambda report: report.file.is_special)
+        self._reports.sort(key=lambda report: report.file.is_stream)
 
     def write(self) -> None:
         """Write each report that lacks the present ending. If one is lost, the others are corrected."""
@@ -43,11 +42,11 @@ class ReportFiles:
                 report.file.write(report.content())
             except OSError as error:
                 self._reports.remove(report)
-                if report.is_asked_for:
+                if isinstance(report.file, OutputFile):
                     self.lost.append(
                         f"{relative_path(str(report.file.path))} could not be written: {error.strerror}"
                     )
             else:
                 report.written = self._ending()
-                if report.file.is_special:
+                if report.file.is_stream:
                     self._reports.remove(report)

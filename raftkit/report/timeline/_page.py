@@ -9,7 +9,6 @@ import contextlib
 import hashlib
 import html
 import json
-import os
 from collections.abc import Mapping
 from functools import cache
 from importlib.resources import files
@@ -42,6 +41,8 @@ from raftkit.report.timeline._embedded_data import (
 from raftkit.support.explaining_limits import (
     is_too_long,
 )
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import TIMELINE
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import cut_lines, sanitize_line
 from raftkit.trace import TestBegan, TraceError, read_trace
@@ -61,7 +62,7 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
 
     Raises:
         TraceError: The trace or the result cannot be shown; one line says why.
-        OSError: The page cannot be written.
+        OSError: The page cannot be written, or ``out`` is a file of the user's.
     """
     shown = _shown(result)
     if isinstance(result, Path) and (decided := load_decided(result.parent)):
@@ -83,16 +84,11 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
         packed_reading(events),
         packed_fields(trace, events),
     )
-    temporary = out.with_name(f".{out.name}.{os.getpid()}.tmp")
-    try:
-        with temporary.open("wb") as file:
-            file.write(head.encode())
-            for piece in packed(trace):
-                file.write(piece)
-            file.write(tail.encode())
-        os.replace(temporary, out)
-    finally:
-        temporary.unlink(missing_ok=True)
+    with OutputFile(out, TIMELINE).open() as file:
+        file.write(head.encode())
+        for piece in packed(trace):
+            file.write(piece)
+        file.write(tail.encode())
 
 
 def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:

@@ -16,6 +16,7 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.request import RunRequest
 from raftkit.runs.past.replay import first_difference
+from raftkit.support.paths import second_trace_file
 
 NOT_REPEATABLE = "NotRepeatable"
 OTHER_HASHES = "1"
@@ -49,7 +50,7 @@ class DeterminismCheck:
             return result
         if not request.trace_file:
             return _warned(result, f"{result.id} was not run twice: its trace cannot be written")
-        again = replace(request, trace_file=f"{Path(request.trace_file).with_suffix('')}.again.jsonl")
+        again = replace(request, trace_file=str(second_trace_file(request.trace_file)))
         result = self._judge(request, again, about, result)
         if result.failure is None or result.failure.kind != NOT_REPEATABLE:
             Path(again.trace_file).unlink(missing_ok=True)

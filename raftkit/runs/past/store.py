@@ -21,7 +21,9 @@ from pathlib import Path
 from raftkit.model import Result
 from raftkit.report.ending import RunVerdict
 from raftkit.runs.past.history import RUN_NAME, STRESS_FILE, SavedRun, past_runs
-from raftkit.support.paths import RUNS, new_run_folder
+from raftkit.support.output_files import free_path, may_replace
+from raftkit.support.output_kinds import STATES, TRACE
+from raftkit.support.paths import RUNS, new_run_folder, second_trace_file, states_file
 
 # -- Removes old runs
 
@@ -173,7 +175,7 @@ class Traces:
         ``name`` is the test's and its seed, ``TestFigure82C-7``, and no other test of the run has it.
         """
         if self._keep_in is not None:
-            path = self._keep_in / f"{name}.jsonl"
+            path = free_path(self._keep_in / f"{name}.jsonl", _may_write_trace)
         else:
             path = self._run_folder / name / "trace.jsonl"
         try:
@@ -193,3 +195,12 @@ class Traces:
             path.unlink()
             path.parent.rmdir()
         return replace(result, trace_file="")
+
+
+def _may_write_trace(path: Path) -> bool:
+    """Whether neither a trace at this path nor the files that come with it would replace a file of the user's."""
+    return (
+        may_replace(path, TRACE)
+        and may_replace(second_trace_file(path), TRACE)
+        and may_replace(states_file(path), STATES)
+    )

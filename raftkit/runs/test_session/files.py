@@ -12,7 +12,8 @@ from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.past.store import RunWriter
 from raftkit.support.files import AtomicFile
-from raftkit.support.machine_faults import fault_of
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.paths import RESULT_FILE, relative_path
 
 LONG_BYTES = 1 << 18
@@ -25,18 +26,17 @@ class ResultFiles:
     """Writes into the session's folder. A file that cannot be written becomes a warning, and the session goes on."""
 
     def __init__(self, folder: Path, json_path: Path | None) -> None:
-        """Create the session's folder, and check the file of ``--json``.
-
-        Raises:
-            OSError: The file of ``--json`` cannot be written.
-        """
+        """Create the session's folder."""
         self._folder = folder
         self._next_draft_time = 0.0
         self._draft_files: list[AtomicFile] = []
         self.warnings: list[str] = []
 
         if json_path is not None:
-            self._add_json_file(AtomicFile(json_path))
+            json_file = OutputFile(json_path, JSON_REPORT)
+            # A pipe can take a report only once, so it gets no drafts.
+            if not json_file.is_stream:
+                self._draft_files.append(json_file)
         try:
             RunWriter(folder).open()
         except OSError as error:
@@ -45,17 +45,6 @@ class ResultFiles:
             )
         else:
             self._draft_files.append(AtomicFile(folder / RUN_FILE))
-
-    def _add_json_file(self, file: AtomicFile) -> None:
-        try:
-            file.check()
-        except OSError as error:
-            # A full disk is not the user's mistake. The first write reports it.
-            if not fault_of(error):
-                raise
-        # A pipe can take a report only once, so it gets no drafts.
-        if not file.is_special:
-            self._draft_files.append(file)
 
     def write_draft(self, make_report: Callable[[], bytes], *, may_skip: bool = True) -> None:
         """Write the report as it stands.

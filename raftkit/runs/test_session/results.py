@@ -14,6 +14,9 @@ from raftkit.runs.test_session.outcome import SessionOutcome
 from raftkit.runs.test_session.plan import SessionPlan
 from raftkit.runs.test_session.records import ResultRecords, has_folder
 from raftkit.runs.test_session.settings import Settings
+from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import JSON_REPORT
 
 
 class ResultListener(Protocol):
@@ -65,8 +68,8 @@ class SessionResults:
 
         self._json = SessionJson(self.outcome, self.records)
         if settings.json:
-            self.final_reports.add(settings.json, self._json.content)
-        self.final_reports.add(settings.folder / RUN_FILE, self._json.content, is_asked_for=False)
+            self.final_reports.add(OutputFile(settings.json, JSON_REPORT), self._json.content)
+        self.final_reports.add(AtomicFile(settings.folder / RUN_FILE), self._json.content)
         self.write_draft()
 
     @property

@@ -16,7 +16,7 @@ RUN = ".raftkit/runs/20260301T101500Z-7-4711"
 @pytest.fixture
 def raftkit():
     """The command alone, as the app registers it."""
-    app = typer.Typer()
+    app = typer.Typer(rich_markup_mode=None)
     app.command("timeline")(timeline.timeline)
     app.command("other")(lambda: None)
     return lambda *arguments: CliRunner().invoke(app, ["timeline", *arguments])

@@ -8,6 +8,10 @@ import pytest
 
 from raftkit.runs.test_session.files import LONG_BYTES, ResultFiles
 
+# A draft replaces only a report, so each begins like one.
+ONE = b'{"schema_version": 1, "raftkit": "one"}'
+TWO = b'{"schema_version": 1, "raftkit": "two"}'
+
 
 @pytest.fixture(autouse=True)
 def _slow_machine(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -19,22 +23,22 @@ def _slow_machine(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_every_result_is_written_however_slow_the_machine_is(tmp_path: Path) -> None:
     """The test that runs next may take minutes."""
     files = ResultFiles(tmp_path / "run", tmp_path / "out.json")
-    files.write_draft(lambda: b"one")
-    files.write_draft(lambda: b"two")
-    assert (tmp_path / "out.json").read_bytes().strip() == b"two"
+    files.write_draft(lambda: ONE)
+    files.write_draft(lambda: TWO)
+    assert (tmp_path / "out.json").read_bytes().strip() == TWO
 
 
 def test_a_long_report_is_written_now_and_then(tmp_path: Path) -> None:
     """Else a run of many thousands would spend its time on writing."""
     files = ResultFiles(tmp_path / "run", tmp_path / "out.json")
-    long = b"x" * (LONG_BYTES + 1)
+    long = ONE + b"x" * LONG_BYTES
     files.write_draft(lambda: long)
-    files.write_draft(lambda: b"two")
+    files.write_draft(lambda: TWO)
     assert (tmp_path / "out.json").read_bytes().strip() == long
 
 
 def test_the_last_draft_is_never_skipped(tmp_path: Path) -> None:
     files = ResultFiles(tmp_path / "run", tmp_path / "out.json")
-    files.write_draft(lambda: b"x" * (LONG_BYTES + 1))
-    files.write_draft(lambda: b"two", may_skip=False)
-    assert (tmp_path / "out.json").read_bytes().strip() == b"two"
+    files.write_draft(lambda: ONE + b"x" * LONG_BYTES)
+    files.write_draft(lambda: TWO, may_skip=False)
+    assert (tmp_path / "out.json").read_bytes().strip() == TWO

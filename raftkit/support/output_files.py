@@ -1,0 +1,177 @@
+"""The one way to write where the user could own a file.
+
+raftkit replaces only an empty file, or its own earlier output of the same kind. If the user has named any other file,
+``OutputFile`` refuses it. If raftkit chooses the name, ``free_path`` finds one that it may write.
+"""
+
+import errno
+import os
+import tempfile
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
+from itertools import count
+from pathlib import Path
+from typing import BinaryIO
+
+from raftkit.support.files import AtomicFile
+from raftkit.support.output_kinds import JSON_REPORT, JUNIT_REPORT, OutputKind
+from raftkit.support.workflow_commands import escape_commands_in_json
+
+DESCRIPTORS = Path("/dev/fd")
+STANDARD_OUTPUT = Path("/dev/stdout")
+_STANDARD_STREAMS = {STANDARD_OUTPUT: 1, Path("/dev/stderr"): 2}
+_used_streams: set[Path] = set()
+
+
+def may_replace(path: Path, kind: OutputKind) -> bool:
+    """Whether a path has nothing, an empty file, or an output of this kind."""
+    if not os.path.exists(path):
+        return True
+    if not os.path.isfile(path):
+        return False
+    try:
+        with open(path, "rb") as file:
+            return not file.peek(1) or kind.is_kind_of(file)
+    except OSError:
+        return False  # a file that cannot be read may hold anything
+
+
+def free_path(path: Path, is_free: Callable[[Path], bool] = lambda path: not os.path.lexists(path)) -> Path:
+    """Return the first free path of ``name.yaml``, ``name.2.yaml``, ``name.3.yaml`` and so on."""
+    if is_free(path):
+        return path
+    numbered_paths = (path.with_stem(f"{path.stem}.{number}") for number in count(2))
+    return next(filter(is_free, numbered_paths))
+
+
+def parse_output_path(text: str) -> Path:
+    """Return the path that the user has given for an output.
+
+    Raises:
+        ValueError: It is empty, or is probably the next option, as in ``--trace -j 1``.
+    """
+    if not text:
+        raise ValueError("the path is empty")
+    if text.startswith("-"):
+        raise ValueError(
+            f"{text} looks like an option, but a path must come first\n"
+            f"  try: add the path, or write ./{text} if that is its name"
+        )
+    return Path(text)
+
+
+class OutputFile(AtomicFile):
+    """A file that the user has named, or a device or a pipe in its place."""
+
+    def __init__(self, path: Path, kind: OutputKind) -> None:
+        super().__init__(path)
+        self._kind = kind
+        self._descriptor = _descriptor_named(path)
+        is_device = os.path.exists(path) and (path.is_char_device() or path.is_fifo())
+        self.is_stream = self._descriptor is not None or is_device
+        if self.is_stream:
+            self.path = path
+
+    @property
+    def is_unused_stream(self) -> bool:
+        """Whether it is a device or a pipe to which this process has not written yet."""
+        return self.is_stream and self.path not in _used_streams
+
+    def check(self) -> None:
+        """Find out before the work whether it can be written, and change nothing.
+
+        Raises:
+            FileExistsError: The file is the user's.
+            OSError: It cannot be written for another reason.
+        """
+        if self._descriptor is not None:
+            os.fstat(self._descriptor)
+        elif not self.is_stream:
+            self._refuse_users_file()
+            tempfile.TemporaryFile(dir=self.path.parent).close()
+
+    def remove(self) -> None:
+        """Remove an earlier output, and leave anything else as it is."""
+        if not self.is_stream and may_replace(self.path, self._kind):
+            with suppress(OSError):  # the next write says what is wrong
+                self.path.unlink()
+
+    def write(self, data: bytes) -> None:
+        """Replace its content; see :meth:`open`."""
+        # As with `--json -`, a stream may lead to the log of a GitHub workflow.
+        super().write(escape_commands_in_json(data) if self.is_stream else data)
+
+    @contextmanager
+    def open(self) -> Iterator[BinaryIO]:
+        """Yield a file for the new content.
+
+        Raises:
+            FileExistsError: The file is the user's. They may have saved it there since the check.
+            OSError: It cannot be written for another reason.
+        """
+        if not self.is_stream:
+            with super().open() as file:
+                yield file
+                self._refuse_users_file()
+            return
+        _used_streams.add(self.path)
+        # To open /dev/fd/3 anew would empty a file behind it, even after `--json - >> log`.
+        target = self.path if self._descriptor is None else os.dup(self._descriptor)
+        with open(target, "wb") as stream:
+            yield stream
+
+    def _refuse_users_file(self) -> None:
+        if os.path.isdir(self.path):
+            raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), str(self.path))
+        if not may_replace(self.path, self._kind):
+            raise FileExistsError(errno.EEXIST, f"it exists, and is not {self._kind.name}", str(self.path))
+
+
+def _descriptor_named(path: Path) -> int | None:
+    if path.parent in (DESCRIPTORS, Path("/proc/self/fd")) and path.name.isdecimal():
+        return int(path.name)
+    return _STANDARD_STREAMS.get(path)
+
+
+def refusal_of(path: Path, error: OSError) -> str:
+    """Say why the user cannot have an output at this path, and what to do."""
+    if isinstance(error, FileExistsError):
+        advice = "another name for the output; raftkit has not changed this file"
+    else:
+        advice = "a path in a folder that exists, and in which you can write"
+    return f"{path} cannot be written: {error.strerror}\n  try: {advice}"
+
+
+def make_folder(path: Path) -> None:
+    """Make a folder for outputs, and find out before the work whether it can be written.
+
+    Raises:
+        OSError: It cannot.
+    """
+    path.mkdir(parents=True, exist_ok=True)
+    tempfile.TemporaryFile(dir=path).close()
+
+
+def remove_reports(json: Path | None, junit: Path | None = None) -> None:
+    """Remove the reports of an earlier session. If this one is refused or killed, they would pass for its own."""
+    if json is not None:
+        OutputFile(json, JSON_REPORT).remove()
+    if junit is not None:
+        OutputFile(junit, JUNIT_REPORT).remove()
+
+
+def refuse_taken_names(folder: Path, patterns: Iterable[str]) -> None:
+    """Refuse a folder for new results if it has something under a name that they need. Other files do no harm.
+
+    Args:
+        patterns: Those names, for ``glob``.
+
+    Raises:
+        FileExistsError: One of them is taken.
+    """
+    for pattern in patterns:
+        for path in folder.glob(pattern):
+            is_empty_file = path.is_file() and path.stat().st_size == 0
+            if not is_empty_file:
+                reason = f"raftkit would replace {path.relative_to(folder)} there"
+                raise FileExistsError(errno.EEXIST, reason, str(path))
