@@ -41,7 +41,7 @@ from raftkit.model import (
 )
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.support.files import AtomicFile
+from raftkit.support.files import encode_json
 from raftkit.support.stored_texts import found_in_refusal, refusal_in_words
 from raftkit.support.text import pluralize, sanitize_line, shorten
 
@@ -473,17 +473,13 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
         """Return points as the course system gets them."""
         return scale_points(points, self.max_points, self.scale_to)
 
-    def save(self, folder: Path) -> None:
-        """Write it, whole.
-
-        Raises:
-            OSError: It cannot be written.
-        """
-        AtomicFile(folder / BOOK_FILE).write_value(msgspec.to_builtins(self))
+    def as_json(self) -> bytes:
+        """Return the content of ``grades.json``."""
+        return encode_json(msgspec.to_builtins(self)) + b"\n"
 
 
 def read_gradebook(folder: Path) -> Gradebook:
-    """Read what :meth:`Gradebook.save` wrote.
+    """Read the ``grades.json`` of a grading's folder.
 
     Raises:
         OSError: There is none, or it cannot be read.

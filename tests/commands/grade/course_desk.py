@@ -59,8 +59,9 @@ class Desk:
         # Reading the suites and making the pages would take most of the time.
         monkeypatch.setattr(session, "load_rubric", lambda path: _rubric(path.read_text()))
         monkeypatch.setattr(grading, "resume_fingerprint", _cached_fingerprint)
-        for name in ("session.write_student", "session.write_feedback", "output.write_class_page"):
-            monkeypatch.setattr(f"raftkit.commands.grade.{name}", lambda *_, **__: None)
+        monkeypatch.setattr(session, "write_student", lambda *_: None)
+        monkeypatch.setattr(session, "write_feedback", lambda *_: {})
+        monkeypatch.setattr("raftkit.commands.grade.output.class_page", lambda _: b"")
         monkeypatch.setattr(grading.Grading, "examine", lambda *_: None)
         monkeypatch.setattr(grading, "same_code", _copies)
 

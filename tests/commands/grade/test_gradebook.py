@@ -49,7 +49,7 @@ def test_a_gradebook_is_read_as_it_was_written(tmp_path: Path) -> None:
         title="Lab 2", max_points=20.0, parts={"2A": 10.0}, students=(student(graded("TestA", Visibility.ALL)),),
         is_complete=True, isolation="sealed", rubric_digest="0" * 64, raftkit="1", python="3",
     )  # fmt: skip
-    book.save(tmp_path)
+    (tmp_path / "grades.json").write_bytes(book.as_json())
     assert read_gradebook(tmp_path) == book
 
 

@@ -1,8 +1,6 @@
 """A grading: grades follow from rubric and submission alone, go on after a kill, and charge nobody for the host."""
 
 import contextlib
-import os
-import time
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -10,11 +8,10 @@ import pytest
 from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.commands.grade import GradeError
-from raftkit.commands.grade.execution.fingerprint import lock_results
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
-from raftkit.commands.grade.output.edited_tables import keep_edited_tables
 from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.output.summary import class_lines
+from raftkit.commands.grade.results_folder import lock_results
 from raftkit.model import CHECKS, SCHEDULE
 from raftkit.runs.batch.record.folder_lock import FolderInUse
 
@@ -177,24 +174,6 @@ def test_a_package_that_is_installed_later_needs_no_more_than_resume(folder: Pat
     pool.outcome = lambda task: FakePool.outcome(pool, task) if task.test else GradingOutcome(task=task)  # type: ignore[method-assign]
     students = {grade.student: grade.points for grade in graded(folder, pool, resume=True).students}
     assert (students["dora"], students["carl"]) == (40, None)
-
-
-def test_tables_that_somebody_has_edited_are_kept(folder: Path) -> None:
-    """The next writing would take the changes away; the same cells in another form are no change."""
-    graded(folder, FakePool())
-    table = folder / "out/grades.csv"
-    assert not keep_edited_tables(folder / "out")
-    semicolons = table.read_text().replace(",", ";")
-    for text, kept in (
-        (semicolons, {}),
-        (semicolons.replace("40", "39", 1), {"grades.csv": "grades.edited.csv"}),
-        ("alice", {"grades.csv": "grades.edited1.csv"}),
-    ):
-        table.write_text(text)
-        later = time.time() + 60
-        os.utime(table, (later, later))
-        assert keep_edited_tables(folder / "out") == kept
-        assert all((folder / "out" / name).read_text() == text for name in kept.values())
 
 
 def test_who_hands_in_anew_is_run_anew_and_nobody_else(folder: Path) -> None:

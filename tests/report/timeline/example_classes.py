@@ -5,6 +5,7 @@ from pathlib import Path
 
 from raftkit.commands.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
 from raftkit.commands.grade.execution.evidence import own_failure
+from raftkit.commands.grade.output.pages import class_page
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.question import GradeQuestion
 from raftkit.commands.grade.rubric import Rubric
@@ -23,6 +24,10 @@ HOSTILE = (
 )
 SECRET = "the hidden reason"
 PARTS = {"2A": 20.0, "2C": 30.0, "extra": 10.0}
+
+
+def write_class_page(book: Gradebook, folder: Path) -> None:
+    (folder / "index.html").write_bytes(class_page(book))
 
 
 @cache

@@ -4,9 +4,9 @@ import re
 
 import msgspec
 import pytest
-from example_classes import book, broken, good, hostile, whole_class
+from example_classes import book, broken, good, hostile, whole_class, write_class_page
 
-from raftkit.commands.grade.output.pages import write_class_page, write_student_page
+from raftkit.commands.grade.output.pages import write_student_page
 
 pytestmark = pytest.mark.slow
 

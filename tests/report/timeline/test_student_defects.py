@@ -4,10 +4,10 @@ import re
 from pathlib import Path
 
 import pytest
-from example_classes import book, failed, graded, student
+from example_classes import book, failed, graded, student, write_class_page
 
 from raftkit.commands.grade import TestGrade
-from raftkit.commands.grade.output.pages import write_class_page, write_student_page
+from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.commands.grade.output.pages._failure_groups import student_problems
 from raftkit.course import names
 from raftkit.model import Code, Failure

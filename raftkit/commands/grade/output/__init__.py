@@ -2,38 +2,38 @@
 
 from pathlib import Path
 
-from raftkit.commands.grade.gradebook import Gradebook, StudentGrade
+from raftkit.commands.grade.gradebook import BOOK_FILE, Gradebook, StudentGrade
 from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.grade.output._junit import junit_report
 from raftkit.commands.grade.output._returned_reports import FEEDBACK_FILE, returned_reports
-from raftkit.commands.grade.output._tables import canvas_table, grades_table, moodle_table, number
-from raftkit.commands.grade.output.pages import write_class_page, write_student_page
+from raftkit.commands.grade.output._tables import number
+from raftkit.commands.grade.output.class_files import IMPORT_FILE, TABLES, write_class_files
+from raftkit.commands.grade.output.pages import CLASS_PAGE, class_page, write_student_page
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.support.files import AtomicFile
 
 STUDENTS = "students"
-IMPORT_FILE = "import.csv"
-TABLES = {"grades.csv": grades_table, "canvas.csv": canvas_table, "moodle.csv": moodle_table}
 
 
-def write_class(book: Gradebook, folder: Path, roster: Roster | None = None) -> None:
-    """Write the gradebook, its tables and its page, each whole; and the roster with the points in it, if there is one.
+def write_class(book: Gradebook, folder: Path, roster: Roster | None = None) -> dict[str, str]:
+    """Write the gradebook, its tables and its page; and the roster with the points in it, if there is one.
+
+    Returns:
+        The new names of the files that were kept, as from :func:`write_class_files`.
 
     Raises:
         OSError: They cannot be written.
     """
-    book.save(folder)
+    contents: dict[str, bytes | None] = {BOOK_FILE: book.as_json()}
     for name, table in TABLES.items():
-        AtomicFile(folder / name).write(table(book).encode())
+        contents[name] = table(book).encode()
     if roster is not None and roster.grade_heading:
-        AtomicFile(folder / IMPORT_FILE).write(
-            roster.filled(
-                {one.key: number(book.scaled(one.points)) for one in book.students if not one.kept_mark}
-            )
-        )
+        points = {one.key: number(book.scaled(one.points)) for one in book.students if not one.kept_mark}
+        contents[IMPORT_FILE] = roster.filled(points)
     elif roster is not None and roster.path.resolve() != folder / IMPORT_FILE:
-        (folder / IMPORT_FILE).unlink(missing_ok=True)  # it would have the points of an earlier session
-    write_class_page(book, folder)
+        contents[IMPORT_FILE] = None  # it would have the points of an earlier session
+    contents[CLASS_PAGE] = class_page(book)
+    return write_class_files(folder, contents)
 
 
 def write_student(grade: StudentGrade, title: str, folder: Path) -> None:
@@ -49,11 +49,15 @@ def write_student(grade: StudentGrade, title: str, folder: Path) -> None:
     write_student_page(grade, title, folder)
 
 
-def write_feedback(book: Gradebook, folder: Path) -> None:
+def write_feedback(book: Gradebook, folder: Path) -> dict[str, str]:
     """Write one archive of all reports, where the system that delivered the class takes such a thing back.
+
+    Returns:
+        The new names of the files that were kept, as from :func:`write_class_files`.
 
     Raises:
         OSError: It cannot be written.
     """
-    if any(grade.feedback_name for grade in book.students):
-        AtomicFile(folder / FEEDBACK_FILE).write(returned_reports(book, folder / STUDENTS))
+    if not any(grade.feedback_name for grade in book.students):
+        return {}
+    return write_class_files(folder, {FEEDBACK_FILE: returned_reports(book, folder / STUDENTS)})

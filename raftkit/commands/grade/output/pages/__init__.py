@@ -7,7 +7,7 @@ escape what they are given, after it was cleaned, and each page's policy allows 
 :func:`write_student_page` obeys what the rubric lets students see; the class page is for the staff, and shows all.
 """
 
-from raftkit.commands.grade.output.pages._class import CLASS_PAGE, write_class_page
+from raftkit.commands.grade.output.pages._class import CLASS_PAGE, class_page
 from raftkit.commands.grade.output.pages._student import STUDENT_PAGE, TIMELINE, write_student_page
 
-__all__ = ["CLASS_PAGE", "STUDENT_PAGE", "TIMELINE", "write_class_page", "write_student_page"]
+__all__ = ["CLASS_PAGE", "STUDENT_PAGE", "TIMELINE", "class_page", "write_student_page"]

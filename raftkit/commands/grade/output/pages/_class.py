@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from statistics import fmean, median
 
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, TestGrade
@@ -16,7 +15,7 @@ from raftkit.commands.grade.output.pages._failure_groups import (
     known_causes,
     problems,
 )
-from raftkit.commands.grade.output.pages._templates import points, write_page
+from raftkit.commands.grade.output.pages._templates import points, render_page
 from raftkit.commands.grade.question import Topic, under_headings
 
 CLASS_PAGE = "index.html"
@@ -86,17 +85,12 @@ class ClassTest:
         return self.max_points - self.mean_points if self.mean_points is not None else 0.0
 
 
-def write_class_page(book: Gradebook, folder: Path) -> None:
-    """Write ``index.html`` into a grading's folder. It is for the staff: it shows what students may not see.
-
-    Raises:
-        OSError: It cannot be written.
-    """
+def class_page(book: Gradebook) -> bytes:
+    """Return the content of ``index.html``. It is for the staff: it shows what students may not see."""
     known = [student.points for student in book.students if student.points is not None]
     names = Counter(student.student for student in book.students)
     runs = [run for student in book.students for test in student.tests for run in test.runs]
-    write_page(
-        folder / CLASS_PAGE,
+    return render_page(
         "class.html",
         book=book,
         questions=under_headings(book.to_decide),

@@ -8,13 +8,14 @@ import msgspec
 from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, student_problems
-from raftkit.commands.grade.output.pages._templates import write_page
+from raftkit.commands.grade.output.pages._templates import render_page
 from raftkit.errors import RaftkitError
 from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.report.timeline import write_report
 from raftkit.support.explaining_limits import (
     is_too_long,
 )
+from raftkit.support.files import AtomicFile
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.text import without_numbers
 
@@ -36,8 +37,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
     page = folder / "students" / seen.key / STUDENT_PAGE
     page.parent.mkdir(parents=True, exist_ok=True)
     found = student_problems(seen)
-    write_page(
-        page,
+    content = render_page(
         "student.html",
         title=title,
         grade=seen,
@@ -52,6 +52,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         handed_in=_main_files(seen),
         sure_points=sum(test.points or 0 for test in seen.tests),
     )
+    AtomicFile(page).write(content)
 
 
 def _fails_only_apart(grade: StudentGrade, seen: StudentGrade) -> bool:

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from functools import cache
 from importlib.resources import files
-from pathlib import Path
 from typing import Any
 
 from jinja2 import DictLoader, Environment, StrictUndefined
@@ -21,7 +20,6 @@ from raftkit.report.failure.source_listing import code_place, listing
 from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import palette, policy_hash
-from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import refusal_in_words
 from raftkit.support.text import cut_lines, format_duration, pluralize, sanitize_lines
 
@@ -80,15 +78,9 @@ def failed_tests(student: StudentGrade) -> int | None:
     return failed or (None if student.inconclusive else 0)
 
 
-def write_page(path: Path, template: str, **values: Any) -> None:
-    """Fill a template; the page replaces ``path`` whole, or not at all.
-
-    Raises:
-        OSError: It cannot be written.
-    """
-    text = _environment().get_template(template).render(values)
-    path.parent.mkdir(parents=True, exist_ok=True)
-    AtomicFile(path).write(text.encode())
+def render_page(template: str, **values: Any) -> bytes:
+    """Fill a template."""
+    return _environment().get_template(template).render(values).encode()
 
 
 @cache

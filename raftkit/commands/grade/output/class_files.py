@@ -1,0 +1,97 @@
+"""Writes the class's files at the top of a grading's folder, and keeps those that are not as raftkit has left them.
+
+Teachers edit these tables, or save another file under the same name, and then continue with ``--resume``. A table has
+no room for a checksum, so the checksums are in a file of their own.
+"""
+
+import csv
+import hashlib
+import io
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from raftkit.commands.grade.gradebook import BOOK_FILE, read_gradebook
+from raftkit.commands.grade.output._returned_reports import FEEDBACK_FILE
+from raftkit.commands.grade.output._tables import MODIFIED, canvas_table, grades_table, moodle_table
+from raftkit.commands.grade.output.pages import CLASS_PAGE
+from raftkit.commands.grade.tables import TableError, read_table
+from raftkit.support.files import AtomicFile
+from raftkit.support.output_files import free_path
+
+IMPORT_FILE = "import.csv"
+TABLES = {"grades.csv": grades_table, "canvas.csv": canvas_table, "moodle.csv": moodle_table}
+CLASS_FILES = (BOOK_FILE, *TABLES, IMPORT_FILE, CLASS_PAGE, FEEDBACK_FILE)
+CHECKSUMS_FILE = ".checksums.json"
+
+Checksums = dict[str, list[str]]
+"""For each file's name, the checksums of its last two contents. After a kill, the file may have either."""
+
+
+def write_class_files(folder: Path, contents: Mapping[str, bytes | None]) -> dict[str, str]:
+    """Write files by their names, or remove those whose content is None.
+
+    Returns:
+        For each file that somebody else had changed, the name under which it is now kept.
+
+    Raises:
+        OSError: The folder cannot be written.
+    """
+    checksums = _read_checksums(folder)
+    kept_names = {}
+    for name, content in contents.items():
+        path = folder / name
+        old = path.read_bytes() if path.is_file() else b""
+        is_own = not old or old == content or _checksum(old) in checksums.get(name, ())
+        if not is_own and not _has_same_cells(path):
+            kept = path.rename(free_path(path.with_stem(f"{path.stem}.edited")))
+            kept_names[name] = kept.name
+            old = b""
+        checksums[name] = [_checksum(old), _checksum(content or b"")]
+
+    AtomicFile(folder / CHECKSUMS_FILE).write_value(checksums)
+    for name, content in contents.items():
+        if content is None:
+            (folder / name).unlink(missing_ok=True)
+        else:
+            AtomicFile(folder / name).write(content)
+    return kept_names
+
+
+def _checksum(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()
+
+
+def _read_checksums(folder: Path) -> Checksums:
+    with suppress(FileNotFoundError, msgspec.DecodeError):
+        return msgspec.json.decode((folder / CHECKSUMS_FILE).read_bytes(), type=Checksums)
+
+    # A grading from before 2.0.0 has no checksums. Its page was written after its tables, so a later table was edited.
+    page = folder / CLASS_PAGE
+    checksums = {}
+    for name in CLASS_FILES:
+        path = folder / name
+        if not path.is_file():
+            continue
+        is_older_than_page = page.exists() and path.stat().st_mtime_ns <= page.stat().st_mtime_ns
+        if path.suffix != ".csv" or is_older_than_page:
+            checksums[name] = [_checksum(path.read_bytes())]
+    return checksums
+
+
+def _has_same_cells(path: Path) -> bool:
+    """Whether a table has the cells of the stored gradebook. A spreadsheet may have saved them in another form."""
+    if path.name not in TABLES:
+        return False
+    try:
+        rows = read_table(path).rows
+        book = read_gradebook(path.parent)
+    except (TableError, OSError, msgspec.DecodeError, UnicodeDecodeError):
+        return False
+    written = list(csv.reader(io.StringIO(TABLES[path.name](book), newline="")))
+    if MODIFIED in written[0]:  # the time of writing is not in the gradebook
+        column = written[0].index(MODIFIED)
+        rows, written = ([row[:column] + row[column + 1 :] for row in table] for table in (rows, written))
+    return rows == written

@@ -1,0 +1,42 @@
+"""Takes the folder of ``--out`` for a grading, unless the results would replace a file of the teacher's."""
+
+import os
+from contextlib import ExitStack
+from pathlib import Path
+
+from raftkit.commands.grade.execution.fingerprint import ASKED_FILE, GradeError
+from raftkit.commands.grade.grading import VERSIONS
+from raftkit.commands.grade.output import STUDENTS
+from raftkit.commands.grade.output.class_files import CHECKSUMS_FILE, CLASS_FILES
+from raftkit.commands.grade.people.decision_files import JOINED
+from raftkit.commands.grade.people.decision_record import RECORD_FILE
+from raftkit.commands.grade.staff_solution import SOLUTION
+from raftkit.commands.grade.suite_trial import SCRATCH, TRIALS_FILE
+from raftkit.runs.batch.record.folder_lock import lock_folder
+from raftkit.runs.batch.record.journal import JOURNAL_FILE
+from raftkit.support.output_files import refuse_taken_names
+from raftkit.support.paths import relative_path
+from raftkit.support.submission_folder import EVIDENCE
+
+_FILES = (*CLASS_FILES, CHECKSUMS_FILE, JOURNAL_FILE, RECORD_FILE, TRIALS_FILE)
+"""The files that a grading replaces. The decisions are not among them: raftkit only adds its questions there."""
+_FOLDERS = (STUDENTS, EVIDENCE, VERSIONS, JOINED, SCRATCH)
+
+
+def lock_results(folder: Path, stack: ExitStack) -> None:
+    """Keep other gradings out of this folder until ``stack`` is closed.
+
+    Raises:
+        RaftkitError: One is under way there, the folder has a file that is in the way, or it cannot be written.
+    """
+    try:
+        # The rubric's solution is graded first, in a folder of its own. That stays if the class is then refused.
+        for grading_folder in (folder, folder / SOLUTION):
+            if not os.path.exists(grading_folder / ASKED_FILE):
+                inside = grading_folder.relative_to(folder)
+                refuse_taken_names(folder, [str(inside / name) for name in (*_FILES, *_FOLDERS)])
+        lock_folder(folder, stack, "grading")
+    except OSError as error:
+        raise GradeError(
+            f"{relative_path(str(folder))} cannot be written: {error.strerror}\n  try: --out with another folder"
+        ) from None
