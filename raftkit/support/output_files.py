@@ -54,7 +54,7 @@ def parse_output_path(text: str) -> Path:
         raise ValueError("the path is empty")
     if text.startswith("-"):
         raise ValueError(
-            f"{text} looks like an option, but a path must come first\n"
+            f"{text} looks like an option, not a path\n"
             f"  try: add the path, or write ./{text} if that is its name"
         )
     return Path(text)
@@ -136,10 +136,10 @@ def _descriptor_named(path: Path) -> int | None:
 def refusal_of(path: Path, error: OSError) -> str:
     """Say why the user cannot have an output at this path, and what to do."""
     if isinstance(error, FileExistsError):
-        advice = "another name for the output; raftkit has not changed this file"
-    else:
-        advice = "a path in a folder that exists, and in which you can write"
-    return f"{path} cannot be written: {error.strerror}\n  try: {advice}"
+        return f"{path} cannot be written:\n  {error.strerror}\n  try: another name for the output"
+    return (
+        f"{path} cannot be written: {error.strerror}\n  try: a path in a folder that exists, and is writable"
+    )
 
 
 def make_folder(path: Path) -> None:

@@ -20,6 +20,7 @@ from typer.main import get_command
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.pytest_plugin.options import add_options
+from raftkit.runs.past.store import RunWriter
 
 INPUTS = {
     "gotest": {"--impl"},
@@ -267,3 +268,11 @@ def test_a_refused_comparison_does_not_block_its_folder(folder):
         run_raftkit("bisect", "HEAD:reference.py", "reference.py", *others).returncode == 4
     )  # the same code
     assert run_raftkit("bisect", "forgets_its_log.py", "HEAD:reference.py", *others).returncode == 0
+
+
+def test_an_edited_gitignore_stays(tmp_path):
+    RunWriter(tmp_path / "runs/first").open()
+    assert (tmp_path / ".gitignore").read_text() == "*\n"
+    (tmp_path / ".gitignore").write_text(MINE)
+    RunWriter(tmp_path / "runs/second").open()
+    assert (tmp_path / ".gitignore").read_text() == MINE

@@ -28,6 +28,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.plan.subjects import name_of_raft
 from raftkit.runs.batch.record.folder_lock import FolderInUse, lock_folder
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.runs.past.store import hide_from_git
 from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import free_path, may_replace
 from raftkit.support.output_kinds import SUITE
@@ -141,7 +142,7 @@ def _journal(spec: str, options: ExploreOptions, stack: ExitStack) -> Path:
         return journal
     try:
         lock_folder(JOURNALS, stack, "search")
-        (JOURNALS.parent / ".gitignore").write_text("*\n")
+        hide_from_git(JOURNALS.parent)
         for old in JOURNALS.glob("*.jsonl"):
             old.unlink()
         journal.touch()

@@ -104,6 +104,12 @@ RUNS_KEPT = 50
 LAST = "last"
 
 
+def hide_from_git(folder: Path) -> None:
+    """Give ``.raftkit`` a ``.gitignore``, unless it has one: the user may have edited that."""
+    with contextlib.suppress(OSError), open(folder / ".gitignore", "x") as file:
+        file.write("*\n")
+
+
 class RunWriter:
     """One run's folder below ``.raftkit/runs``."""
 
@@ -118,8 +124,7 @@ class RunWriter:
         """
         runs = self.path.parent
         self.path.mkdir(parents=True, exist_ok=True)
-        with contextlib.suppress(OSError):
-            (runs.parent / ".gitignore").write_text("*\n")
+        hide_from_git(runs.parent)
         self.point_last_here()
         old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name))
         for folder in old[:-RUNS_KEPT]:

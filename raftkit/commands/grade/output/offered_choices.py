@@ -67,9 +67,7 @@ def _rewrite(file: Path, offered: Sequence[GradeQuestion], comments: Sequence[st
     new_text = kept + "".join(encodable(line) + line_end for line in comments)
     if new_text == text:
         return False
-    mode = file.stat().st_mode  # the teacher may have hidden the file from other users
     AtomicFile(file).write(new_text.encode(encoding, "surrogateescape"))
-    file.chmod(mode)
     return True
 
 
