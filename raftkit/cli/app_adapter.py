@@ -52,8 +52,8 @@ def add_adapter(folder: Path) -> None:
             "kind of network, name a new folder, and see `raftkit docs library`",
             param_hint="DIR",
         )
-    for mistake in project.mistakes:
-        print_text(sanitize_lines(str(mistake)))
+    if project.mistake:
+        print_text(sanitize_lines(str(project.mistake)))
         print_text("raftkit ignores that file, and drafts a Procfile")
     if project.missing:
         print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
@@ -86,11 +86,6 @@ def add_adapter(folder: Path) -> None:
         print_text(f"made {folder / PROCFILE}, a draft from {outcome.draft.procfile.source}:")
     for line in outcome.draft.procfile.servers if outcome.draft.procfile.source else ():
         print_text(f"  {line.name}: {sanitize_line(line.command)}")
-    if env_files := outcome.draft.procfile.env_files:
-        print_text(
-            f"warning: these lines and the adapter have values from {sanitize_line(', '.join(env_files))}"
-        )
-        print_text("  check them for secrets before you commit them")
     size = "any number of" if outcome.draft.any_size else len(outcome.draft.procfile.servers)
     print_text(f"made {file}, for {size} servers")
     _print_findings(outcome, read_dotenv(folder))

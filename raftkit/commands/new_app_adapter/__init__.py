@@ -4,13 +4,9 @@
 
     Procfile ──▶ _procfile ─────────────┐
     none ──▶ _project makes drafts      ├──▶ _trial runs the app ──▶ _watched_run reads the trace
-             (_compose, _examples,  ────┘       │                    _addresses and _variables conclude
-              _parameters)                      ▼
+             (_examples, _parameters) ──┘       │                    _addresses and _variables conclude
+                                                ▼
                                              _adapter_text, with _submit and _any_size
-
-For ``_compose``, ``_compose_service`` says how a service starts, using ``_compose_yaml``, ``_compose_variables``
-and ``_dockerfile``. ``_compose_servers`` chooses the servers, ``_compose_line`` writes their lines, and
-``_compose_mounts`` checks their files.
 """
 
 from raftkit.commands.new_app_adapter._adapter_text import is_as_written

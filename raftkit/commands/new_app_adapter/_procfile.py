@@ -77,14 +77,12 @@ class Procfile:
     Attributes:
         source: That of a new draft, such as "the README".
         was_drafted: Whether its file begins as that of a draft does.
-        env_files: The files of a Compose service whose values a new draft has copied.
     """
 
     servers: tuple[ProcessLine, ...]
     client: ProcessLine | None = None
     source: str = ""
     was_drafted: bool = False
-    env_files: tuple[str, ...] = ()
 
     @property
     def draft_text(self) -> str:
@@ -104,7 +102,7 @@ def read_procfile(file: Path) -> Procfile:
     was_drafted = head.startswith(_HEAD)
     lines = [(number, text) for number, text in lines if text and not text.startswith("#")]
     dotenv = read_dotenv(file.parent)
-    # Containers share the PORT of .env, so a draft from Compose gives no line a port of its own.
+    # Releases up to 1.7.0 made drafts from Compose files. Their servers share the PORT of .env, as containers do.
     has_own_ports = not (was_drafted and "compose" in head)
     first_port = _first_port(dotenv.pop("PORT", ""), file) if has_own_ports else 0
     processes: dict[str, ProcessLine] = {}
@@ -217,21 +215,6 @@ def _expanded(line: ProcessLine, dotenv: Mapping[str, str]) -> ProcessLine:
     argv = tuple(expand(word, dotenv) for word in line.argv)
     env = tuple((name, expand(value, dotenv)) for name, value in line.env)
     return replace(line, argv=argv, env=env)
-
-
-def check_draft_line(line: ProcessLine) -> None:
-    """Raise ``LineMistake`` unless a line can be written into a Procfile and read again."""
-    for name, value in line.env:
-        if not (name.isascii() and name.isidentifier()):
-            raise LineMistake(f"a Procfile cannot set an environment variable with the name {name}")
-        if not value.isprintable():
-            raise LineMistake(f"the environment variable {name} has a line break or a control character")
-    if not line.command.isprintable():
-        raise LineMistake("the command has a line break or a control character")
-    references = {name: f"${{{name}}}" for name in line.variables}
-    reread = _read_line(f"{line.name}: {line.command}", {}, references)
-    if (reread.argv, reread.env) != (line.argv, line.env):
-        raise LineMistake("its environment both replaces and uses the same variables of .env")
 
 
 def _first_port(value: str, procfile: Path) -> int:

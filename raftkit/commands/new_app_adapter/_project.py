@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from raftkit.commands.new_app_adapter._compose import UnreadCluster, compose_draft
 from raftkit.commands.new_app_adapter._examples import ShownCommand, line_like, shown_commands
 from raftkit.commands.new_app_adapter._parameters import (
     AppParameter,
@@ -45,6 +44,12 @@ from raftkit.support.text import sanitize_line
 from raftkit.worlds.missing_modules import find_own_module
 
 MOST_MAINS = 10
+_COMPOSE_FILE = re.compile(r"(?:\w+-)?compose(?:[._-].*)?\.ya?ml")
+"""Matches Compose's four default names, and variants such as ``docker-compose.dev.yml``."""
+_PROCFILE_EXAMPLE = """\
+n1: ID=1 python node.py --peers n2:5000,n3:5000
+n2: ID=2 python node.py --peers n1:5000,n3:5000
+n3: ID=3 python node.py --peers n1:5000,n2:5000"""
 _LISTENS = re.compile(
     r"grpc\.(?:aio\.)?server\(|uvicorn\.(?:run|Server)\(|\bapp\.run\(|run_app\(|TCPSite\(|serve_forever|"
     + OPENS_PORT.pattern
@@ -65,13 +70,13 @@ class AppProject:
         makers: That of its Procfile, or else those of drafts, the likeliest first.
         submits: Guessed bodies for ``submit``, for want of a line ``client``.
         missing: The imported modules that raftkit's environment lacks.
-        mistakes: Why its Procfile or its Compose file is not used.
+        mistake: Why its Procfile is not used.
     """
 
     makers: list[ProcfileMaker]
     submits: list[str]
     missing: list[str]
-    mistakes: list[ContractError]
+    mistake: ContractError | None
 
 
 def read_project(project: Path) -> AppProject | None:
@@ -81,19 +86,24 @@ def read_project(project: Path) -> AppProject | None:
 
     Raises:
         ContractError: Its Procfile has a mistake, and no draft can or may replace it. Or its ``.env`` cannot be
-            read, or its Compose file starts a cluster in a way that raftkit cannot read.
+            read, or it has a Compose file and no Procfile.
     """
     read_dotenv(project)  # every draft would fail with this file, too
     transports = transports_of(project.resolve())
+    # A Compose file says how the servers really start. A draft that ignores it could test another configuration.
+    compose_file = _find_compose_file(project)
     procfile = None
-    mistakes: list[ContractError] = []
+    mistake = None
     try:
         procfile = _usable_procfile(project)
-    except ContractError as mistake:
-        is_in_dotenv = mistake.where == str(project / ".env")
-        if is_in_dotenv or not transports or os.path.lexists(project / APP_ADAPTER_FILE):
+    except ContractError as error:
+        is_in_dotenv = error.where == str(project / ".env")
+        if is_in_dotenv or compose_file or not transports or os.path.lexists(project / APP_ADAPTER_FILE):
             raise
-        mistakes.append(mistake)
+        mistake = error
+    has_python = any(app_files(project))
+    if procfile is None and compose_file and has_python:
+        raise _ask_for_procfile(project, compose_file)
     project = project.resolve()
     if procfile is None and not transports:
         return None
@@ -107,25 +117,24 @@ def read_project(project: Path) -> AppProject | None:
     else:
         assert main is not None
         program = commands[0].program if commands else _program(main.relative_to(project), texts[main])
-        compose = None
-        try:
-            compose = compose_draft(project)
-        except UnreadCluster:
-            # That error asks for a Procfile. A user who has written one needs to know what is wrong with it.
-            if mistakes:
-                raise mistakes[0] from None
-            raise
-        except ContractError as mistake:
-            mistakes.append(mistake)
-        if compose is not None and len(compose.servers) < FEWEST_SERVERS:
-            message = (
-                f"{compose.source} has fewer than {FEWEST_SERVERS} services that run the same Python program"
-            )
-            mistakes.append(ContractError(message))
-        makers = _draft_makers(compose, commands, program, sources)
+        makers = _draft_makers(commands, program, sources)
     protos = "\n".join(map(read_text, app_files(project, (".proto",))))
     submits = submit_candidates("\n".join(sources), protos, transports)
-    return AppProject(makers, submits, _missing_modules(project, used, texts), mistakes)
+    return AppProject(makers, submits, _missing_modules(project, used, texts), mistake)
+
+
+def _find_compose_file(project: Path) -> Path | None:
+    files = app_files(project, (".yaml", ".yml"))
+    return next((file for file in files if _COMPOSE_FILE.fullmatch(file.name)), None)
+
+
+def _ask_for_procfile(project: Path, compose_file: Path) -> ContractError:
+    return ContractError(
+        sanitize_line(f"raftkit does not read {compose_file}, and needs a Procfile"),
+        advice=f"write {project / PROCFILE} with one line for each server: its host name, its variables and its "
+        f"command. For example:\n{_PROCFILE_EXAMPLE}\n"
+        "Leave secrets in .env: each server gets its variables. Then run this command again",
+    )
 
 
 def _usable_procfile(project: Path) -> Procfile | None:
@@ -163,7 +172,7 @@ def _main_file(
 
 
 def _draft_makers(
-    compose: Procfile | None, commands: list[ShownCommand], program: tuple[str, ...], sources: list[str]
+    commands: list[ShownCommand], program: tuple[str, ...], sources: list[str]
 ) -> list[ProcfileMaker]:
     parameters = _parameters(sources)
 
@@ -177,10 +186,9 @@ def _draft_makers(
         return Procfile(tuple(lines), source="the options in the code")
 
     lines = tuple(command.line(server) for server, command in enumerate(commands))
-    whole = (compose, Procfile(lines, source="the project's example commands"))
-    makers = [
-        _as_it_is(draft) for draft in whole if draft and FEWEST_SERVERS <= len(draft.servers) <= MOST_SERVERS
-    ]
+    makers: list[ProcfileMaker] = []
+    if FEWEST_SERVERS <= len(lines) <= MOST_SERVERS:
+        makers.append(_as_it_is(Procfile(lines, source="the project's example commands")))
     if commands:
         makers.append(like_the_first)
     return makers + [partial(from_code, spelling) for spelling in spellings_for("\n".join(sources))]

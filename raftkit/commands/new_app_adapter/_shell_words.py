@@ -47,12 +47,10 @@ def split_at_variables(word: str, names: Collection[str]) -> list[tuple[str, boo
     return [part for part in parts if part[0]] or [("", False)]  # an empty word is still an argument
 
 
-def split_pipeline(
-    line: str, variables: Mapping[str, str], *, expands_in_single_quotes: bool = True
-) -> list[list[str]]:
+def split_pipeline(line: str, variables: Mapping[str, str]) -> list[list[str]]:
     """Return the words of each command between the signs ``|``, with the values of these variables.
 
-    foreman expands a variable even in single quotes. A shell does not.
+    As in foreman, and unlike in a shell, a variable expands even in single quotes.
 
     Raises:
         LineMistake: The line has another variable, or other syntax of a shell.
@@ -81,7 +79,7 @@ def split_pipeline(
         if is_assignment:
             visible = {**variables, **{earlier[1]: earlier[2] for earlier in assignments[:-1] if earlier}}
         text = _text_of(piece, visible, begins_word=not is_in_word)
-        if piece.lastgroup == "single" and expands_in_single_quotes:
+        if piece.lastgroup == "single":
             text = expand(text, visible)
 
         # Without quotes, a value with spaces gives several words, and an empty one gives none.

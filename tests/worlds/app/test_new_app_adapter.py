@@ -1,5 +1,6 @@
 """From a project without an adapter to its first test."""
 
+import re
 import sys
 
 import pytest
@@ -7,8 +8,11 @@ from app_runs import changed_example
 from raftkit_command import run_raftkit
 from socket_rafts import socket_raft
 
+from raftkit.cli.commands import run
 from raftkit.commands.new_app_adapter import read_project
+from raftkit.errors import ContractError
 from raftkit.support import installing
+from raftkit.support.exit_codes import Exit
 
 PORTS = (5000, 5001, 5002)
 
@@ -105,19 +109,54 @@ def test_the_file_is_written_although_the_trial_fails(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_foreign_procfile_is_named_and_the_app_gets_its_secret_from_dotenv(tmp_path):
+def test_a_foreign_procfile_is_named_and_left_unchanged(tmp_path):
     (tmp_path / "node.py").write_text("import sys\nint(sys.argv[1])\nserver.listen()")
     (tmp_path / "Procfile").write_text("web: gunicorn node:app")
-    (tmp_path / ".env").write_text("TOKEN=hunter2")
-    (tmp_path / "more.env").write_text("MODE=fast")
-    service = "{command: python node.py $TOKEN, env_file: more.env}"
-    (tmp_path / "compose.yaml").write_text(f"services: {{a: &a {service}, b: *a, c: *a}}")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert (done.returncode, "Procfile:1" in done.stdout) == (0, True)
-    assert "base 10: '${TOKEN}'" in " ".join(done.stdout.split())
-    assert "values from more.env" in " ".join(done.stdout.split())
-    assert "hunter2" not in done.stdout + (tmp_path / "raftkit_adapter.py").read_text()
     assert (tmp_path / "Procfile").read_text() == "web: gunicorn node:app"
+
+
+@pytest.mark.parametrize("name", [
+    "compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml",
+    "compose.override.yml", "docker-compose.dev.yml", "docker/docker-compose.yml",
+])  # fmt: skip
+def test_with_a_compose_file_raftkit_asks_for_a_procfile_and_writes_nothing(tmp_path, capsys, name):
+    (tmp_path / "docker").mkdir()
+    (tmp_path / name).write_text("services: {a: {command: python node.py hunter2}}")
+    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "README.md").write_text("python node.py 8001 8002 8003")
+    before = set(tmp_path.rglob("*"))
+    assert run(["new", "--adapter", str(tmp_path)]) == Exit.USAGE
+    shown = capsys.readouterr().err
+    assert f"does not read {tmp_path / name}" in " ".join(shown.split())
+    assert "hunter2" not in shown
+    assert set(tmp_path.rglob("*")) == before
+
+    example = re.findall(r"n\d: .*\n", shown)
+    (tmp_path / "Procfile").write_text("".join(example))
+    assert len(read_project(tmp_path).makers[0](PORTS).servers) == 3
+
+
+def test_with_a_compose_file_no_draft_replaces_an_invalid_procfile(tmp_path):
+    (tmp_path / "compose.yaml").touch()
+    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "Procfile").write_text("web: gunicorn node:app")
+    with pytest.raises(ContractError) as refused:
+        read_project(tmp_path)
+    assert refused.value.where.endswith("Procfile:1")
+
+
+def test_a_project_without_python_is_not_asked_for_a_procfile(tmp_path):
+    (tmp_path / "compose.yaml").touch()
+    (tmp_path / "main.go").touch()
+    assert read_project(tmp_path) is None
+
+
+@pytest.mark.parametrize("name", ["Dockerfile", "composer.yml"])
+def test_another_file_neither_prevents_nor_changes_a_draft(tmp_path, name):
+    (tmp_path / name).write_text('ENV TOKEN=hunter2\nCMD ["python", "node.py", "7"]')
+    assert first_draft(tmp_path, "port = int(sys.argv[1])") == "node.py 5001"
 
 
 def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):

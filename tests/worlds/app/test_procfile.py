@@ -1,6 +1,5 @@
 """A Procfile is data: its lines mean what a shell would make of them, or they are refused. No app runs here."""
 
-import re
 import shlex
 from unittest.mock import Mock
 
@@ -12,7 +11,6 @@ from raftkit.cli.app_adapter import _print_findings
 from raftkit.commands.new_app_adapter import TrialOutcome, is_as_written, read_project
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
 from raftkit.commands.new_app_adapter._any_size import for_any_size
-from raftkit.commands.new_app_adapter._compose import compose_draft
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile, read_procfile
 from raftkit.commands.new_app_adapter._submit import submit_for
 from raftkit.contract import MOST_CONFIG_BYTES, read_dotenv
@@ -111,7 +109,7 @@ def test_a_foreign_procfile_is_passed_over_unless_there_is_an_adapter(tmp_path, 
     (tmp_path / "node.py").write_text("server.listen()")
     (tmp_path / "Procfile").write_text(text)
     project = read_project(tmp_path)
-    assert [mistake.where for mistake in project.mistakes] == [f"{tmp_path / 'Procfile'}:1"]
+    assert project.mistake.where == f"{tmp_path / 'Procfile'}:1"
     assert project.makers[0]([1, 2, 3]).servers[0].command == "python node.py"
     (tmp_path / "raftkit_adapter.py").touch()
     with pytest.raises(ContractError):
@@ -278,55 +276,13 @@ def test_a_changed_adapter_is_told_from_a_written_one(read):
     assert not any(map(is_as_written, (text + "    saves = True\n", "mine", "")))
 
 
-def test_a_compose_file_gives_a_draft(tmp_path):
-    (tmp_path / "raft").mkdir()
-    (tmp_path / "raft" / "main.py").touch()
-    (tmp_path / "raft" / "Dockerfile").write_text('CMD ["python3", "/app/main.py"]')
-    (tmp_path / ".env").write_text("PORT = 80\n")
-    (tmp_path / "compose.yaml").write_text(
-        "services:\n"
-        "  db: {image: redis}\n"
-        "  n1: {build: raft, environment: [ID=1, PORT]}\n"
-        "  n2: {build: {context: raft}, environment: {ID: 2, PORT: '${PORT}'}}\n"
-        "  n3: {build: raft, command: 'python main.py ${SEED:-n1}'}\n"
-        "  client: {build: ., command: python client.py}\n"
-    )
-    assert [(line.name, line.command) for line in compose_draft(tmp_path).servers] == [
-        ("n1", "ID=1 PORT=${PORT} python raft/main.py"),
-        ("n2", "ID=2 PORT=${PORT} python raft/main.py"),
-        ("n3", "python raft/main.py n1"),
-    ]
-
-
-def test_values_of_dotenv_stay_out_of_the_draft_the_adapter_and_the_screen(tmp_path, capsys):
-    (tmp_path / ".env").write_text("export TOKEN='open # sesame' # a comment\nKEY=hunter2 # another\n")
-    service = "{command: 'python node.py ${KEY}x\\ y', environment: [TOKEN, 'URL=a:$KEY@b']}"
-    (tmp_path / "compose.yaml").write_text(f"services: {{a: &node {service}, b: *node, c: {{<<: *node}}}}")
-    (tmp_path / "Procfile").write_text(compose_draft(tmp_path).draft_text)
-    draft = AdapterDraft(read_procfile(tmp_path / "Procfile"))
-    adapter = adapter_of(draft, me=2)
-    adapter._raftkit.dotenv = read_dotenv(tmp_path).get
-    assert adapter.argv() == ["node.py", "hunter2x y"]
-    assert adapter.env() == {"TOKEN": "open # sesame", "URL": "a:hunter2@b"}
-    mistake = ContractError("no hunter2", advice="unreachable = ['localhost:9000']")
-    _print_findings(TrialOutcome(draft, mistake=mistake), {**read_dotenv(tmp_path), "HOST": "localhost"})
-    shown = capsys.readouterr().out
-    assert "no ${KEY}" in shown
-    assert mistake.advice in shown
-    assert not re.search("sesame|hunter2", (tmp_path / "Procfile").read_text() + draft.text + shown)
-
-
-@pytest.mark.parametrize("text", [
-    "a0: &a0 {k: v}\n" + "".join(f"a{n + 1}: &a{n + 1} {{<<: [*a{n}, *a{n}]}}\n" for n in range(60)),
-    "services: &all {a: *all}",
-    f"a: &a {'x' * 30_000}\nb: [{'*a, ' * 200}]",
-    "#" * MOST_CONFIG_BYTES + "\n",
-], ids=["merge keys", "a circle", "a long string", "bytes"])  # fmt: skip
-def test_a_compose_file_is_limited_in_size(tmp_path, text):
-    (tmp_path / "node.py").write_text("server.listen()")
-    (tmp_path / "compose.yaml").write_text(text)
-    [mistake] = read_project(tmp_path).mistakes
-    assert mistake.message.startswith("compose.yaml has more than")
+def test_a_procfile_that_an_earlier_release_drafted_from_compose_starts_the_same_servers(tmp_path):
+    head = "# One line starts one server. raftkit has drafted these from docker-compose.yml.\n"
+    command = """PORT=${PORT} URL=a:${KEY}@b python node.py "${KEY}"'x y'"""
+    lines = "".join(f"n{number}: ID={number} {command}\n" for number in (1, 2, 3))
+    argv, env = starts(tmp_path, head + lines, "PORT=80\nKEY=hunter2\nOTHER=1")[2]
+    assert argv == ["node.py", "hunter2x y"]
+    assert env == {"ID": "3", "PORT": "80", "URL": "a:hunter2@b"}
 
 
 def draft_for_any_size(read, commands):
