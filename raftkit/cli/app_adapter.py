@@ -1,9 +1,8 @@
 """``raftkit new --adapter`` in the folder of an app: what it prints before and after its trial."""
 
 import os
-import re
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
 from itertools import dropwhile
 from pathlib import Path
@@ -13,38 +12,36 @@ import typer
 from raftkit.commands.new_app_adapter import (
     PROCFILE,
     AdapterTrial,
+    EnvValues,
     FileNotWritten,
     TrialOutcome,
     TrialStage,
-    is_as_written,
+    is_replaceable,
     read_project,
 )
-from raftkit.contract import APP_ADAPTER_FILE, read_dotenv
-from raftkit.course.go.text import read_text
+from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.errors import ContractError
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.installing import install_command
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
-from raftkit.worlds.sandbox import Level, isolation_here
+from raftkit.worlds.sandbox import isolation_here
 
 LAST_LINES = 5
 MOST_TRACEBACKS = 3
 MOST_ERRORS = 10
-SHORTEST_SECRET = 6
-"""To hide a shorter value of ``.env``, such as 1 or true, would garble an error."""
-CLIPPED_SECRET = 40
-"""An error may have only the beginning of a long value. These many characters of it identify the value."""
 _TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
 
 
 def add_adapter(folder: Path) -> None:
     """Write an adapter into a project that exists."""
     file = folder / APP_ADAPTER_FILE
-    if os.path.lexists(file) and not (file.is_file() and is_as_written(read_text(file))):
-        raise typer.BadParameter(
-            f"{file} already exists, and raftkit does not overwrite your work. Remove it to get a new one",
-            param_hint="DIR",
-        )
+    for needed in (file, folder / WATCHING_ADAPTER_FILE):
+        if not is_replaceable(needed):
+            raise typer.BadParameter(
+                f"{needed} already exists, and raftkit does not overwrite your work. Rename or remove it, "
+                "and run this command again",
+                param_hint="DIR",
+            )
     project = read_project(folder)
     if project is None:
         raise typer.BadParameter(
@@ -58,14 +55,14 @@ def add_adapter(folder: Path) -> None:
     if project.missing:
         print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
         print_text(f"  {install_command(project.missing)}")
-    isolation = isolation_here()
+    # Where the sandbox cannot hide the user's files, --isolate refuses. The app then runs as in `raftkit test`.
+    is_isolated = isolation_here().files
     print_text(
-        f"raftkit now runs the app{'' if isolation.warning else ', isolated'}; that usually takes less than a minute"
+        f"raftkit now runs the app{', isolated' if is_isolated else ''}; that usually takes less than a minute"
     )
-    if isolation.warning:
-        print_text(isolation.warning)
+    if not is_isolated:
+        print_text("it runs without isolation, with your rights; `raftkit doctor` says why")
     has_procfile = os.path.lexists(folder / PROCFILE)
-    is_isolated = isolation.level is not Level.NONE
     said: list[str] = []
 
     def say(text: str) -> None:
@@ -88,7 +85,7 @@ def add_adapter(folder: Path) -> None:
         print_text(f"  {line.name}: {sanitize_line(line.command)}")
     size = "any number of" if outcome.draft.any_size else len(outcome.draft.procfile.servers)
     print_text(f"made {file}, for {size} servers")
-    _print_findings(outcome, read_dotenv(folder))
+    _print_findings(outcome, project.env_values)
     if outcome.draft.procfile.source and has_procfile:
         print_text(f"before you run this command again, correct {folder / PROCFILE}")
         if outcome.stage >= TrialStage.ELECTS:
@@ -96,23 +93,23 @@ def add_adapter(folder: Path) -> None:
     _print_next_step(folder, outcome, is_drafted=not has_procfile, lacks_imports=bool(project.missing))
 
 
-def _print_findings(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> None:
+def _print_findings(outcome: TrialOutcome, env_values: EnvValues) -> None:
     for name, expression in outcome.draft.getters.items():
         print_text(f"  {_TITLES[name]}: {sanitize_line(expression)}")
     if outcome.stage >= TrialStage.ELECTS:
         commits = ", and committed a command" if outcome.stage is TrialStage.COMMITS else ""
         print_text(f"its servers have elected a leader{commits}")
-    for problem in _problems(outcome, dotenv):
+    for problem in _problems(outcome, env_values):
         print_text(sanitize_lines(problem))
 
 
-def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]:
-    yield from _exceptions(outcome, dotenv)
+def _problems(outcome: TrialOutcome, env_values: EnvValues) -> Iterator[str]:
+    yield from _exceptions(outcome, env_values)
     for warning in [*outcome.run.warnings][:LAST_LINES] if outcome.run else ():
-        yield f"warning: {sanitize_line(_without_secrets(warning, dotenv))}"
-    failure = sanitize_line(_without_secrets(outcome.failure.summary, dotenv)) if outcome.failure else ""
+        yield f"warning: {sanitize_line(env_values.hide(warning))}"
+    failure = sanitize_line(env_values.hide(outcome.failure.summary)) if outcome.failure else ""
     if outcome.mistake is not None:
-        yield str(_for_screen(outcome.mistake, dotenv))
+        yield str(_for_screen(outcome.mistake, env_values))
     elif outcome.is_too_slow:
         # A remark in parentheses names an option of `raftkit test`.
         yield f"the app is too slow to finish a trial: {failure.partition(' (')[0]}"
@@ -131,50 +128,29 @@ def _problems(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]
         yield f"the trial fails, perhaps because of a bug in the app: {failure}"
 
 
-def _exceptions(outcome: TrialOutcome, dotenv: Mapping[str, str]) -> Iterator[str]:
+def _exceptions(outcome: TrialOutcome, env_values: EnvValues) -> Iterator[str]:
     """Yield the app's exceptions, each with the end of its traceback."""
     errors = [*outcome.errors]
     if outcome.run and outcome.stage < TrialStage.ELECTS:
         errors += [error for error in outcome.run.errors.values() if error.may_be_harmless]
     errors = [error for error in errors if not error.is_shown_by(outcome.mistake)]
     for error in errors[:MOST_TRACEBACKS]:
-        yield sanitize_line(_without_secrets(error.summary, dotenv))
-        lines = _without_secrets(error.details, dotenv).splitlines()[-LAST_LINES:]
+        yield sanitize_line(env_values.hide(error.summary))
+        lines = env_values.hide(error.details).splitlines()[-LAST_LINES:]
         # Begin with the place of a frame, and not with the source line of the frame before.
         for line in dropwhile(lambda line: line.startswith(" "), lines):
             yield f"  {line}"
     for error in errors[MOST_TRACEBACKS:MOST_ERRORS]:
-        yield sanitize_line(_without_secrets(f"{error.summary}, at {error.place}", dotenv))
+        yield sanitize_line(env_values.hide(f"{error.summary}, at {error.place}"))
     if len(errors) > MOST_ERRORS:
         yield f"and {pluralize(len(errors) - MOST_ERRORS, 'more exception')}"
 
 
-def _without_secrets(text: str, dotenv: Mapping[str, str]) -> str:
-    """An app's error may quote a value of ``.env``. One value may contain another, so the longest goes first."""
-    names_by_secret = {}
-    for name, value in dotenv.items():
-        # An exception has the repr() of a value, and a traceback may have only some of its lines.
-        for secret in (value, repr(value)[1:-1], *value.splitlines()):
-            if len(secret) >= SHORTEST_SECRET:
-                names_by_secret[secret] = name
-    for secret in sorted(names_by_secret, key=len, reverse=True):
-        reference = f"${{{names_by_secret[secret]}}}"
-        text = text.replace(secret, reference)
-        if len(secret) > CLIPPED_SECRET:
-            text = re.sub(re.escape(secret[:CLIPPED_SECRET]) + r"\S*", reference.replace("\\", "\\\\"), text)
-    return text
-
-
-def _for_screen(mistake: ContractError, dotenv: Mapping[str, str]) -> ContractError:
-    """The end of a traceback says most. The advice stays whole, since it may be a line to paste, with a host."""
-    found = "\n".join(mistake.found.splitlines()[-LAST_LINES:])
-    return ContractError(
-        _without_secrets(mistake.message, dotenv),
-        where=_without_secrets(mistake.where, dotenv),
-        found=_without_secrets(found, dotenv),
-        wanted=mistake.wanted,
-        advice=mistake.advice,
-    )
+def _for_screen(mistake: ContractError, env_values: EnvValues) -> ContractError:
+    """The end of a traceback says most."""
+    shown = env_values.hide_in_error(mistake)
+    shown.found = "\n".join(shown.found.splitlines()[-LAST_LINES:])
+    return shown
 
 
 def _print_next_step(folder: Path, outcome: TrialOutcome, *, is_drafted: bool, lacks_imports: bool) -> None:

@@ -7,9 +7,12 @@
              (_examples, _parameters) ──┘       │                    _addresses and _variables conclude
                                                 ▼
                                              _adapter_text, with _submit and _any_size
+
+``_env_values`` keeps the values of env files out of the adapter, and off the screen.
 """
 
-from raftkit.commands.new_app_adapter._adapter_text import is_as_written
+from raftkit.commands.new_app_adapter._adapter_text import is_as_written, is_replaceable
+from raftkit.commands.new_app_adapter._env_values import EnvValues
 from raftkit.commands.new_app_adapter._procfile import PROCFILE
 from raftkit.commands.new_app_adapter._project import AppProject, read_project
 from raftkit.commands.new_app_adapter._trial import AdapterTrial, FileNotWritten, TrialOutcome, TrialStage
@@ -18,9 +21,11 @@ __all__ = [
     "PROCFILE",
     "AdapterTrial",
     "AppProject",
+    "EnvValues",
     "FileNotWritten",
     "TrialOutcome",
     "TrialStage",
     "is_as_written",
+    "is_replaceable",
     "read_project",
 ]

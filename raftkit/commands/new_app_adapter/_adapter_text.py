@@ -1,14 +1,17 @@
 """The text of an adapter. Words of the project get into it only as literals, or as names that were checked."""
 
 import json
+import os
 import re
 import zlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import NamedTuple
 
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile
 from raftkit.commands.new_app_adapter._shell_words import split_at_variables
+from raftkit.course.go.text import read_text
 
 _HEAD = '"""Connects this project\'s Raft to raftkit. `raftkit docs apps` says what else can be set."""'
 _STAMP = "# `raftkit new --adapter` writes this file again, unless you have changed it ({:08x}).\n"
@@ -52,6 +55,7 @@ class AdapterDraft:
 
     Attributes:
         addresses: Empty until the servers have listened.
+        hosts: For each host that comes from ``.env``, the expression that reads it there.
         getters: By their names, the expressions that they return.
         submit: The body of that method, if there is one.
         doubt: What is left to do for the servers to start.
@@ -60,6 +64,7 @@ class AdapterDraft:
 
     procfile: Procfile
     addresses: tuple[str, ...] = ()
+    hosts: Mapping[str, str] = field(default_factory=dict)
     getters: Mapping[str, str] = field(default_factory=dict)
     submit: str = ""
     clock_factor: int = 1
@@ -82,22 +87,39 @@ class AdapterDraft:
             members.append(_method("address(self, i)", f"return {start.address}"))
         members.append(_method("submit(self, word)", self.submit or _NO_CLIENT))
         members += [_method(f"{name}(self)", f"return {value}") for name, value in self.getters.items()]
-        imports = "import json\nimport socket\n\n" if "socket.socket(" in self.submit else ""
+        modules = ["json", "socket"] if "socket.socket(" in self.submit else []
+        if "re.findall(" in start.address:
+            modules.append("re")
+        imports = "".join(f"import {module}\n" for module in sorted(modules))
+        imports += "\n" if modules else ""
         imports += "from raftkit.contract.app_adapter import AppAdapter"
         return _stamped(f"{_HEAD}\n\n{imports}\n\n\nclass Raft(AppAdapter):\n" + "\n\n".join(members) + "\n")
 
     def _fixed_start(self) -> StartExpressions:
         argvs, envs = [], []
         for line in self.procfile.servers:
-            argvs.append(f"[{', '.join(_with_dotenv(word, line) for word in line.argv)}]")
+            argvs.append(_arguments(line))
             env = {"PORT": quoted(str(line.port))} if line.port else {}
             env |= {name: _with_dotenv(value, line) for name, value in line.env}
             envs.append(dictionary(env.items()))
         env_by_server = _by_server(envs)
         if any(line.port and line.variables for line in self.procfile.servers):
             env_by_server = f"self.dotenv_values() | {env_by_server}"
-        addresses = ", ".join(map(quoted, self.addresses))
+        addresses = ", ".join(map(self._address, self.addresses))
         return StartExpressions(_by_server(argvs), env_by_server, f"[{addresses}][i]")
+
+    def _address(self, address: str) -> str:
+        host, _, port = address.rpartition(":")
+        return f'{self.hosts[host]} + ":{port}"' if host in self.hosts else quoted(address)
+
+
+def is_replaceable(file: Path) -> bool:
+    """Whether nothing of the user's is lost if raftkit writes an adapter there."""
+    if not os.path.lexists(file):
+        return True
+    if file.is_symlink() or not file.is_file():
+        return False
+    return file.stat().st_size == 0 or is_as_written(read_text(file))
 
 
 def is_as_written(text: str) -> bool:
@@ -107,6 +129,15 @@ def is_as_written(text: str) -> bool:
 
 def _stamped(text: str) -> str:
     return _STAMP.format(zlib.crc32(text.encode(errors="replace"))) + text
+
+
+def _arguments(line: ProcessLine) -> str:
+    expressions = [_with_dotenv(word, line) for word in line.argv]
+    for position, skipped in line.splits:
+        value = expressions[position]
+        words = f"({value}).split()" if " + " in value else f"{value}.split()"
+        expressions[position] = f"*{words}[{skipped}:]" if skipped else f"*{words}"
+    return f"[{', '.join(expressions)}]"
 
 
 def _with_dotenv(word: str, line: ProcessLine) -> str:

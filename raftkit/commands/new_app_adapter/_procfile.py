@@ -2,9 +2,8 @@
 
 import re
 import shlex
-from collections.abc import Callable, Mapping
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from raftkit.commands.new_app_adapter._curl import read_curl
@@ -25,7 +24,6 @@ LONGEST_LINE = 4_000
 FEWEST_SERVERS, MOST_SERVERS = 3, 9
 DEFAULT_PORT, PORT_STEP = 5000, 100
 """honcho and foreman give the first line this $PORT, and add the step for each further line."""
-MOST_COPIED_VALUES = 50
 _LINE = re.compile(r"([A-Za-z0-9_-]+)\s*:\s*(.*)")
 _PYTHON = re.compile(r"(?:.*/)?(?:python[\d.]*|py)(?:\.exe)?")
 _EXAMPLE = "a: python node.py --port 7101"
@@ -44,6 +42,9 @@ class ProcessLine:
         variables: Those that its words may have as ``${NAME}``. A server has those of ``.env``, which may be secrets.
         port: A server gets it as PORT, with all variables of ``.env``, as from honcho. In a draft it is None, and the
             server gets only ``env``.
+        splits: The positions in ``argv`` of the variables that expand to several words. Each has the number of its
+            first words that are no arguments: 1 for ``RUN="python node.py"``, and usually 0.
+        program: The first argument of a line that was read, with the values of its variables.
     """
 
     name: str
@@ -53,14 +54,21 @@ class ProcessLine:
     number: int = 0
     variables: tuple[str, ...] = ()
     port: int | None = None
+    splits: tuple[tuple[int, int], ...] = ()
+    program: str = field(default="", repr=False)
 
     @property
     def command(self) -> str:
         """As a person would type it."""
-        python = () if self.argv[0] in ("uvicorn", "curl") else ("python",)
+        splits = dict(self.splits)
+        has_own_start = (self.program or self.argv[0]) in ("uvicorn", "curl") or splits.get(0)
+        python = () if has_own_start else ("python",)
         assignments = [f"{name}={self._quoted(value, quote='')}" for name, value in self.env]
         # Without quotes, a variable in an argument would be split at spaces.
-        arguments = [self._quoted(word, quote='"') for word in self.argv]
+        arguments = [
+            self._quoted(word, quote="" if position in splits else '"')
+            for position, word in enumerate(self.argv)
+        ]
         return " ".join([*assignments, *python, *arguments])
 
     def _quoted(self, word: str, quote: str) -> str:
@@ -131,7 +139,7 @@ def read_procfile(file: Path) -> Procfile:
     return Procfile(tuple(processes.values()), client, was_drafted=was_drafted)
 
 
-def read_command(name: str, words: list[str]) -> ProcessLine:
+def _read_command(name: str, words: list[str]) -> ProcessLine:
     """Take the variables and the name of Python off the words of a command.
 
     Raises:
@@ -164,57 +172,47 @@ def read_command(name: str, words: list[str]) -> ProcessLine:
             f"`{words[0]}` is not a program that raftkit can run",
             "begin with `python FILE`, `python -m MODULE` or `uvicorn`. Other languages: `raftkit docs protocol`",
         )
-    return ProcessLine(name, tuple(words), tuple(env.items()))
+    return ProcessLine(name, tuple(words), tuple(env.items()), program=words[0])
 
 
-def with_dotenv_references(
-    make_line: Callable[[Mapping[str, str]], ProcessLine],
-    values: Mapping[str, str],
-    dotenv: Mapping[str, str],
+def _with_references(
+    name: str, expanded_words: list[str], words: list[str], dotenv: Mapping[str, str]
 ) -> ProcessLine:
-    """Return ``make_line(values)``, but with ``${NAME}`` for each value that the adapter can read from ``dotenv``.
+    """Return the line of ``expanded_words``, but written with ``words``, which have ``${NAME}`` for each value of .env.
 
-    Values of .env may be secrets, and people commit their Procfile and adapter. But a reference does not always work:
-    the value may be split into several words, or name the script. So each one is tried, and is kept only if the
-    adapter would get the same line.
+    Those values may be secrets, and people commit their adapter. So the adapter reads them when it runs.
 
     Raises:
-        LineMistake: The line cannot be made, or has a literal ``$NAME`` that the adapter would take for a reference.
+        LineMistake: The adapter would get another line.
     """
-    line = expected = make_line(values)
-    given = dict(values)
-    # Nearly always, all references work at once. Otherwise, bisection finds those that do not.
-    groups = [[name for name, value in values.items() if value and dotenv.get(name) == value]]
-    copied = 0
-    while groups:
-        names = groups.pop()
-        attempt = given | {name: f"${{{name}}}" for name in names}
-        with suppress(LineMistake):
-            candidate = make_line(attempt)
-            if candidate.argv[0] == expected.argv[0] and _expanded(candidate, dotenv) == expected:
-                given, line = attempt, candidate
-                continue
-        if len(names) > 1:
-            groups += [names[: len(names) // 2], names[len(names) // 2 :]]
-            continue
-        copied += 1
-        if copied > MOST_COPIED_VALUES:
-            raise LineMistake(
-                f"more than {MOST_COPIED_VALUES} values of .env are split into words",
-                "put their variables in quotes",
-            )
-    if _expanded(line, dotenv) != expected:
+    line = _read_command(name, expanded_words)
+    first_argument = len(expanded_words) - len(line.argv)
+    argv: list[str] = []
+    env = {}
+    splits = {}
+    adapter_words: list[str] = []
+    for word in words:
+        position = len(adapter_words)
+        value = expand(word, dotenv)
+        is_split = expanded_words[position : position + 1] != [value]
+        adapter_words += value.split() if is_split else [value]
+        if len(adapter_words) > first_argument:
+            if is_split:
+                splits[len(argv)] = max(0, first_argument - position)
+            argv.append(word)
+        elif assignment := ASSIGNMENT.fullmatch(word):
+            env[assignment[1]] = assignment[2]
+
+    adapter_env = {variable: expand(value, dotenv) for variable, value in env.items()}
+    if adapter_words != expanded_words or adapter_env != dict(line.env):
         raise LineMistake(
-            "a literal `$`, as from `$$` or `\\$`, is followed by the name of a variable in .env",
-            "rename that variable",
+            "the adapter cannot read this line's values from .env",
+            "write each `NAME=` on the line itself, give a variable with several words an argument of its own, "
+            "and put no literal `$` before the name of a variable",
         )
-    return replace(line, variables=tuple(dotenv))
-
-
-def _expanded(line: ProcessLine, dotenv: Mapping[str, str]) -> ProcessLine:
-    argv = tuple(expand(word, dotenv) for word in line.argv)
-    env = tuple((name, expand(value, dotenv)) for name, value in line.env)
-    return replace(line, argv=argv, env=env)
+    return replace(
+        line, argv=tuple(argv), env=tuple(env.items()), splits=tuple(splits.items()), variables=tuple(dotenv)
+    )
 
 
 def _first_port(value: str, procfile: Path) -> int:
@@ -247,20 +245,24 @@ def _read_line(text: str, dotenv: Mapping[str, str], other_variables: Mapping[st
     name, command = match.groups()
     if name.lower() == "client":
         references = {variable: f"${{{variable}}}" for variable in CLIENT_VARIABLES}
-        return replace(_split_line("client", command, references), variables=CLIENT_VARIABLES)
-    return with_dotenv_references(
-        lambda values: _split_line(name, command, {**values, **other_variables}), dotenv, dotenv
-    )
+        words, typed = _split_line("client", command, references)
+        return replace(_read_command("client", words), typed=typed, variables=CLIENT_VARIABLES)
+    # An empty value stays empty, since it gives no word, and selects the default in ${NAME:-default}.
+    references = {variable: value and f"${{{variable}}}" for variable, value in dotenv.items()}
+    expanded_words, _ = _split_line(name, command, {**dotenv, **other_variables})
+    words, _ = _split_line(name, command, {**references, **other_variables})
+    return _with_references(name, expanded_words, words, dotenv)
 
 
-def _split_line(name: str, command: str, variables: Mapping[str, str]) -> ProcessLine:
+def _split_line(name: str, command: str, variables: Mapping[str, str]) -> tuple[list[str], str]:
+    """Return the words of a command, and its standard input."""
     *feeders, words = split_pipeline(command, variables)
     if feeders and (name != "client" or len(feeders) > 1 or feeders[0][:1] != ["echo"]):
         raise LineMistake(
             "`|` needs a shell",
             "No shell runs these lines: only the line `client` may begin with `echo ... |`",
         )
-    return replace(read_command(name, words), typed=_echoed(feeders[0][1:]) if feeders else "")
+    return words, _echoed(feeders[0][1:]) if feeders else ""
 
 
 def _echoed(words: list[str]) -> str:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from raftkit.commands.new_app_adapter._env_values import EnvValues
 from raftkit.commands.new_app_adapter._examples import ShownCommand, line_like, shown_commands
 from raftkit.commands.new_app_adapter._parameters import (
     AppParameter,
@@ -34,7 +35,6 @@ from raftkit.contract import (
     app_files,
     imported_names,
     is_generated,
-    read_dotenv,
     transports_of,
 )
 from raftkit.course.go.text import read_text
@@ -77,6 +77,7 @@ class AppProject:
     submits: list[str]
     missing: list[str]
     mistake: ContractError | None
+    env_values: EnvValues
 
 
 def read_project(project: Path) -> AppProject | None:
@@ -88,7 +89,7 @@ def read_project(project: Path) -> AppProject | None:
         ContractError: Its Procfile has a mistake, and no draft can or may replace it. Or its ``.env`` cannot be
             read, or it has a Compose file and no Procfile.
     """
-    read_dotenv(project)  # every draft would fail with this file, too
+    env_values = EnvValues(project)
     transports = transports_of(project.resolve())
     # A Compose file says how the servers really start. A draft that ignores it could test another configuration.
     compose_file = _find_compose_file(project)
@@ -97,10 +98,10 @@ def read_project(project: Path) -> AppProject | None:
     try:
         procfile = _usable_procfile(project)
     except ContractError as error:
+        mistake = env_values.hide_in_error(error)
         is_in_dotenv = error.where == str(project / ".env")
         if is_in_dotenv or compose_file or not transports or os.path.lexists(project / APP_ADAPTER_FILE):
-            raise
-        mistake = error
+            raise mistake from None
     has_python = any(app_files(project))
     if procfile is None and compose_file and has_python:
         raise _ask_for_procfile(project, compose_file)
@@ -120,7 +121,7 @@ def read_project(project: Path) -> AppProject | None:
         makers = _draft_makers(commands, program, sources)
     protos = "\n".join(map(read_text, app_files(project, (".proto",))))
     submits = submit_candidates("\n".join(sources), protos, transports)
-    return AppProject(makers, submits, _missing_modules(project, used, texts), mistake)
+    return AppProject(makers, submits, _missing_modules(project, used, texts), mistake, env_values)
 
 
 def _find_compose_file(project: Path) -> Path | None:
@@ -131,9 +132,9 @@ def _find_compose_file(project: Path) -> Path | None:
 def _ask_for_procfile(project: Path, compose_file: Path) -> ContractError:
     return ContractError(
         sanitize_line(f"raftkit does not read {compose_file}, and needs a Procfile"),
-        advice=f"write {project / PROCFILE} with one line for each server: its host name, its variables and its "
-        f"command. For example:\n{_PROCFILE_EXAMPLE}\n"
-        "Leave secrets in .env: each server gets its variables. Then run this command again",
+        advice=f"write {project / PROCFILE}, and run this command again. Each server\n"
+        f"needs a line with its host, variables and command, as in\n{_PROCFILE_EXAMPLE}\n"
+        "Leave secrets in .env: each server gets the variables there",
     )
 
 
@@ -147,7 +148,7 @@ def _usable_procfile(project: Path) -> Procfile | None:
 
 
 def _check_script(project: Path, line: ProcessLine) -> None:
-    script = line.argv[0]
+    script = line.program
     if script not in ("-m", "uvicorn", "curl") and not os.path.isfile(project / script):
         namesakes = (file for file in app_files(project) if file.name == os.path.basename(script))
         advice = "write its path from the Procfile's folder"
@@ -162,7 +163,7 @@ def _main_file(
     project: Path, texts: dict[Path, str], procfile: Procfile | None, commands: list[ShownCommand]
 ) -> Path | None:
     """Return the file with which a server most likely starts."""
-    if procfile is not None and (script := project / procfile.servers[0].argv[0]) in texts:
+    if procfile is not None and (script := project / procfile.servers[0].program) in texts:
         return script
     if commands:
         return project / commands[0].file

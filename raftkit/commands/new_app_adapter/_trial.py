@@ -1,6 +1,8 @@
 """Runs an app to learn its addresses, its variables and its speed, and then tries the adapter that says so."""
 
+import errno
 import os
+import re
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -10,7 +12,7 @@ from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
+from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft, is_replaceable
 from raftkit.commands.new_app_adapter._addresses import addresses_in, called_ends, client_ports_in
 from raftkit.commands.new_app_adapter._any_size import for_any_size
 from raftkit.commands.new_app_adapter._procfile import FEWEST_SERVERS, MOST_SERVERS, PROCFILE, Procfile
@@ -148,8 +150,9 @@ class AdapterTrial:
             return self._best
         finally:
             self._child.close()
-            with suppress(OSError):
-                (self._folder / WATCHING_ADAPTER_FILE).unlink()
+            if is_replaceable(watching := self._folder / WATCHING_ADAPTER_FILE):
+                with suppress(OSError):
+                    watching.unlink()
             self._save()
 
     def _save(self) -> None:
@@ -211,9 +214,26 @@ class AdapterTrial:
         if outcome.run is None or not outcome.has_talked:
             return replace(outcome, draft=replace(outcome.draft, clock_factor=1))
         draft = replace(
-            outcome.draft, clock_factor=outcome.run.fitting_factor, getters=choose_getters(outcome.run)
+            outcome.draft, clock_factor=outcome.run.fitting_factor, getters=self._getters(outcome.run)
         )
         return replace(outcome, draft=draft)
+
+    def _getters(self, run: WatchedRun) -> dict[str, str]:
+        """Leave out a getter that has a secret as a string, as in ``groups["secret"].term``."""
+        getters = {}
+        for name, expression in choose_getters(run).items():
+            strings = re.findall(r'"([^"]*)"', expression)
+            if not any(map(self._project.env_values.is_secret, strings)):
+                getters[name] = expression
+        return getters
+
+    def _with_addresses(self, draft: AdapterDraft, addresses: tuple[str, ...]) -> AdapterDraft:
+        hosts = {}
+        for address in addresses:
+            host = address.rpartition(":")[0]
+            if expression := self._project.env_values.host_expression(host):
+                hosts[host] = expression
+        return replace(draft, addresses=addresses, hosts=hosts)
 
     def _watch_until_addressed(self, draft: AdapterDraft) -> TrialOutcome:
         """If the servers need their hosts to reach each other, the first run shows only these."""
@@ -224,14 +244,14 @@ class AdapterTrial:
         is_new = addresses != draft.addresses and len(set(addresses)) == len(names)
         has_worked = run.leaders and len(run.talking) == len(names)
         if is_new and not has_worked and called_ends(run) and mistake is None:
-            run, mistake, failure = self._watch(replace(draft, addresses=addresses), _TWO_ELECTIONS)
+            run, mistake, failure = self._watch(self._with_addresses(draft, addresses), _TWO_ELECTIONS)
             addresses = addresses_in(run, names) or addresses
         errors = run.errors.values()
         if not addresses:
             return TrialOutcome(draft, TrialStage.NOTHING, mistake, failure, run).with_errors(errors)
         mistake = mistake or _mistake_in_addresses(run, addresses)
         if len(set(addresses)) == len(names):
-            draft = replace(draft, addresses=addresses)
+            draft = self._with_addresses(draft, addresses)
         talks = len(run.talking) == len(names) and mistake is None
         stage = TrialStage.TALKS if talks else TrialStage.LISTENS
         return TrialOutcome(draft, stage, mistake, failure, run).with_errors(errors)
@@ -255,7 +275,7 @@ class AdapterTrial:
             if has_got_command(run):
                 errors = [*run.errors.values()]
                 run, _, _ = self._watch(replace(draft, submit=submit), _TWO_ELECTIONS_WITH_COMMANDS)
-                draft = replace(draft, submit=submit, getters={**draft.getters, **choose_getters(run)})
+                draft = replace(draft, submit=submit, getters={**draft.getters, **self._getters(run)})
                 self._best = replace(self._best, draft=draft, mistake=earlier.mistake, errors=earlier.errors)
                 self._best = self._best.with_errors([*errors, *run.errors.values()])
                 return
@@ -295,7 +315,7 @@ class AdapterTrial:
         """A person's Procfile says how many servers there are. In a draft, that number is only a guess."""
         draft = self._best.draft
         has_client_ports = "[self.me]" in draft.submit
-        if has_client_ports or not (draft.procfile.source or draft.procfile.was_drafted):
+        if has_client_ports or draft.hosts or not (draft.procfile.source or draft.procfile.was_drafted):
             return
         draft = replace(draft, any_size=for_any_size(draft.procfile.servers, draft.addresses))
         if draft.any_size is None:
@@ -368,8 +388,11 @@ class AdapterTrial:
 
 
 def _write(file: Path, text: str) -> None:
+    # The user may have saved a file of this name since the trial began.
+    if not is_replaceable(file):
+        raise FileNotWritten(errno.EEXIST, "raftkit does not overwrite the file that is there now", file.name)
     try:
-        file.unlink(missing_ok=True)  # it may be a link
+        file.unlink(missing_ok=True)  # it may have a second name, whose content must stay
         file.write_text(text, encoding="utf-8")
     except OSError as error:
         # The next run would take half a file for the user's own work.

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from raftkit.cli.app_adapter import _print_findings
-from raftkit.commands.new_app_adapter import TrialOutcome, is_as_written, read_project
+from raftkit.commands.new_app_adapter import EnvValues, TrialOutcome, is_as_written, read_project
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
 from raftkit.commands.new_app_adapter._any_size import for_any_size
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile, read_procfile
@@ -196,6 +196,23 @@ def test_variables_expand_as_in_a_shell_and_a_server_gets_those_of_dotenv(tmp_pa
     assert first == (["n.py", *arguments], dotenv | {"PORT": "5000"} | env)
 
 
+@pytest.mark.parametrize(("command", "value", "argv"), [
+    ("python n.py $X", "--password hunter2", ["n.py", "--password", "hunter2"]),
+    ("python n.py a${X}b $X", "hunter2 c", ["n.py", "ahunter2", "cb", "hunter2", "c"]),
+    ("python n.py $X", " hunter2 ", ["n.py", "hunter2"]),
+    ("python $X 1", "hunter2.py", ["hunter2.py", "1"]),
+    ("python $X/n.py", "hunter2", ["hunter2/n.py"]),
+    ("A=1 $X 1", "python -u n.py hunter2", ["n.py", "hunter2", "1"]),
+    ("$X 1", "uvicorn hunter2:app", ["uvicorn", "hunter2:app", "1"]),
+    ("$X n.py", "/hunter2/bin/python", ["n.py"]),
+    ("A=$X python n.py", "hunter2 c", ["n.py"]),
+])  # fmt: skip
+def test_the_adapter_reads_a_value_of_dotenv_and_has_no_copy(tmp_path, command, value, argv):
+    assert starts(tmp_path, f"x: {command}\n{SERVERS}", f"X='{value}'")[0][0] == argv
+    procfile = read_procfile(tmp_path / "Procfile")
+    assert "hunter2" not in AdapterDraft(procfile).text + procfile.servers[0].command
+
+
 @pytest.mark.parametrize(("source", "port"), [("compose.yaml", "7000"), ("the options in the code", "7200")])
 def test_a_draft_has_only_the_variables_of_its_lines(tmp_path, source, port):
     head = Procfile((), source=source).draft_text
@@ -205,9 +222,10 @@ def test_a_draft_has_only_the_variables_of_its_lines(tmp_path, source, port):
 
 @pytest.mark.parametrize(("line", "dotenv", "named"), [
     ("", "PORT=http", "not a port number"),
-    ("d: python n.py \\$ID", "ID=1", "a literal"),
-    ("d: python n.py" + "".join(f" $A{n}" for n in range(51)), "".join(f"A{n}=a b\n" for n in range(51)), "more than 50"),
-], ids=["a port", "a dollar", "many"])  # fmt: skip
+    ("d: python n.py \\$ID", "ID=1", "no literal"),
+    ("d: env $ALL python n.py", "ALL=A=1 B=2", "on the line itself"),
+    ("d: python n.py 'x y'$ALL", "ALL=a b", "an argument of its own"),
+], ids=["a port", "a dollar", "assignments", "a mixed word"])  # fmt: skip
 def test_a_mistake_with_dotenv_is_named(tmp_path, line, dotenv, named):
     with pytest.raises(ContractError, match=named):
         starts(tmp_path, SERVERS + line, dotenv)
@@ -227,23 +245,6 @@ def test_a_value_that_may_depend_on_the_number_of_servers_fixes_it(variable, fit
         for me in range(3)
     ]
     assert (for_any_size(lines, ("h:1", "h:2", "h:3")) is not None) == fits
-
-
-def test_the_beginning_of_a_long_secret_stays_off_the_screen(read, capsys):
-    token = "".join(map(str, range(200)))
-    _print_findings(
-        TrialOutcome(AdapterDraft(read(SERVERS)), mistake=ContractError(token[:390])), {"KEY": token}
-    )
-    assert capsys.readouterr().out.split() == ["ContractError:", "${KEY}"]
-
-
-def test_a_secret_with_several_lines_stays_off_the_screen(read, capsys):
-    key = "first-line\nsecond-line"
-    mistake = ContractError(f"invalid literal: {key!r}", found="second-line")
-    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake), {"KEY": key})
-    shown = capsys.readouterr().out
-    assert "'${KEY}'" in shown
-    assert "-line" not in shown
 
 
 def submitted(read, client):
@@ -318,7 +319,7 @@ def test_curl_may_have_a_variable_as_a_whole_value(read):
     app.http.assert_called_once_with("GET", "/k/w", "", {"host": "h"})
 
 
-def test_the_error_of_a_trial_has_no_commands_for_the_terminal(read, capsys):
+def test_the_error_of_a_trial_has_no_commands_for_the_terminal(read, tmp_path, capsys):
     mistake = ContractError("it ends with \x1b[2J", found="\x1b]0;title\x07a", advice="set \x9b2JA")
-    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake), {})
+    _print_findings(TrialOutcome(AdapterDraft(read(SERVERS)), mistake=mistake), EnvValues(tmp_path))
     assert capsys.readouterr().out.replace("\n", "").isprintable()

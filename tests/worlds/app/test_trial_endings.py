@@ -11,8 +11,10 @@ import pytest
 from raftkit.cli import app_adapter
 from raftkit.cli.commands import run
 from raftkit.commands.new_app_adapter import AdapterTrial, _trial, is_as_written, read_project
+from raftkit.errors import ContractError
 from raftkit.model import Failure
 from raftkit.support.exit_codes import Exit
+from raftkit.worlds.sandbox import Isolation, Level
 
 IMPORTS = "import asyncio, http.server, os, socket, sys, threading, time\n"
 LISTEN = "listener = socket.create_server(('127.0.0.1', int(sys.argv[1])))\n"
@@ -62,8 +64,9 @@ def trial(child, tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(child, "close", lambda: None)
 
     def run_trial():
-        outcome = AdapterTrial(tmp_path, read_project(tmp_path), isolate=False, say=len).run()
-        app_adapter._print_findings(outcome, {})
+        project = read_project(tmp_path)
+        outcome = AdapterTrial(tmp_path, project, isolate=False, say=len).run()
+        app_adapter._print_findings(outcome, project.env_values)
         app_adapter._print_next_step(tmp_path, outcome, is_drafted=False, lacks_imports=False)
         return capsys.readouterr().out + (tmp_path / "raftkit_adapter.py").read_text()
 
@@ -191,3 +194,59 @@ def test_a_file_that_cannot_be_written_is_named_and_removed(tmp_path, monkeypatc
     assert run(["new", "--adapter", "."]) == Exit.USAGE
     assert "Procfile cannot be made" in capsys.readouterr().err
     assert not (tmp_path / "Procfile").exists()
+
+
+@pytest.mark.parametrize("name", ["raftkit_adapter.py", "raftkit_watching.py"])
+@pytest.mark.parametrize("kind", ["file", "link", "folder"])
+def test_the_command_refuses_to_replace_what_the_user_has_made(tmp_path, capsys, name, kind):
+    path = write_app(tmp_path, LISTEN) / name
+    {"file": lambda: path.write_text("mine"), "link": lambda: path.symlink_to("gone"), "folder": path.mkdir}[
+        kind
+    ]()
+    before = {file: file.lstat().st_mtime_ns for file in tmp_path.iterdir()}
+    assert run(["new", "--adapter", str(tmp_path)]) == Exit.USAGE
+    assert name in capsys.readouterr().err
+    assert {file: file.lstat().st_mtime_ns for file in tmp_path.iterdir()} == before
+
+
+@pytest.mark.parametrize("name", ["raftkit_adapter.py", "raftkit_watching.py", "Procfile"])
+def test_a_file_that_the_user_saves_during_the_trial_survives(tmp_path, monkeypatch, name):
+    def save_and_fail(*_):
+        (tmp_path / name).write_text("mine")
+        return [], None, Failure(kind="NoLeader", summary="")
+
+    (write_app(tmp_path, LISTEN) / "Procfile").unlink()
+    monkeypatch.setattr(AdapterTrial, "_run", save_and_fail)
+    exit_code = run(["new", "--adapter", str(tmp_path)])
+    assert (tmp_path / name).read_text() == "mine"
+    assert (exit_code == Exit.USAGE) == (name == "raftkit_adapter.py")
+
+
+def test_an_empty_adapter_and_the_leftovers_of_a_killed_trial_are_replaced(
+    new_adapter, tmp_path, monkeypatch
+):
+    end_each_run_with(monkeypatch, "NoLeader")
+    adapter = write_app(tmp_path, LISTEN) / "raftkit_adapter.py"
+    adapter.touch()
+    new_adapter(tmp_path)
+    (tmp_path / "raftkit_watching.py").write_text(adapter.read_text())
+    new_adapter(tmp_path)
+    assert is_as_written(adapter.read_text())
+    assert not (tmp_path / "raftkit_watching.py").exists()
+
+
+@pytest.mark.parametrize(("level", "hides_files"), [
+    (Level.SEALED, True), (Level.FILTERED, True), (Level.FILTERED, False), (Level.LIMITED, False), (Level.NONE, False),
+])  # fmt: skip
+def test_the_app_is_isolated_only_where_that_holds(new_adapter, tmp_path, monkeypatch, level, hides_files):
+    modes = set()
+
+    def note_mode(_, request, *__):
+        modes.add(request.mode.isolate)
+        raise ContractError("it does not start")
+
+    monkeypatch.setattr(app_adapter, "isolation_here", lambda: Isolation(level, files=hides_files))
+    monkeypatch.setattr(_trial.RunnerClient, "run", note_mode)
+    output = new_adapter(write_app(tmp_path, LISTEN))
+    assert modes == {hides_files}
+    assert ("without isolation" in output) != hides_files
