@@ -34,8 +34,6 @@ _PYTEST_VARIABLES = {
     "PYTEST_ADDOPTS": None,
     "PYTEST_PLUGINS": None,
     "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
-    # A worker that is a new Python must not import a file of the current folder, such as the user's queue.py.
-    "PYTHONSAFEPATH": "1",
 }
 """The environment in which pytest runs. None removes a variable."""
 

@@ -55,19 +55,22 @@ def _serve_execnet() -> None:
 @contextmanager
 def forked_workers(count: int) -> Iterator[None]:
     """Fork workers, and let execnet take them during the block. It has no hook for that, so we patch it."""
-    start_new_python = gateway_io.create_io
+    create_io = gateway_io.create_io
     unused_workers: list[_ForkedWorker] = []
 
-    def take_worker(*arguments: Any, **options: Any) -> Any:
+    def take_worker(spec: Any, execmodel: Any) -> Popen2IO:
         if unused_workers:
             return unused_workers.pop()
-        return start_new_python(*arguments, **options)
+        # -P: a file in the current folder, say queue.py, must not hide a module that the worker imports.
+        # PYTHONSAFEPATH would do that too, but the implementation would inherit it.
+        python, *arguments = gateway_io.popen_args(spec)
+        return gateway_io.Popen2IOMaster([python, "-P", *arguments], execmodel)
 
     with ExitStack() as stack:
         while can_fork() and len(unused_workers) < count:
             worker = _ForkedWorker()
             unused_workers.append(worker)
             stack.callback(worker.kill_and_wait)
-        stack.callback(setattr, gateway_io, "create_io", start_new_python)
+        stack.callback(setattr, gateway_io, "create_io", create_io)
         gateway_io.create_io = take_worker
         yield

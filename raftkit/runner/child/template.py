@@ -30,8 +30,11 @@ _NOT_ADOPTED = b"0"
 
 
 def child_environment(hash_seed: str = "0") -> dict[str, str]:
-    """Return the user's environment without pytest's variables, and with a fixed hash seed."""
+    """Return the user's environment with a fixed hash seed, and without what depends on the number of jobs."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
+    # pytest imports GNU readline, which sets these for the workers of pytest-xdist. A child has no terminal anyway.
+    kept.pop("COLUMNS", None)
+    kept.pop("LINES", None)
     return {**kept, "PYTHONHASHSEED": hash_seed}
 
 
@@ -60,7 +63,7 @@ class _Template:
     """
 
     def __init__(self, *, as_copy: bool) -> None:
-        self.environment = _inherited_environment()
+        self.environment = child_environment()
         self._is_ready = False
         self._link, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self._link.settimeout(ANSWER_SECONDS)
@@ -166,19 +169,11 @@ def fork_from_template(descriptors: Sequence[int], output: int, cwd: Path | None
 
 def _current_template() -> _Template:
     global _template
-    if _template is not None and _template.environment != _inherited_environment():
+    if _template is not None and _template.environment != child_environment():
         _close()  # Python and many modules read variables only when they start
     if _template is None:
         _template = _Template(as_copy=False)
     return _template
-
-
-def _inherited_environment() -> dict[str, str]:
-    """Return the variables in which a template must agree with this process."""
-    environment = child_environment()
-    # raftkit sets this one while pytest runs. A child has that setting anyway.
-    environment.pop("PYTHONSAFEPATH", None)
-    return environment
 
 
 def _has_relative_module_path() -> bool:
