@@ -134,3 +134,12 @@ def test_the_template_ends_when_its_parent_is_killed():
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
     child, its_template = map(int, done.stdout.split())
     wait_until_ended([child, its_template])
+
+
+def test_a_python_without_o_path_forks_from_the_template_too(monkeypatch):
+    """Some builds of conda-forge lack it."""
+    monkeypatch.delattr(os, "O_PATH", raising=False)
+    template.close_template()
+    with closing(RunnerClient()) as client:
+        assert run(client).verdict is Verdict.PASSED
+    assert template._template is not None

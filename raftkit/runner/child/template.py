@@ -152,7 +152,7 @@ def fork_from_template(descriptors: Sequence[int], output: int, cwd: Path | None
         return None
     with _lock:
         try:
-            folder = os.open(cwd or ".", os.O_PATH | os.O_DIRECTORY)
+            folder = os.open(cwd or ".", os.O_RDONLY | os.O_DIRECTORY)
         except OSError:
             return None
         try:
