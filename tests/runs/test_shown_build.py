@@ -45,7 +45,7 @@ def test_the_last_line_counts_from_the_start_of_the_command(run_lab, capsys, mon
 
 @pytest.mark.slow
 @each_command
-def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, capsys, monkeypatch):
+def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, tmp_path, capsys, monkeypatch):
     monkeypatch.setattr(_go_command, "which", lambda _: None)
     run_go = _go_command._run
 
@@ -56,7 +56,7 @@ def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, caps
 
     monkeypatch.setattr(_go_command, "_run", only_list)
     monkeypatch.setattr("raftkit.worlds.go._helpers.cached", lambda *_: pytest.fail("a helper is needed"))
-    monkeypatch.setenv("XDG_CACHE_HOME", "cache")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     assert run_lab("--race") == 4
     assert "no C compiler" in capsys.readouterr().err
 

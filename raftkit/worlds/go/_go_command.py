@@ -47,7 +47,9 @@ def cache() -> Path:
     Raises:
         MachineFault: It cannot be made, or no program may run from it.
     """
-    base = os.environ.get("XDG_CACHE_HOME") or os.path.join(os.path.expanduser("~"), ".cache")
+    base = os.environ.get("XDG_CACHE_HOME", "")
+    if not os.path.isabs(base):  # the XDG specification says to ignore a relative path
+        base = os.path.join(os.path.expanduser("~"), ".cache")
     folder = Path(base) / "raftkit" / "go"
     try:
         folder.mkdir(parents=True, exist_ok=True)

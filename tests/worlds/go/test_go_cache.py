@@ -131,3 +131,11 @@ def test_go_removes_a_package_of_last_week_only_from_the_users_own_cache(
     (objects / "trim.txt").write_text(str(int(old.stat().st_mtime)))
     assert run_go([find_toolchain().go, "build", "internal/goos"], tmp_path) == (0, "")
     assert old.exists() != is_users_own
+
+
+@pytest.mark.parametrize("value", ["", "cache", "./cache", "~/cache"])
+def test_a_cache_folder_that_is_not_absolute_is_ignored(tmp_path, monkeypatch, value):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.setenv("XDG_CACHE_HOME", value)
+    assert cache() == tmp_path.resolve() / "home/.cache/raftkit/go"
