@@ -81,3 +81,17 @@ def test_a_worker_that_replaces_a_dead_one_imports_nothing_from_the_current_fold
     done = run_module(folder, *TEST, "--impl", "./program", "-j2", "--json", "-")
     assert {test["verdict"] for test in json.loads(done.stdout)["tests"]} == {"passed", "error"}
     assert "wrong module" not in done.stderr
+
+
+@pytest.mark.slow
+def test_a_stopped_worker_goes_on(folder):
+    write_program(folder, SIGNAL_WORKER_ONCE.format("SIGSTOP"))
+    assert run_module(folder, *TEST, "--impl", "./program", "-j2").returncode == 0
+
+
+@pytest.mark.slow
+def test_workers_end_in_silence_if_the_command_is_killed_before_it_uses_them(folder):
+    site = "import os, pytest\npytest.main = lambda *_, **__: os.kill(os.getpid(), 9)"
+    # This returns only when the workers have closed the command's standard error, too.
+    done = run_module(folder, *TEST, "-j2", site=site)
+    assert (done.returncode, done.stderr) == (-9, "")

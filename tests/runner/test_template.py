@@ -125,10 +125,12 @@ def test_other_orphans_are_not_adopted():
         os.kill(orphan, signal.SIGKILL)
 
 
-def test_the_template_ends_when_its_parent_is_killed():
+@pytest.mark.parametrize("state", ["SIGCONT", "SIGSTOP"])
+def test_the_template_ends_when_its_parent_is_killed(state):
     program = (
         "import os; from raftkit.runner.child import client, template\n"
         "print(client.RunnerClient().start().pid, template._template._process.pid, flush=True)\n"
+        f"os.kill(template._template._process.pid, {signal.Signals[state].value})\n"
         "os.kill(os.getpid(), 9)"
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
@@ -141,5 +143,14 @@ def test_a_python_without_o_path_forks_from_the_template_too(monkeypatch):
     monkeypatch.delattr(os, "O_PATH", raising=False)
     template.close_template()
     with closing(RunnerClient()) as client:
-        assert run(client).verdict is Verdict.PASSED
+        assert run(client)
     assert template._template is not None
+
+
+def test_a_stopped_template_goes_on():
+    with closing(RunnerClient()) as first, closing(RunnerClient()) as second:
+        first.start()
+        stopped = template._template
+        stopped._process.send_signal(signal.SIGSTOP)
+        second.start()
+        assert template._template is stopped

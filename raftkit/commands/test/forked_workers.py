@@ -6,9 +6,12 @@ worker that replaces a dead one is a new Python, as usual.
 """
 
 import os
+import signal
+import subprocess
 import sys
+from ast import literal_eval
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from typing import Any
 
 from execnet import gateway_io
@@ -16,6 +19,7 @@ from execnet.gateway_base import Popen2IO, get_execmodel
 
 from raftkit.runner.child.client import prestarted
 from raftkit.support.processes.fork import Fork, can_fork
+from raftkit.worlds.sandbox import die_with_parent
 
 
 class _ForkedWorker(Popen2IO):
@@ -24,7 +28,7 @@ class _ForkedWorker(Popen2IO):
     def __init__(self) -> None:
         their_input, our_output = os.pipe()
         our_input, their_output = os.pipe()
-        self._fork = Fork(_serve_execnet, streams={0: their_input, 1: their_output})
+        self.fork = Fork(_serve_execnet, streams={0: their_input, 1: their_output})
         os.close(their_input)
         os.close(their_output)
         output_file = open(our_output, "wb")  # noqa: SIM115 — execnet closes it
@@ -32,10 +36,10 @@ class _ForkedWorker(Popen2IO):
         super().__init__(output_file, input_file, get_execmodel("thread"))
 
     def wait(self) -> int:
-        return self._fork.wait()
+        return self.fork.wait()
 
     def kill(self) -> None:
-        self._fork.kill()
+        self.fork.kill()
 
     def kill_and_wait(self) -> None:
         self.kill()
@@ -44,19 +48,22 @@ class _ForkedWorker(Popen2IO):
 
 def _serve_execnet() -> None:
     """In the fork, do what ``python -c`` does in a worker that execnet has started."""
+    die_with_parent(signal.SIGCONT)  # even if it has been stopped, it then sees its closed input, and ends
     # The old objects belong to the command's terminal, and may have buffered some of its data.
     sys.stdin = open(0, closefd=False)  # noqa: SIM115
     sys.stdout = open(1, "w", closefd=False)  # noqa: SIM115
     # The worker's runner child is a fork too, so it must be made before execnet starts a thread.
-    with prestarted(1):
-        exec(gateway_io.popen_bootstrapline, {})
+    with prestarted(1), suppress(BrokenPipeError):
+        # Without a line, or with a broken pipe, the command has been killed.
+        if program := sys.stdin.readline():
+            exec(literal_eval(program), {})
 
 
 @contextmanager
 def forked_workers(count: int) -> Iterator[None]:
     """Fork workers, and let execnet take them during the block. It has no hook for that, so we patch it."""
-    create_io = gateway_io.create_io
     unused_workers: list[_ForkedWorker] = []
+    processes: list[Fork | subprocess.Popen[bytes]] = []
 
     def take_worker(spec: Any, execmodel: Any) -> Popen2IO:
         if unused_workers:
@@ -64,13 +71,23 @@ def forked_workers(count: int) -> Iterator[None]:
         # -P: a file in the current folder, say queue.py, must not hide a module that the worker imports.
         # PYTHONSAFEPATH would do that too, but the implementation would inherit it.
         python, *arguments = gateway_io.popen_args(spec)
-        return gateway_io.Popen2IOMaster([python, "-P", *arguments], execmodel)
+        new_python = gateway_io.Popen2IOMaster([python, "-P", *arguments], execmodel)
+        processes.append(new_python.popen)
+        return new_python
+
+    def continue_workers(number: int, frame: object) -> None:
+        """SIGCHLD also comes when a worker is stopped. pytest-xdist would wait for that worker forever."""
+        for process in processes:
+            with suppress(ProcessLookupError):  # another thread has just reaped it
+                process.send_signal(signal.SIGCONT)
 
     with ExitStack() as stack:
         while can_fork() and len(unused_workers) < count:
             worker = _ForkedWorker()
             unused_workers.append(worker)
+            processes.append(worker.fork)
             stack.callback(worker.kill_and_wait)
-        stack.callback(setattr, gateway_io, "create_io", create_io)
+        stack.callback(signal.signal, signal.SIGCHLD, signal.signal(signal.SIGCHLD, continue_workers))
+        stack.callback(setattr, gateway_io, "create_io", gateway_io.create_io)
         gateway_io.create_io = take_worker
         yield

@@ -9,6 +9,7 @@ one that it has started itself, and no child depends on the template: it can be 
 
 import atexit
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -83,6 +84,7 @@ class _Template:
         """
         from raftkit.worlds.sandbox import adopting_orphans  # a command that starts no child needs no world
 
+        self._process.send_signal(signal.SIGCONT)  # a stopped template would not answer
         if not self._is_ready:
             self._link.recv(_LONGEST_ANSWER)
             self._is_ready = True
@@ -214,7 +216,9 @@ if hasattr(os, "fork"):
 def _serve(link_descriptor: int) -> None:
     """Fork a child for each request, until the parent closes the socket."""
     from raftkit.runner.child.main import load_harness
+    from raftkit.worlds.sandbox import die_with_parent
 
+    die_with_parent(signal.SIGCONT)  # even if it has been stopped, it then sees the closed socket, and ends
     if os.getsid(0) != os.getpid():
         os.setsid()  # Ctrl-C is for the parent to handle
     load_harness()

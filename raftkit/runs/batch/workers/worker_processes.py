@@ -20,6 +20,7 @@ from raftkit.runner.child.template import close_template
 from raftkit.runs.batch.workers.pool import LocalPool, W
 from raftkit.support.processes.fork import Fork, can_fork
 from raftkit.support.processes.group import wait_for_end
+from raftkit.worlds.sandbox import die_with_parent
 
 T = TypeVar("T")
 ShouldStop = Callable[[], bool]
@@ -85,6 +86,7 @@ class _Copy:
         try:
             self._connection.send(work)
             while not self._connection.poll(LOOK_SECONDS):
+                self._process.send_signal(signal.SIGCONT)  # a stopped copy would never answer
                 if should_stop():
                     self._process.send_signal(signal.SIGINT)
             answer: T | Exception = self._connection.recv()
@@ -108,6 +110,7 @@ class _Copy:
 def _serve(connection: Connection, make_worker: Callable[[ShouldStop], W]) -> None:
     """Answer requests until the command closes the connection, or dies."""
     os.setsid()  # the terminal's Ctrl-C is for the command, which decides what must end
+    die_with_parent(signal.SIGCONT)  # even if it has been stopped, it then sees the closed connection
     signal.signal(signal.SIGINT, _do_nothing)
     # During a call, the connection becomes readable only if the command has gone.
     with closing(make_worker(connection.poll)) as worker, suppress(EOFError, ConnectionError):
