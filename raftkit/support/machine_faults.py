@@ -47,6 +47,13 @@ def fault_of(error: BaseException) -> MachineFault | None:
         return MachineFault("raftkit itself ran out of memory", advice=memory_advice())
     if isinstance(error, OSError) and error.errno in ADVICE:
         return MachineFault(f"out of system resources: {error}", advice=ADVICE[error.errno])
+    # Python drops the number of these two errors.
+    if isinstance(error, RuntimeError) and str(error) == "can't start new thread":
+        advice = f"{ADVICE[errno.EAGAIN]} or `ulimit -v`"
+        return MachineFault("out of system resources: no further thread can start", advice=advice)
+    if isinstance(error, FileNotFoundError) and "No usable temporary directory" in str(error):
+        advice = "set TMPDIR to a writable folder with free space, or raise the limit with `ulimit -n`"
+        return MachineFault("no temporary file can be opened", advice=advice)
     return None
 
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import resource
 import subprocess
 import sys
 from pathlib import Path
@@ -95,3 +96,48 @@ def test_workers_end_in_silence_if_the_command_is_killed_before_it_uses_them(fol
     # This returns only when the workers have closed the command's standard error, too.
     done = run_module(folder, *TEST, "-j2", site=site)
     assert (done.returncode, done.stderr) == (-9, "")
+
+
+def assert_names_limit(done, option):
+    assert done.returncode == 3
+    assert f"ulimit {option}" in done.stderr
+    assert "Traceback" not in done.stderr
+    assert "internal error" not in done.stderr.lower()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("command", "limit"), [(TEST, 10), (TEST, 12), (STRESS, 8)], ids=["test-10", "test-12", "stress"])  # fmt: skip
+def test_a_lack_of_descriptors_is_named(folder, command, limit):
+    def set_limit():
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+
+    assert_names_limit(run_module(folder, *command, "-j2", preexec_fn=set_limit), "-n")
+
+
+# A real `ulimit -u` counts all processes of the user, and does not hold for root.
+LACK_OF_PROCESSES = """\
+import _thread, errno, os, threading
+command = os.getpid()
+def refuse(original, error, in_command):
+    def call(*arguments, **options):
+        if (os.getpid() == command) == in_command:
+            raise error
+        return original(*arguments, **options)
+    return call
+no_fork, no_thread = OSError(errno.EAGAIN, "no process"), RuntimeError("can't start new thread")
+"""
+NO_THREADS = """\
+_thread.start_new_thread = refuse(_thread.start_new_thread, no_thread, {0})
+threading.Thread.start = refuse(threading.Thread.start, no_thread, {0})
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("command", "patch"), [
+    (TEST, "os.fork = refuse(os.fork, no_fork, False)"),
+    (TEST, NO_THREADS.format(False)),
+    (TEST, NO_THREADS.format(True)),
+    (STRESS, NO_THREADS.format(True)),
+], ids=["a worker's child", "a worker's thread", "a thread of test", "a thread of stress"])  # fmt: skip
+def test_a_lack_of_processes_is_named(folder, command, patch):
+    assert_names_limit(run_module(folder, *command, "-j2", site=LACK_OF_PROCESSES + patch), "-u")

@@ -5,6 +5,7 @@ fork can do the same. The forks are made before pytest starts, because a process
 worker that replaces a dead one is a new Python, as usual.
 """
 
+import mmap
 import os
 import signal
 import subprocess
@@ -17,9 +18,14 @@ from typing import Any
 from execnet import gateway_io
 from execnet.gateway_base import Popen2IO, get_execmodel
 
+from raftkit.errors import MachineFault
 from raftkit.runner.child.client import prestarted
+from raftkit.support.machine_faults import fault_of
 from raftkit.support.processes.fork import Fork, can_fork
 from raftkit.worlds.sandbox import die_with_parent
+
+_fault_text = mmap.mmap(-1, mmap.PAGESIZE)
+"""Shared with the forks. Unlike a pipe, it needs no descriptor, which may be the very thing that a worker lacks."""
 
 
 class _ForkedWorker(Popen2IO):
@@ -28,7 +34,7 @@ class _ForkedWorker(Popen2IO):
     def __init__(self) -> None:
         their_input, our_output = os.pipe()
         our_input, their_output = os.pipe()
-        self.fork = Fork(_serve_execnet, streams={0: their_input, 1: their_output})
+        self.fork = Fork(_run_worker, streams={0: their_input, 1: their_output})
         os.close(their_input)
         os.close(their_output)
         output_file = open(our_output, "wb")  # noqa: SIM115 — execnet closes it
@@ -44,6 +50,26 @@ class _ForkedWorker(Popen2IO):
     def kill_and_wait(self) -> None:
         self.kill()
         self.wait()
+
+
+def worker_fault() -> MachineFault | None:
+    """Return the fault of the machine that has ended a worker. pytest-xdist itself sees only a closed pipe."""
+    text = _fault_text[:].rstrip(b"\0").decode(errors="replace")
+    return MachineFault(text) if text else None
+
+
+def _note_fault(text: str) -> None:
+    _fault_text[:] = text.encode(errors="replace").ljust(mmap.PAGESIZE, b"\0")[: mmap.PAGESIZE]
+
+
+def _run_worker() -> None:
+    try:
+        _serve_execnet()
+    except Exception as error:
+        fault = fault_of(error)
+        if fault is None:
+            raise
+        _note_fault(str(fault))
 
 
 def _serve_execnet() -> None:
@@ -66,6 +92,8 @@ def forked_workers(count: int) -> Iterator[None]:
     processes: list[Fork | subprocess.Popen[bytes]] = []
 
     def take_worker(spec: Any, execmodel: Any) -> Popen2IO:
+        if fault := worker_fault():
+            raise fault  # a new worker would meet the same limit
         if unused_workers:
             return unused_workers.pop()
         # -P: a file in the current folder, say queue.py, must not hide a module that the worker imports.
@@ -78,10 +106,13 @@ def forked_workers(count: int) -> Iterator[None]:
     def continue_workers(number: int, frame: object) -> None:
         """SIGCHLD also comes when a worker is stopped. pytest-xdist would wait for that worker forever."""
         for process in processes:
-            with suppress(ProcessLookupError):  # another thread has just reaped it
-                process.send_signal(signal.SIGCONT)
+            # send_signal() would reap the process, while a thread of execnet may be waiting for it.
+            if process.returncode is None:
+                with suppress(ProcessLookupError):
+                    os.kill(process.pid, signal.SIGCONT)
 
     with ExitStack() as stack:
+        stack.callback(_note_fault, "")
         while can_fork() and len(unused_workers) < count:
             worker = _ForkedWorker()
             unused_workers.append(worker)

@@ -21,6 +21,7 @@ from raftkit.runs.options import run_options
 from raftkit.runs.shown_build import go_lines
 from raftkit.runs.test_session.plan import SessionPlan
 from raftkit.runs.test_session.results import SessionResults
+from raftkit.support.machine_faults import fault_of
 from raftkit.support.option_values import seeds_phrase
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.stats import command_cpu_seconds, command_seconds
@@ -130,11 +131,15 @@ class Reporter:
         """Print a line that the implementation has logged."""
         self._console.log(event.at_ns, event.author, event.topic, event.text, event.fields)
 
-    def pytest_internalerror(self, excrepr: object) -> None:
-        """Print an error in pytest or in raftkit's plugin."""
+    def pytest_internalerror(self, excrepr: object, excinfo: pytest.ExceptionInfo[BaseException]) -> bool:
+        """Print an error in pytest or in raftkit's plugin. True keeps pytest from printing it again."""
+        from raftkit.commands.test.forked_workers import worker_fault  # slow to import
+
         self._screen.close()
         advice = "raftkit had an internal error. This is not a result about your code. Please report the text above."
-        print_error(sanitize_lines(f"{excrepr}\n\n{advice}"))
+        fault = fault_of(excinfo.value) or worker_fault()
+        print_error(sanitize_lines(str(fault) if fault else f"{excrepr}\n\n{advice}"))
+        return True
 
     # --- after pytest ---
 

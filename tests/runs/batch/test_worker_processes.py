@@ -44,6 +44,10 @@ class Worker:
     def die(self):
         os.kill(os.getpid(), signal.SIGKILL)
 
+    def stop(self):
+        os.kill(os.getpid(), signal.SIGSTOP)
+        return "continued"
+
     def close(self):
         (self.folder / f"{os.getpid()}.closed").touch()
 
@@ -76,6 +80,10 @@ def test_a_cancelled_call_cleans_up_and_its_process_goes_on(processes, tmp_path)
     assert (tmp_path / "cleaned").exists()
     with ThreadPoolExecutor(2) as threads:
         assert len(set(threads.map(lambda _: processes.call(Worker.meet_another, never_cancel), "ab"))) == 2
+
+
+def test_a_stopped_process_goes_on(processes):
+    assert processes.call(Worker.stop, never_cancel) == "continued"
 
 
 def test_a_killed_process_is_a_fault_of_the_machine(processes):
