@@ -1,12 +1,16 @@
 """Writes the reports of a command when it has ended, so that all of them have the same ending."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 
 from raftkit.report.ending import CommandEnding
 from raftkit.support.files import AtomicFile
 from raftkit.support.output_files import OutputFile
 from raftkit.support.paths import relative_path
+
+LOST_SUFFIX = ".lost"
+"""Of an empty file which says that the final ``run.json`` is lost. A full disk usually has room for it."""
 
 
 @dataclass(slots=True)
@@ -46,6 +50,9 @@ class ReportFiles:
                     self.lost.append(
                         f"{relative_path(str(report.file.path))} could not be written: {error.strerror}"
                     )
+                else:
+                    with suppress(OSError):
+                        report.file.path.with_suffix(LOST_SUFFIX).touch()
             else:
                 report.written = self._ending()
                 if report.file.is_stream:
