@@ -18,7 +18,9 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.ending import RunVerdict
 from raftkit.report.failure.side_failure import ReportedSideFailure
+from raftkit.report.files.report_files import LOST_SUFFIX
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
     run_argument,
@@ -27,6 +29,7 @@ from raftkit.support.run_names import (
 RUN_FILE = "run.json"
 STRESS_FILE = "stress.json"
 """What a batch was asked for."""
+AFTER_LOSS = "if the disk was full, free some space. Then run the tests again"
 RUN_NAME = re.compile(r"(?P<stamp>\d{8}T\d{6}Z)-(?P<seed>\d+)-(?P<pid>\d+)")
 _FINE = frozenset({"passed", "not_applicable", "not_run"})
 """Verdicts of tests that have nothing to show."""
@@ -183,6 +186,12 @@ class SavedRun:
         return self._report[0]
 
     @property
+    def is_unsaved(self) -> bool:
+        """Whether it has ended, but could not write its final ``run.json``, as on a full disk."""
+        is_draft = self.report is None or self.report.verdict == RunVerdict.INCOMPLETE
+        return is_draft and (self.path / RUN_FILE).with_suffix(LOST_SUFFIX).exists()
+
+    @property
     def cases(self) -> list[str]:
         """The folders of its tests: of those that left something, in suite order where that is known."""
         known = [test.name for test in self.report.tests] if self.report else []
@@ -266,7 +275,9 @@ class SavedRun:
                 return case
         if cases:
             return cases[0]
-        verdict = self.report.verdict if self.report else ""
+        if self.report is None or self.report.failed or self.is_unsaved:
+            raise NoSuchRun(f"the results of session {self.id} are missing or damaged", advice=AFTER_LOSS)
+        verdict = self.report.verdict
         why = f"it {verdict}" if verdict == "passed" else "no trace of its tests was saved"
         raise NoSuchRun(
             f"session {self.id} has no failure to show: {why}",

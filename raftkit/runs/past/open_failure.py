@@ -7,7 +7,8 @@ from raftkit.errors import NoSuchRun
 from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runs.open_failures import FailedRuns, open_entries
 from raftkit.runs.past.history import SavedRun, TestReport
-from raftkit.runs.past.lookup import all_runs, find_failure
+from raftkit.runs.past.lookup import all_runs, find_failure, find_run
+from raftkit.runs.past.store import LAST
 from raftkit.runs.past.test_names import lasting_name
 
 
@@ -25,6 +26,8 @@ def earlier_open_failure() -> OpenFailure | None:
     Return None if the last run has a failure of its own, or if nothing is open.
     """
     with suppress(NoSuchRun):
+        if find_run(LAST).is_unsaved:
+            return None  # its failures may be lost
         last = find_failure()
         # With --archive, a run that has passed keeps its folder, too.
         if last.load_test(TestReport(folder=last.selected_test)).has_failed:

@@ -29,7 +29,7 @@ from raftkit.report.screen.defect_list import finding_row, why_command
 from raftkit.report.screen.last_screen import COLUMNS, closing_lines, count_rows, shrunk
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
-from raftkit.runs.past.history import RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
+from raftkit.runs.past.history import AFTER_LOSS, RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
 from raftkit.runs.past.stored_defects import stored_defects
 from raftkit.support.paths import OUTPUT_FILE, relative_path, split_class_name
@@ -104,7 +104,9 @@ def _and_more(count: int) -> str:
 
 def _verdict(run: SavedRun, report: RunReport) -> str:
     if report.verdict == RunVerdict.INCOMPLETE:
-        return "RUNNING" if is_under_way(run) else "KILLED"
+        if is_under_way(run):
+            return "RUNNING"
+        return "UNSAVED" if run.is_unsaved else "KILLED"
     return sanitize_line(verdict_word(report.verdict, report.share_passed[0]))
 
 
@@ -197,7 +199,11 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
         NoSuchRun: Its result cannot be read, or it passed.
     """
     test = run.load_test(TestReport(folder=run.case))
-    if not test.has_failed or test.id == "?":
+    if test.id == "?":
+        raise NoSuchRun(
+            f"the result of {run.case} in session {run.id} is missing or damaged", advice=AFTER_LOSS
+        )
+    if not test.has_failed:
         raise NoSuchRun(f"{run.case} of session {run.id} has no failure to show", advice="raftkit runs show")
     yield f"{sanitize_line(test.id)}  seed {test.seed}  {sanitize_line(test.title)}"
     record = _record(run, test)
