@@ -91,7 +91,7 @@ def forked_workers(count: int) -> Iterator[None]:
     unused_workers: list[_ForkedWorker] = []
     processes: list[Fork | subprocess.Popen[bytes]] = []
 
-    def take_worker(spec: Any, execmodel: Any) -> Popen2IO:
+    def take_worker(spec: Any, execmodel: Any) -> Any:
         if fault := worker_fault():
             raise fault  # a new worker would meet the same limit
         if unused_workers:
