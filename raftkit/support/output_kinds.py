@@ -33,27 +33,28 @@ class GeneratedKind:
 
 @dataclass(frozen=True, slots=True)
 class SignedKind:
-    """Text that users keep and edit. Its last line has a checksum, because an edit makes it the user's own file.
+    """Text that users keep and edit. One of its lines has a checksum, because an edit makes it the user's own file.
 
     Attributes:
-        last_line: A comment in the file's language, with ``{}`` for the checksum.
+        line: A comment in the file's language, with ``{}`` for the checksum of the other lines.
+        is_on_top: Whether that line comes first. Otherwise it comes last.
     """
 
     name: str
-    last_line: str
+    line: str
+    is_on_top: bool = False
 
     def sign(self, text: bytes) -> bytes:
-        """Return the text with its last line."""
-        return text + self._line_for(text)
+        """Return the text with that line."""
+        line = self.line.format(f"{crc32(text):08x}").encode()
+        return line + text if self.is_on_top else text + line
 
     def is_kind_of(self, file: BinaryIO) -> bool:
         """Whether an open file is signed, and has not changed since."""
-        data = file.read(LARGEST_SIGNED_BYTES)
-        text = data[: -len(self._line_for(b""))]
+        data = file.read(LARGEST_SIGNED_BYTES).replace(b"\r\n", b"\n")  # git on Windows changes line ends
+        line_length = len(self.sign(b""))
+        text = data[line_length:] if self.is_on_top else data[:-line_length]
         return data == self.sign(text)
-
-    def _line_for(self, text: bytes) -> bytes:
-        return self.last_line.format(f"{crc32(text):08x}").encode()
 
 
 OutputKind = GeneratedKind | SignedKind
@@ -87,6 +88,11 @@ ZOO_JOURNAL = GeneratedKind("a journal of raftkit zoo", rb'\n\{"mutant":"[^"]*",
 ZOO_PAGE = SignedKind(
     "an unedited page of raftkit zoo",
     "\n<!-- If you edit this file, raftkit will not replace it. Checksum: {} -->\n",
+)
+APP_ADAPTER = SignedKind(
+    "an unedited adapter from raftkit",
+    "# `raftkit new --adapter` writes this file again, unless you have changed it ({}).\n",
+    is_on_top=True,
 )
 SUITE = SignedKind(
     "an unedited suite from raftkit", "\n# If you edit this file, raftkit will not replace it. Checksum: {}\n"

@@ -11,6 +11,7 @@ import pytest
 from raftkit.support.files import AtomicFile
 from raftkit.support.output_files import OutputFile, free_path, may_replace, refuse_taken_names
 from raftkit.support.output_kinds import (
+    APP_ADAPTER,
     EXPORT,
     GRADESCOPE_RESULTS,
     JSON_REPORT,
@@ -130,10 +131,13 @@ def test_a_similar_file_from_elsewhere_is_the_users(tmp_path, kind, content):
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_any_edit_makes_a_signed_file_the_users(seed):
+@pytest.mark.parametrize("kind", [SUITE, APP_ADAPTER], ids=["last-line", "first-line"])
+def test_any_edit_makes_a_signed_file_the_users(kind, seed):
     chance = random.Random(seed)
-    signed = SUITE.sign(chance.randbytes(chance.randrange(200)))
-    assert SUITE.is_kind_of(io.BytesIO(signed))
+    text = "".join(chance.choices("ab: é\n", k=chance.randrange(200)))
+    signed = kind.sign(text.encode())
+    assert kind.is_kind_of(io.BytesIO(signed))
+    assert kind.is_kind_of(io.BytesIO(signed.replace(b"\n", b"\r\n")))
 
     place = chance.randrange(len(signed))
     for edited in (
@@ -141,7 +145,7 @@ def test_any_edit_makes_a_signed_file_the_users(seed):
         signed[:place] + b"#" + signed[place:],
         signed[:place] + signed[place + 1 :],
     ):
-        assert not SUITE.is_kind_of(io.BytesIO(edited))
+        assert not kind.is_kind_of(io.BytesIO(edited))
 
 
 def test_a_free_path_keeps_all_of_the_name(tmp_path):

@@ -11,7 +11,7 @@
 ``_env_values`` keeps the values of env files out of the adapter, and off the screen.
 """
 
-from raftkit.commands.new_app_adapter._adapter_text import is_as_written, is_replaceable
+from raftkit.commands.new_app_adapter._adapter_text import is_replaceable
 from raftkit.commands.new_app_adapter._env_values import EnvValues
 from raftkit.commands.new_app_adapter._procfile import PROCFILE
 from raftkit.commands.new_app_adapter._project import AppProject, read_project
@@ -25,7 +25,6 @@ __all__ = [
     "FileNotWritten",
     "TrialOutcome",
     "TrialStage",
-    "is_as_written",
     "is_replaceable",
     "read_project",
 ]

@@ -1,9 +1,6 @@
 """The text of an adapter. Words of the project get into it only as literals, or as names that were checked."""
 
 import json
-import os
-import re
-import zlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -11,10 +8,11 @@ from typing import NamedTuple
 
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile
 from raftkit.commands.new_app_adapter._shell_words import split_at_variables
-from raftkit.course.go.text import read_text
+from raftkit.support.output_files import may_replace
+from raftkit.support.output_kinds import APP_ADAPTER
 
 _HEAD = '"""Connects this project\'s Raft to raftkit. `raftkit docs apps` says what else can be set."""'
-_STAMP = "# `raftkit new --adapter` writes this file again, unless you have changed it ({:08x}).\n"
+
 _NO_CLIENT = """\
 # To do: add a line `client:` to the Procfile, or send here what a client would.
 raise NotImplementedError("the tests from 2B on need a line `client:` in the Procfile")"""
@@ -115,20 +113,12 @@ class AdapterDraft:
 
 def is_replaceable(file: Path) -> bool:
     """Whether nothing of the user's is lost if raftkit writes an adapter there."""
-    if not os.path.lexists(file):
-        return True
-    if file.is_symlink() or not file.is_file():
-        return False
-    return file.stat().st_size == 0 or is_as_written(read_text(file))
-
-
-def is_as_written(text: str) -> bool:
-    """Whether raftkit has written an adapter, and nobody has changed it since."""
-    return text == _stamped(re.sub(r"\A.*\n", "", text))
+    # The project may be a stranger's, and its link may lead to any other folder.
+    return not file.is_symlink() and may_replace(file, APP_ADAPTER)
 
 
 def _stamped(text: str) -> str:
-    return _STAMP.format(zlib.crc32(text.encode(errors="replace"))) + text
+    return APP_ADAPTER.sign(text.encode(errors="replace")).decode()
 
 
 def _arguments(line: ProcessLine) -> str:

@@ -28,6 +28,8 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.conditions import Conditions
 from raftkit.runner.request import RunRequest
+from raftkit.support.output_files import OutputFile
+from raftkit.support.output_kinds import APP_ADAPTER
 from raftkit.support.text import sanitize_lines
 from raftkit.trace import Event, TraceError, read_trace
 
@@ -392,12 +394,8 @@ def _write(file: Path, text: str) -> None:
     if not is_replaceable(file):
         raise FileNotWritten(errno.EEXIST, "raftkit does not overwrite the file that is there now", file.name)
     try:
-        file.unlink(missing_ok=True)  # it may have a second name, whose content must stay
-        file.write_text(text, encoding="utf-8")
+        OutputFile(file, APP_ADAPTER).write(text.encode())
     except OSError as error:
-        # The next run would take half a file for the user's own work.
-        with suppress(OSError):
-            file.unlink()
         raise FileNotWritten(error.errno, error.strerror, file.name) from None
 
 

@@ -1,5 +1,6 @@
 """A Procfile is data: its lines mean what a shell would make of them, or they are refused. No app runs here."""
 
+import io
 import shlex
 from unittest.mock import Mock
 
@@ -8,13 +9,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from raftkit.cli.app_adapter import _print_findings
-from raftkit.commands.new_app_adapter import EnvValues, TrialOutcome, is_as_written, read_project
+from raftkit.commands.new_app_adapter import EnvValues, TrialOutcome, read_project
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
 from raftkit.commands.new_app_adapter._any_size import for_any_size
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile, read_procfile
 from raftkit.commands.new_app_adapter._submit import submit_for
 from raftkit.contract import MOST_CONFIG_BYTES, read_dotenv
 from raftkit.errors import ContractError
+from raftkit.support.output_kinds import APP_ADAPTER
 
 SERVERS = "a: python node.py 1\nb: python node.py 2\nc: python node.py 3\n"
 
@@ -273,8 +275,9 @@ def test_a_command_of_curl_becomes_a_request(read):
 
 def test_a_changed_adapter_is_told_from_a_written_one(read):
     text = AdapterDraft(read(SERVERS)).text
-    assert is_as_written(text)
-    assert not any(map(is_as_written, (text + "    saves = True\n", "mine", "")))
+    assert APP_ADAPTER.is_kind_of(io.BytesIO(text.encode()))
+    for other in (text + "    saves = True\n", "mine", ""):
+        assert not APP_ADAPTER.is_kind_of(io.BytesIO(other.encode()))
 
 
 def test_a_procfile_that_an_earlier_release_drafted_from_compose_starts_the_same_servers(tmp_path):

@@ -10,7 +10,7 @@ import pytest
 
 from raftkit.cli import app_adapter
 from raftkit.cli.commands import run
-from raftkit.commands.new_app_adapter import AdapterTrial, _trial, is_as_written, read_project
+from raftkit.commands.new_app_adapter import AdapterTrial, _trial, is_replaceable, read_project
 from raftkit.errors import ContractError
 from raftkit.model import Failure
 from raftkit.support.exit_codes import Exit
@@ -176,24 +176,26 @@ def test_a_pipe_that_closes_during_the_trial_leaves_whole_files(tmp_path, monkey
     assert run(["new", "--adapter", str(write_app(tmp_path, LISTEN))]) == Exit.INTERRUPTED
     assert capsys.readouterr().err == ""
     assert {file.name for file in tmp_path.iterdir()} == {"node.py", "Procfile", "raftkit_adapter.py"}
-    assert is_as_written((tmp_path / "raftkit_adapter.py").read_text())
+    assert (tmp_path / "raftkit_adapter.py").read_text()
+    assert is_replaceable(tmp_path / "raftkit_adapter.py")
 
 
 def test_a_file_that_cannot_be_written_is_named_and_removed(tmp_path, monkeypatch, capsys):
     (write_app(tmp_path, LISTEN) / "Procfile").unlink()
-    write_text = Path.write_text
+    replace = os.replace
 
-    def write_half(file, text, **options):
-        write_text(file, text, **options)
-        if file.name == "Procfile":
+    def refuse_procfile(source, target):
+        if Path(target).name != "Procfile":
+            replace(source, target)
+        else:
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
 
     end_each_run_with(monkeypatch, "NoLeader")
-    monkeypatch.setattr(Path, "write_text", write_half)
+    monkeypatch.setattr(os, "replace", refuse_procfile)
     monkeypatch.chdir(tmp_path)
     assert run(["new", "--adapter", "."]) == Exit.USAGE
     assert "Procfile cannot be made" in capsys.readouterr().err
-    assert not (tmp_path / "Procfile").exists()
+    assert [path for path in tmp_path.iterdir() if "Procfile" in path.name] == []
 
 
 @pytest.mark.parametrize("name", ["raftkit_adapter.py", "raftkit_watching.py"])
@@ -231,7 +233,8 @@ def test_an_empty_adapter_and_the_leftovers_of_a_killed_trial_are_replaced(
     new_adapter(tmp_path)
     (tmp_path / "raftkit_watching.py").write_text(adapter.read_text())
     new_adapter(tmp_path)
-    assert is_as_written(adapter.read_text())
+    assert adapter.read_text()
+    assert is_replaceable(adapter)
     assert not (tmp_path / "raftkit_watching.py").exists()
 
 
