@@ -24,6 +24,7 @@ differences, and these are the minor ones:
 
 import importlib
 import importlib.metadata
+import importlib.util
 import sys
 from contextlib import suppress
 from pathlib import Path
@@ -85,9 +86,21 @@ def import_packages_of(project: Path) -> None:
     named |= {"uvicorn"} if "fastapi" in named else set()
     for name in sorted(named & {*PACKAGES, "fastapi", "http.server", "google.protobuf"}):
         with suppress(Exception):  # the app's own import will say what is wrong
+            if _is_in_project(name.partition(".")[0], project):
+                continue  # it is the app's own code, which may run only in the sandbox
             importlib.import_module(name)
             for each in [each for each in _unconnected if each in sys.modules]:
                 _connect(each)
+
+
+def _is_in_project(package: str, project: Path) -> bool:
+    """Whether Python's path leads to a module of the project. An environment inside the project does not count."""
+    spec = importlib.util.find_spec(package)
+    places = [spec.origin, *(spec.submodule_search_locations or ())] if spec else []
+    paths = [Path(place).resolve() for place in places if place]
+    return any(
+        path.is_relative_to(project) and not path.is_relative_to(Path(sys.prefix).resolve()) for path in paths
+    )
 
 
 def is_failed_call(error: BaseException) -> bool:
